@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestAManagerIsWaitedForUntilItHearsThatItIsToEnd(t *testing.T) {
+func TestHookWaitsUntilManagerHandlesSIGTERM(t *testing.T) {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGTERM)
 	defer signal.Stop(signals)

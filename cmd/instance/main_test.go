@@ -46,7 +46,7 @@ func TestTheEnvironmentOfThePodIsTheConfiguration(t *testing.T) {
 	}
 }
 
-func TestWhatTheEnvironmentLacksIsNamed(t *testing.T) {
+func TestMissingEnvironmentVariablesAreNamed(t *testing.T) {
 	_, _, err := environment(func(string) string { return "" })
 	for _, name := range []string{"CNMSQL_CLUSTER", "CNMSQL_NAMESPACE", "CNMSQL_CLUSTER_UID", "CNMSQL_INSTANCE", "CNMSQL_POD_UID"} {
 		if err == nil || !strings.Contains(err.Error(), name+" is not set") {

@@ -55,11 +55,11 @@ func TestBadArgumentsAreRefused(t *testing.T) {
 }
 
 // A dead node, or a load balancer that has dropped the connection, accepts data and never responds.
-func TestADeadConnectionIsGivenUpBeforeTheLeaderLeaseIs(t *testing.T) {
-	for name := range silence {
+func TestDeadConnectionTimesOutBeforeLeaderLease(t *testing.T) {
+	for name := range healthCheckEnv {
 		t.Setenv(name, "")
 	}
-	if err := noticeSilence(); err != nil {
+	if err := enableHealthChecks(); err != nil {
 		t.Fatal(err)
 	}
 	server := httptest.NewTLSServer(nil)

@@ -29,14 +29,14 @@ const (
 	requestBurst = 400
 )
 
-// silence makes a connection to the API server count as dead if it is idle for 2 s and then answers no ping within 5 s.
+// healthCheckEnv makes a connection to the API server count as dead if it is idle for 2 s and then answers no ping within 5 s.
 // client-go reads these timeouts only from the environment. With its defaults, every reconcile and every watch would
 // hang for 45 s, and another operator would become the leader meanwhile.
-var silence = map[string]string{"HTTP2_READ_IDLE_TIMEOUT_SECONDS": "2", "HTTP2_PING_TIMEOUT_SECONDS": "5"}
+var healthCheckEnv = map[string]string{"HTTP2_READ_IDLE_TIMEOUT_SECONDS": "2", "HTTP2_PING_TIMEOUT_SECONDS": "5"}
 
-// noticeSilence applies those timeouts to all later connections, unless the user has set the variables.
-func noticeSilence() error {
-	for name, seconds := range silence {
+// enableHealthChecks applies those timeouts to all later connections, unless the user has set the variables.
+func enableHealthChecks() error {
+	for name, seconds := range healthCheckEnv {
 		if os.Getenv(name) != "" {
 			continue
 		}
@@ -49,7 +49,7 @@ func noticeSilence() error {
 
 // run runs the operator until ctx ends.
 func run(ctx context.Context, c config) error {
-	if err := noticeSilence(); err != nil {
+	if err := enableHealthChecks(); err != nil {
 		return err
 	}
 	log := program.Logger(c.logLevel, os.Stdout)

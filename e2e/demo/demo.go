@@ -20,9 +20,9 @@ import (
 const (
 	// settle is how long the application goes on writing after a disruption, so that a second gap would show.
 	settle = 2 * time.Second
-	// patience is how long writes may stall: usually a second or two, seven for a group's election, and more on a busy
+	// maxDowntime is how long writes may stall: usually a second or two, seven for a group's election, and more on a busy
 	// machine.
-	patience = 30 * time.Second
+	maxDowntime = 30 * time.Second
 )
 
 type demo struct {
@@ -55,7 +55,7 @@ type gap struct {
 
 func (d *demo) run(ctx context.Context) error {
 	for _, part := range []func(context.Context) error{
-		d.install, d.create, d.firstData, d.backUp, d.disrupt, d.settleAccounts, d.dropAndRecover, d.showStatus,
+		d.install, d.create, d.firstData, d.backUp, d.disrupt, d.verifyLedger, d.dropAndRecover, d.showStatus,
 	} {
 		if err := part(ctx); err != nil {
 			return err
@@ -181,7 +181,7 @@ func (d *demo) disrupt(ctx context.Context) error {
 		}
 		what, do := way.begin(ctx, primary, others[0])
 		err = d.say.step(what, func() error {
-			givenBack, err := d.watchLease(ctx, c)
+			released, err := d.watchLease(ctx, c)
 			if err != nil {
 				return err
 			}
@@ -192,7 +192,7 @@ func (d *demo) disrupt(ctx context.Context) error {
 			if err := d.after(ctx, what, c, begin, way.well); err != nil {
 				return err
 			}
-			if !givenBack() {
+			if !released() {
 				return errors.New("the primary lease was not released: writes were blocked until it expired")
 			}
 			return nil
@@ -205,7 +205,7 @@ func (d *demo) disrupt(ctx context.Context) error {
 }
 
 // watchLease is Environment.WatchLease, for a Cluster that may have no Lease.
-func (d *demo) watchLease(ctx context.Context, c *api.Cluster) (givenBack func() bool, err error) {
+func (d *demo) watchLease(ctx context.Context, c *api.Cluster) (released func() bool, err error) {
 	if !c.UsesLease() {
 		return func() bool { return true }, nil
 	}
@@ -254,8 +254,8 @@ func (d *demo) after(ctx context.Context, what string, before *api.Cluster, begi
 	long := d.writer.Ledger.Gap(begin, time.Now())
 	d.gaps = append(d.gaps, gap{what, long})
 	d.say.detail(fmt.Sprintf("%s is the primary; write downtime: %.2f s", primary, long.Seconds()))
-	if long > patience {
-		return fmt.Errorf("write downtime was %s, more than %s", long, patience)
+	if long > maxDowntime {
+		return fmt.Errorf("write downtime was %s, more than %s", long, maxDowntime)
 	}
 	return d.onePromotion(ctx, before)
 }
@@ -284,8 +284,8 @@ func (d *demo) onePromotion(ctx context.Context, before *api.Cluster) error {
 	return nil
 }
 
-// settleAccounts compares the application's ledger with what every server has.
-func (d *demo) settleAccounts(ctx context.Context) error {
+// verifyLedger compares the application's ledger with what every server has.
+func (d *demo) verifyLedger(ctx context.Context) error {
 	d.writer.Stop()
 	c, err := d.env.Cluster(ctx, d.cluster)
 	if err != nil {

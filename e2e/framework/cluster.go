@@ -108,9 +108,9 @@ func (e *Environment) AwaitPrimary(ctx context.Context, key client.ObjectKey, ol
 	return name, err
 }
 
-// WatchLease starts watching the primary Lease. givenBack waits until the current holder no longer has it, and reports
+// WatchLease starts watching the primary Lease. released waits until the current holder no longer has it, and reports
 // whether it was released. An expired Lease names its holder until another instance acquires it.
-func (e *Environment) WatchLease(ctx context.Context, c *api.Cluster) (givenBack func() bool, err error) {
+func (e *Environment) WatchLease(ctx context.Context, c *api.Cluster) (released func() bool, err error) {
 	w, err := e.Client.Watch(ctx, &coordinationv1.LeaseList{}, client.InNamespace(c.Namespace), client.MatchingFields{"metadata.name": c.LeaseName()})
 	if err != nil {
 		return nil, fmt.Errorf("watching Lease %s: %w", c.LeaseName(), err)

@@ -56,7 +56,7 @@ func (e *Environment) Database(ctx context.Context, cluster client.ObjectKey) (*
 	if err != nil {
 		return nil, err
 	}
-	known := &authorities{read: func(ctx context.Context) ([]byte, error) {
+	known := &trustedCAs{read: func(ctx context.Context) ([]byte, error) {
 		trust, err := e.secret(ctx, cluster.Namespace, cluster.Name+"-trust")
 		return trust["servers.crt"], err
 	}}
@@ -69,16 +69,16 @@ func (e *Environment) Database(ctx context.Context, cluster client.ObjectKey) (*
 	}, nil
 }
 
-// authorities holds the CAs that a client trusts. Like a client with a mounted Secret, it rereads them if verification
+// trustedCAs holds the CAs that a client trusts. Like a client with a mounted Secret, it rereads them if verification
 // fails.
-type authorities struct {
+type trustedCAs struct {
 	read func(context.Context) ([]byte, error)
 
 	mu    sync.Mutex
 	roots *x509.CertPool
 }
 
-func (a *authorities) refresh(ctx context.Context) error {
+func (a *trustedCAs) refresh(ctx context.Context) error {
 	text, err := a.read(ctx)
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ func (a *authorities) refresh(ctx context.Context) error {
 	return nil
 }
 
-func (a *authorities) verify(s tls.ConnectionState) error {
+func (a *trustedCAs) verify(s tls.ConnectionState) error {
 	judge := func() error {
 		a.mu.Lock()
 		options := x509.VerifyOptions{Roots: a.roots, DNSName: s.ServerName, Intermediates: x509.NewCertPool()}

@@ -29,7 +29,7 @@ func TestOnlyKnownModesOfAFlavorAreAccepted(t *testing.T) {
 	}
 }
 
-func TestAGroupIsWholeOnlyIfItsWholeStatusSaysSo(t *testing.T) {
+func TestGroupProblemChecksWholeStatus(t *testing.T) {
 	healthy := func() *api.Cluster {
 		c := MySQL().SmallGroup(client.ObjectKey{Name: "c"}, 2)
 		c.Status = api.ClusterStatus{

@@ -25,7 +25,7 @@ func (e *Environment) Heal(ctx context.Context, key client.ObjectKey, limit time
 	if progress == nil {
 		progress = func(string) {}
 	}
-	diverged, err := e.awaitJudged(ctx, key, limit)
+	diverged, err := e.awaitRoutedOrDiverged(ctx, key, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -41,7 +41,7 @@ func (e *Environment) Heal(ctx context.Context, key client.ObjectKey, limit time
 // AwaitUnharmed is AwaitHealed after a switchover. A switchover loses nothing, so a diverged instance is an error and
 // is not re-cloned.
 func (e *Environment) AwaitUnharmed(ctx context.Context, key client.ObjectKey, limit time.Duration, progress func(string)) error {
-	diverged, err := e.awaitJudged(ctx, key, limit)
+	diverged, err := e.awaitRoutedOrDiverged(ctx, key, limit)
 	if err != nil {
 		return err
 	}
@@ -51,8 +51,8 @@ func (e *Environment) AwaitUnharmed(ctx context.Context, key client.ObjectKey, l
 	return e.AwaitReady(ctx, key, limit, progress)
 }
 
-// awaitJudged waits until every instance is routed or some have diverged, and returns the diverged ones.
-func (e *Environment) awaitJudged(ctx context.Context, key client.ObjectKey, limit time.Duration) ([]api.Divergence, error) {
+// awaitRoutedOrDiverged waits until every instance is routed or some have diverged, and returns the diverged ones.
+func (e *Environment) awaitRoutedOrDiverged(ctx context.Context, key client.ObjectKey, limit time.Duration) ([]api.Divergence, error) {
 	var diverged []api.Divergence
 	err := Await(ctx, "Cluster "+key.String()+" to be Ready", limit, func(ctx context.Context) (bool, string, error) {
 		c, err := e.Cluster(ctx, key)

@@ -71,7 +71,7 @@ func TestWhenAndFirstFindAcknowledgedWrites(t *testing.T) {
 	}
 }
 
-func TestInventedAreKeysThatNobodyWroteOrThatAreThereTwice(t *testing.T) {
+func TestInventedFindsUnwrittenAndDuplicateKeys(t *testing.T) {
 	l := written(1, 2)
 	if got := l.Invented([]int64{1, 2}); got != nil {
 		t.Errorf("invented %v", got)

@@ -70,7 +70,7 @@ cluster() {
   ok "up with one node" ./lab up
   ok "up with three nodes adds two" has '3 nodes Ready' ./lab up --nodes 3
   ok "up with fewer changes nothing" has 'nodes: 3$' ./lab up --nodes 2
-  ok "what else a lab was started with stays" has 'nothing else' bash -c './lab up --volumes 100 2>&1 || true'
+  ok "what else a lab was started with stays" has 'only nodes can be added' bash -c './lab up --volumes 100 2>&1 || true'
   ok "a client of this machine uses the kubeconfig" plain_client
   k apply -f check/app.yaml >/dev/null
   ok "Deployment with probes is ready" k rollout status deployment web --timeout=90s
@@ -174,7 +174,7 @@ leftovers() {
 
 if [ $# = 0 ]; then
   set -- cluster nodes leftovers
-  if ./lab status >/dev/null 2>&1; then echo "check.sh: a lab is up; lab down ends it" >&2; exit 2; fi
+  if ./lab status >/dev/null 2>&1; then echo "check.sh: a lab is up; lab down stops it" >&2; exit 2; fi
 fi
 for part in "$@"; do
   case $part in

@@ -58,7 +58,7 @@ func TestImageArgumentsMakeASpec(t *testing.T) {
 	}
 }
 
-func TestImageArgumentsThatMakeNoSenseAreRefused(t *testing.T) {
+func TestInvalidImageArgumentsAreRefused(t *testing.T) {
 	for _, args := range [][]string{
 		{"o.tar", "lab.local/x:1"},
 		{"o.tar", "lab.local/x", "/x"},
@@ -117,7 +117,7 @@ func TestThePortOfAnotherMachineIsNotForwarded(t *testing.T) {
 	}
 }
 
-func TestWaitingEndsWithTheLastReasonNotWithTheClock(t *testing.T) {
+func TestWaitTimeoutReportsLastError(t *testing.T) {
 	w := &waiter{say: t.Logf, alive: func() bool { return true }}
 	err := w.until(t.Context(), "pigs", 300*time.Millisecond, func(ctx context.Context) error {
 		if ctx.Err() != nil {
@@ -167,7 +167,7 @@ func TestAKubernetesErrorIsShownByItsMessage(t *testing.T) {
 	}
 }
 
-func TestWhoIsNotRootIsToldAtOnce(t *testing.T) {
+func TestNonRootUserIsRefusedEarly(t *testing.T) {
 	for _, name := range []string{"build", "up", "down"} {
 		if err := mayRun(name, 1000); err == nil || !strings.Contains(err.Error(), "root") {
 			t.Errorf("%s: %v", name, err)

@@ -81,7 +81,7 @@ func up(ctx context.Context, l lab, args []string) error {
 	if _, err := l.rootPID(); err == nil {
 		return l.grow(ctx, o, say)
 	}
-	if err := l.makeRoom(say); err != nil {
+	if err := l.clearPrevious(say); err != nil {
 		return err
 	}
 	built, err := l.build(ctx, o, say)
@@ -126,8 +126,8 @@ func (l lab) build(ctx context.Context, o upOptions, say func(string, ...any)) (
 	return r, nil
 }
 
-// makeRoom refuses to start a second lab, and removes the remains of a crashed one.
-func (l lab) makeRoom(say func(string, ...any)) error {
+// clearPrevious refuses to start a second lab, and removes the remains of a crashed one.
+func (l lab) clearPrevious(say func(string, ...any)) error {
 	if _, err := os.Stat(l.dir.RootID()); err == nil {
 		say("clearing what an earlier lab left in %s", l.dir)
 		return l.clean(say)

@@ -13,7 +13,7 @@ import (
 // This continues with a Cluster of two whose former primary kept writing while partitioned, so each instance has
 // transactions that the other lacks. Without the primary, no instance is promoted until the user accepts the loss of
 // its transactions. They stay on its volume.
-func aLossThatAPersonAcceptsIsFollowed(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func acceptedLossAllowsFailover(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	before := status(t, e, key).Status
 	old, chosen := before.CurrentPrimary, replica(t, e, key)

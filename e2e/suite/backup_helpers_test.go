@@ -72,8 +72,8 @@ func becomesTrue(t *testing.T, e *framework.Environment, key client.ObjectKey, k
 func reportsCause[Reason ~string](t *testing.T, e *framework.Environment, key client.ObjectKey, kind string, reason Reason) {
 	t.Helper()
 	g := NewWithT(t)
-	g.Eventually(func() string { return told(status(t, e, key), kind) }, "3m", "200ms").Should(HavePrefix("%s: ", reason), "condition %s", kind)
-	t.Log(told(status(t, e, key), kind))
+	g.Eventually(func() string { return conditionMessage(status(t, e, key), kind) }, "3m", "200ms").Should(HavePrefix("%s: ", reason), "condition %s", kind)
+	t.Log(conditionMessage(status(t, e, key), kind))
 	g.Eventually(func() string { return events(t, e, key) }, "30s", "200ms").Should(ContainSubstring(string(reason)))
 }
 

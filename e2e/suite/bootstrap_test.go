@@ -18,23 +18,23 @@ import (
 // The first instance is initialized, and each further one is cloned from the primary once all earlier ones are healthy.
 // Each is created exactly once, although the operator is killed meanwhile. The second shared Cluster is created at the
 // same time, because the machine has less capacity later.
-func TestInstancesComeOneAfterTheOther(t *testing.T) {
+func TestInstancesAreCreatedInOrder(t *testing.T) {
 	extended(featureCluster).require(t)
 	e := environment(t)
 	must(t, e.Client.Create(t.Context(), newCluster(first, 3)))
-	grownWhileTheOperatorIsKilled(t, e, newCluster(second, 1))
+	growWhileOperatorIsKilled(t, e, newCluster(second, 1))
 	_, key := shared(t)
-	asMade(t, e, key)
+	checkNewCluster(t, e, key)
 	_, key = ofThree(t, second)
-	asMade(t, e, key)
+	checkNewCluster(t, e, key)
 }
 
 // toThree turns a single-instance Cluster without semi-sync into a Cluster of three like newCluster's.
 const toThree = `{"spec":{"instances":3,"minSyncReplicas":1,"mysql":{"semiSync":{"enabled":true}}}}`
 
-// grownWhileTheOperatorIsKilled kills the operator when a new Cluster's first Pod exists, and again when the second
+// growWhileOperatorIsKilled kills the operator when a new Cluster's first Pod exists, and again when the second
 // instance has its name but perhaps nothing else yet.
-func grownWhileTheOperatorIsKilled(t *testing.T, e *framework.Environment, c *api.Cluster) {
+func growWhileOperatorIsKilled(t *testing.T, e *framework.Environment, c *api.Cluster) {
 	t.Helper()
 	g, key := NewWithT(t), client.ObjectKeyFromObject(c)
 	must(t, e.Client.Create(t.Context(), c))
@@ -56,8 +56,8 @@ func grownWhileTheOperatorIsKilled(t *testing.T, e *framework.Environment, c *ap
 	}
 }
 
-// asMade checks a newly created Cluster of three.
-func asMade(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+// checkNewCluster checks a newly created Cluster of three.
+func checkNewCluster(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	pods, err := e.Pods(t.Context(), key)
 	must(t, err)
@@ -92,7 +92,7 @@ func asMade(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 }
 
 // Every instance has its own server_id and server_uuid, and only the primary is writable.
-func TestReplicasAreReadOnlyServersOfTheirOwn(t *testing.T) {
+func TestReplicasAreReadOnlyWithUniqueIdentities(t *testing.T) {
 	quick(featureCluster).require(t)
 	e, key := shared(t)
 	db, err := e.Database(t.Context(), key)
@@ -123,7 +123,7 @@ func TestReplicasAreReadOnlyServersOfTheirOwn(t *testing.T) {
 
 // An application that writes from the start does not block the cloning of a new Cluster's replicas, although a commit
 // that waits for an acknowledgement would.
-func earlyApplicationHoldsNothingUp(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func earlyWritesDoNotBlockBootstrap(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})

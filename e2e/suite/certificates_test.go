@@ -46,7 +46,7 @@ func renew(t *testing.T, e *framework.Environment, key client.ObjectKey, certifi
 	before := map[string]string{}
 	for _, name := range certificates {
 		before[name] = serial(t, e, key, name)
-		issueAnew(t, e, named(key, name))
+		triggerRenewal(t, e, named(key, name))
 	}
 	for _, name := range certificates {
 		g := NewWithT(t)
@@ -56,8 +56,8 @@ func renew(t *testing.T, e *framework.Environment, key client.ObjectKey, certifi
 	}
 }
 
-// issueAnew triggers cert-manager's renewal of a certificate.
-func issueAnew(t *testing.T, e *framework.Environment, certificate client.ObjectKey) {
+// triggerRenewal triggers cert-manager's renewal of a certificate.
+func triggerRenewal(t *testing.T, e *framework.Environment, certificate client.ObjectKey) {
 	t.Helper()
 	_, err := e.Kubectl(t.Context(), "-n", certificate.Namespace, "patch", "certificate", certificate.Name, "--subresource=status", "--type=json", "-p",
 		`[{"op":"add","path":"/status/conditions/-","value":{"type":"Issuing","status":"True","reason":"ManuallyTriggered","message":"by a test","lastTransitionTime":"2026-01-01T00:00:00Z"}}]`)
@@ -117,13 +117,13 @@ func certificatesChangeUnderWrites(t *testing.T) {
 	e := environment(t)
 	key := create(t, e, newCluster("certified", 2))
 	ready(t, e, key)
-	t.Run("the authority", func(t *testing.T) { theAuthorityIsReplacedUnnoticed(t, e, key) })
-	t.Run("the user's own", func(t *testing.T) { certificatesOfTheUsersOwn(t, e, key) })
+	t.Run("the authority", func(t *testing.T) { caIsReplacedUnnoticed(t, e, key) })
+	t.Run("the user's own", func(t *testing.T) { userProvidedCertificates(t, e, key) })
 }
 
-// replaceAuthority renews the CA, replaces its key, and waits until all servers use new certificates and the former CA is
+// replaceCA renews the CA, replaces its key, and waits until all servers use new certificates and the former CA is
 // no longer trusted.
-func replaceAuthority(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func replaceCA(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	g, instances := NewWithT(t), status(t, e, key).Status.InstanceNames
 	since := map[string]string{}
@@ -157,7 +157,7 @@ func replaceAuthority(t *testing.T, e *framework.Environment, key client.ObjectK
 
 // The CA is renewed, then its key is replaced, which reissues every certificate. No connection is lost, no instance is
 // promoted, and new connections get the new certificates.
-func theAuthorityIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func caIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	before := status(t, e, key).Status
 	name := replica(t, e, key)
 	db, err := e.Database(t.Context(), key)
@@ -175,7 +175,7 @@ func theAuthorityIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key
 	mine := session()
 	g := NewWithT(t)
 	gap := whileWriting(t, e, key, func() {
-		replaceAuthority(t, e, key)
+		replaceCA(t, e, key)
 		// A replica that reconnects logs in with its new certificate, and the operator and the plugin still get
 		// responses.
 		must(t, e.SQL(t.Context(), named(key, name), key.Name, "STOP REPLICA IO_THREAD; START REPLICA IO_THREAD"))
@@ -207,7 +207,7 @@ func theAuthorityIsReplacedUnnoticed(t *testing.T, e *framework.Environment, key
 
 // Under writes, a Cluster switches to four Secrets of the user, one of which is wrong at first, and then to a
 // ClusterIssuer. At every moment each side trusts the certificates of all others.
-func certificatesOfTheUsersOwn(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func userProvidedCertificates(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	servers, clients, company := pkitest.New(t, "the users servers"), pkitest.New(t, "the users clients"), pkitest.New(t, "company")
 	year := time.Now().AddDate(1, 0, 0)
 	pair := func(id pki.Identity) map[string][]byte {
@@ -291,7 +291,7 @@ func theWebhooksCertificateIsRenewedUnnoticed(t *testing.T) {
 	must(t, err)
 	var refused error
 	started := restarts()
-	issueAnew(t, e, client.ObjectKey{Namespace: framework.OperatorNamespace, Name: framework.OperatorName + "-webhook"})
+	triggerRenewal(t, e, client.ObjectKey{Namespace: framework.OperatorNamespace, Name: framework.OperatorName + "-webhook"})
 	NewWithT(t).Eventually(func() (string, error) {
 		if err := e.Client.Create(t.Context(), newCluster("asked-for", 1), client.DryRunAll); err != nil {
 			refused = err

@@ -22,7 +22,7 @@ func asRoot(t *testing.T, e *framework.Environment, key client.ObjectKey, instan
 
 // The plugin's read-only commands, on an idle Cluster. The commands that change something are tested where they are
 // used.
-func isLookedAtWithThePlugin(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func pluginInspectsCluster(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	g := NewWithT(t)
 	name, instances := replica(t, e, key), status(t, e, key).Status.InstanceNames
@@ -49,7 +49,7 @@ func isLookedAtWithThePlugin(t *testing.T, e *framework.Environment, key client.
 
 // The client in a Pod behaves like a local one. It gets its arguments verbatim and its piped input, its exit code
 // becomes the plugin's, and it formats for a terminal only if there is one.
-func hasAClientThatIsLikeOneAtHand(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func clientBehavesLikeLocalOne(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	shell, err := e.Shell(t.Context(), key.Namespace, t.TempDir())
 	must(t, err)

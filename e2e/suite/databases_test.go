@@ -177,7 +177,7 @@ func accountsRotation(a *accountsLab) {
 	must(a.T, err)
 	defer session.Close()
 
-	whileWritingInPeace(a.T, a.e, a.key, func() {
+	whileWritingWithoutDivergence(a.T, a.e, a.key, func() {
 		logins, stop := accountsKeepLoggingIn(a, "bob", accountsPassword)
 		defer stop()
 		secret := &corev1.Secret{ObjectMeta: a.meta("bob")}

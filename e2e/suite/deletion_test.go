@@ -57,7 +57,7 @@ func collectedLate(t *testing.T, e *framework.Environment, key client.ObjectKey,
 }
 
 // The leftovers of the first Cluster disappear by themselves, and the user is not asked to delete them.
-func aClusterThatIsDeletedAndMadeAgainAtOnceIsANewOne(t *testing.T) {
+func recreatedClusterIsNew(t *testing.T) {
 	e := environment(t)
 	key := create(t, e, newCluster("again", 1))
 	ready(t, e, key)

@@ -21,7 +21,7 @@ func hungServerOfThePrimaryIsReplacedAndLosesNothing(t *testing.T, e *framework.
 	}
 }
 
-func killedServerOfAReplicaDisturbsNobody(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func killedReplicaAffectsNoClient(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	before := status(t, e, key).Status
 	whileWriting(t, e, key, func() { must(t, e.KillServer(t.Context(), named(key, replica(t, e, key)))) })
 	if after := status(t, e, key).Status; after.CurrentPrimaryGeneration != before.CurrentPrimaryGeneration {
@@ -31,7 +31,7 @@ func killedServerOfAReplicaDisturbsNobody(t *testing.T, e *framework.Environment
 
 // The primary's server restarts in place within failoverDelay. A commit returns only once the replica has it, which
 // shows that the replica has reconnected.
-func aPrimaryThatIsStartedAgainInPlaceHasItsReplicaBackAtOnce(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func replicaReconnectsAfterPrimaryRestart(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	patch(`{"spec":{"failoverDelay":60}}`)(t, e, key)
 	before := status(t, e, key).Status
 	gap := whileWriting(t, e, key, func() { must(t, e.KillServer(t.Context(), named(key, before.CurrentPrimary))) })

@@ -50,7 +50,7 @@ func groupSurvives(t *testing.T, e *framework.Environment, key client.ObjectKey,
 	t.Helper()
 	g := NewWithT(t)
 	incarnation, generation := groupIncarnation(t, e, key), status(t, e, key).Status.CurrentPrimaryGeneration
-	gap := whileWritingInPeace(t, e, key, do)
+	gap := whileWritingWithoutDivergence(t, e, key, do)
 	g.Expect(groupIncarnation(t, e, key)).To(And(Not(BeEmpty()), Equal(incarnation)), "the group is not bootstrapped again")
 	g.Expect(status(t, e, key).Status.CurrentPrimaryGeneration).To(Equal(generation+promotions), "currentPrimaryGeneration")
 	g.Expect(gap).To(BeNumerically("<", time.Minute), "write downtime")

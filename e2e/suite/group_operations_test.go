@@ -19,7 +19,7 @@ func TestGroupOperations(t *testing.T) {
 	key := createReady(t, e, newGroup(t, "managed", 3))
 	groupSteps(t, e, key,
 		groupStep{"forged status writes and bad input are refused", groupRefusesForgedWrites},
-		groupStep{"a client that writes to the former primary is disconnected", aClientThatWritesToTheFormerPrimaryIsSentAway},
+		groupStep{"a client that writes to the former primary is disconnected", writerOnFormerPrimaryIsDisconnected},
 		groupStep{"the preferred primary takes over", groupPrefersAPrimary},
 		groupStep{"the primary is fenced and unfenced", groupFencesThePrimary},
 		groupStep{"a secondary is re-cloned", groupReclonesASecondary},
@@ -102,7 +102,7 @@ func groupRestartsInTurn(t *testing.T, e *framework.Environment, key client.Obje
 	pods, together := podUIDs(t, e, key), watchEvictions(t, e, key)
 	groupSurvives(t, e, key, 1, func() { plugin(t, e, key, "restart", key.Name, "--yes", "--wait") })
 	stopped, overlaps := together()
-	g.Expect(madeAgain(t, e, key, pods)).To(HaveLen(len(pods)))
+	g.Expect(recreatedPods(t, e, key, pods)).To(HaveLen(len(pods)))
 	g.Expect(stopped).To(Equal(len(pods)))
 	g.Expect(overlaps).To(BeEmpty(), "members are taken away one at a time")
 }
@@ -125,7 +125,7 @@ func TestGroupRejoinsWithRenewedCertificates(t *testing.T) {
 	key := createReady(t, e, newGroup(t, "renewed", 3))
 	groupSurvives(t, e, key, 0, func() {
 		view := groupStatus(t, e, key).ViewID
-		replaceAuthority(t, e, key)
+		replaceCA(t, e, key)
 		g.Expect(groupStatus(t, e, key).ViewID).To(Equal(view), "no member left during the renewal")
 		must(t, e.KillServer(t.Context(), named(key, replica(t, e, key))))
 		g.Eventually(func() string { return groupStatus(t, e, key).ViewID }, readyWithin, "200ms").ShouldNot(Equal(view))

@@ -73,7 +73,7 @@ func groupIsBlocked(t *testing.T, e *framework.Environment, key client.ObjectKey
 		c := status(t, e, key)
 		group := c.Status.GroupReplication
 		g.Expect(c.Status.Phase).To(Equal(api.PhaseBlocked), c.Status.PhaseReason)
-		g.Expect(told(c, api.ConditionReady)).To(HavePrefix(api.ReasonQuorumLost + ": "))
+		g.Expect(conditionMessage(c, api.ConditionReady)).To(HavePrefix(api.ReasonQuorumLost + ": "))
 		g.Expect(group.HasQuorum).To(BeFalse())
 		g.Expect(group.Restart).NotTo(BeNil())
 		g.Expect(group.Restart.Awaited).To(ConsistOf(lost))

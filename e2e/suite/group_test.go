@@ -123,7 +123,7 @@ func groupRestarts(t *testing.T, e *framework.Environment, key client.ObjectKey,
 	t.Helper()
 	g := NewWithT(t)
 	before, incarnation, volumes := status(t, e, key).Status, groupIncarnation(t, e, key), groupVolumes(t, e, key)
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		stop()
 		g.Eventually(func() string { return groupIncarnation(t, e, key) }, readyWithin, "200ms").Should(Not(BeElementOf("", incarnation)), "a new group")
 		groupIsWhole(t, e, key)

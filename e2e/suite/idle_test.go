@@ -81,8 +81,8 @@ func TestASteadyCluster(t *testing.T) {
 	e, key := shared(t)
 	for name, test := range map[string]func(*testing.T, *framework.Environment, client.ObjectKey){
 		"writes nothing":                             writesNothing,
-		"is inspected with the plugin":               isLookedAtWithThePlugin,
-		"has a client that behaves like a local one": hasAClientThatIsLikeOneAtHand,
+		"is inspected with the plugin":               pluginInspectsCluster,
+		"has a client that behaves like a local one": clientBehavesLikeLocalOne,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -95,7 +95,7 @@ func TestASteadyCluster(t *testing.T) {
 // tests (events, recorded GTID sets) must settle first, which takes minutes on a slow machine.
 func writesNothing(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
-	type moment struct{ version, told, metrics string }
+	type moment struct{ version, conditionMessage, metrics string }
 	now := func() moment { return moment{status(t, e, key).ResourceVersion, events(t, e, key), metrics(t, e)} }
 	start, taken := time.Now(), processes(t, e, key)
 	begin, since := now(), time.Now()
@@ -105,8 +105,8 @@ func writesNothing(t *testing.T, e *framework.Environment, key client.ObjectKey)
 		if m.version != begin.version {
 			what += "the Cluster was written\n"
 		}
-		if m.told != begin.told {
-			what += fmt.Sprintf("the Cluster has new events: %s, before: %s\n", m.told, begin.told)
+		if m.conditionMessage != begin.conditionMessage {
+			what += fmt.Sprintf("the Cluster has new events: %s, before: %s\n", m.conditionMessage, begin.conditionMessage)
 		}
 		switch still := time.Since(since); {
 		case what != "":
@@ -122,7 +122,7 @@ func writesNothing(t *testing.T, e *framework.Environment, key client.ObjectKey)
 	}, 10*time.Minute+steady, "2s").Should(BeEmpty(), "no period of that length passed without a write")
 	clusters := &api.ClusterList{}
 	must(t, e.Client.List(t.Context(), clusters))
-	littleIsTaken(t, taken, processes(t, e, key), time.Since(since), len(clusters.Items))
+	usesFewResources(t, taken, processes(t, e, key), time.Since(since), len(clusters.Items))
 }
 
 // process is a process's CPU time and resident memory.
@@ -159,7 +159,7 @@ const (
 	operatorShare  = 2.0
 )
 
-func littleIsTaken(t *testing.T, before, after map[string]process, between time.Duration, clusters int) {
+func usesFewResources(t *testing.T, before, after map[string]process, between time.Duration, clusters int) {
 	t.Helper()
 	for name, p := range after {
 		share := (p.seconds - before[name].seconds) / between.Seconds() * 100

@@ -30,7 +30,7 @@ type wrong struct {
 	// contain words.
 	condition, event string
 	words            []string
-	mend             func(t *testing.T, e *framework.Environment, key client.ObjectKey)
+	fix              func(t *testing.T, e *framework.Environment, key client.ObjectKey)
 }
 
 func patch(content string) func(*testing.T, *framework.Environment, client.ObjectKey) {
@@ -63,7 +63,7 @@ func everythingWrong() []wrong {
 			spoil:     func(c *api.Cluster) { c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: "mine"} },
 			condition: api.ConditionCredentialsReady, event: api.EventCredentialsIncomplete,
 			words: []string{"mine"},
-			mend: func(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+			fix: func(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 				t.Helper()
 				must(t, e.Client.Create(t.Context(), &corev1.Secret{
 					ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: "mine"}, StringData: map[string]string{"password": "correct-horse-1A!"},
@@ -82,7 +82,7 @@ func everythingWrong() []wrong {
 			},
 			condition: api.ConditionReady, event: api.EventForeignObject,
 			words: []string{"PersistentVolumeClaim wrong-1", "does not belong to this Cluster", "delete or rename it"},
-			mend: func(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+			fix: func(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 				t.Helper()
 				_, err := e.Kubectl(t.Context(), "-n", key.Namespace, "delete", "pvc", key.Name+"-1")
 				must(t, err)
@@ -93,7 +93,7 @@ func everythingWrong() []wrong {
 			spoil:     func(c *api.Cluster) { c.Spec.Storage.StorageClass = new("e2e-no-such-class") },
 			condition: api.ConditionReady, event: api.EventProvisioningFailed,
 			words: []string{"wrong-1", "e2e-no-such-class", "spec.storage.storageClass", "create that class"},
-			mend: func(t *testing.T, e *framework.Environment, _ client.ObjectKey) {
+			fix: func(t *testing.T, e *framework.Environment, _ client.ObjectKey) {
 				t.Helper()
 				mode := storagev1.VolumeBindingWaitForFirstConsumer
 				class := &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "e2e-no-such-class"}, Provisioner: "rancher.io/local-path", VolumeBindingMode: &mode}
@@ -108,7 +108,7 @@ func everythingWrong() []wrong {
 			spoil:     func(c *api.Cluster) { c.Spec.PriorityClassName = "e2e-no-such-priority" },
 			condition: api.ConditionReady, event: api.EventProvisioningFailed,
 			words: []string{"wrong-1", "refuses to create its Pod", "e2e-no-such-priority", "spec.priorityClassName"},
-			mend:  patch(`{"spec":{"priorityClassName":null}}`),
+			fix:   patch(`{"spec":{"priorityClassName":null}}`),
 		},
 		// This takes longest to be reported. Once it is, nothing else can be the cause.
 		{
@@ -116,14 +116,14 @@ func everythingWrong() []wrong {
 			spoil:     func(c *api.Cluster) { c.Spec.SchedulerName = "e2e-nobody" },
 			condition: api.ConditionReady, event: api.EventProvisioningFailed,
 			words: []string{"wrong-1", "e2e-nobody", "spec.schedulerName", "kubectl describe pod"},
-			mend:  patch(`{"spec":{"schedulerName":null}}`),
+			fix:   patch(`{"spec":{"schedulerName":null}}`),
 		},
 		{
 			name:      "image",
 			spoil:     func(c *api.Cluster) { c.Spec.ImageName = "nowhere.invalid/" + tested.Image },
 			condition: api.ConditionReady, event: api.EventProvisioningFailed,
 			words: []string{"wrong-1", "nowhere.invalid/" + tested.Image, "correct spec.imageName"},
-			mend:  patch(`{"spec":{"imageName":"lab.local/busybox:1"}}`),
+			fix:   patch(`{"spec":{"imageName":"lab.local/busybox:1"}}`),
 		},
 		{
 			name: "settings",
@@ -132,7 +132,7 @@ func everythingWrong() []wrong {
 			},
 			condition: api.ConditionReady, event: api.EventProvisioningFailed,
 			words: []string{"wrong-1", "e2e-settings", "spec.envFrom"},
-			mend: func(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+			fix: func(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 				t.Helper()
 				must(t, e.Client.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: "e2e-settings"}}))
 			},
@@ -142,23 +142,23 @@ func everythingWrong() []wrong {
 			spoil:     func(*api.Cluster) {}, // the previous correction sets this image
 			condition: api.ConditionReady,    // no event if the previous problem, with the same reason, was not seen to end
 			words:     []string{"wrong-1", "spec.imageName", tested.Server},
-			mend:      patch(`{"spec":{"imageName":"` + tested.Image + `"}}`),
+			fix:       patch(`{"spec":{"imageName":"` + tested.Image + `"}}`),
 		},
 		{
 			name:      "parameter",
 			spoil:     func(c *api.Cluster) { c.Spec.MySQL.Parameters["no_such_variable"] = "1" },
 			condition: api.ConditionReady, event: api.EventProvisioningFailed,
 			words: []string{"wrong-1", "no_such_variable", "correct spec.mysql.parameters"},
-			mend:  patch(`{"spec":{"mysql":{"parameters":{"no_such_variable":null}}}}`),
+			fix:   patch(`{"spec":{"mysql":{"parameters":{"no_such_variable":null}}}}`),
 		},
 	}
 }
 
-// tells waits until a condition and an event name the problem.
-func (w wrong) tells(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+// awaitReported waits until a condition and an event name the problem.
+func (w wrong) awaitReported(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	g := NewWithT(t)
-	g.Eventually(func() string { return told(status(t, e, key), w.condition) }, readyWithin, "500ms").Should(And(contain(w.words)...))
+	g.Eventually(func() string { return conditionMessage(status(t, e, key), w.condition) }, readyWithin, "500ms").Should(And(contain(w.words)...))
 	if w.event == "" {
 		return
 	}
@@ -180,27 +180,27 @@ func correctedStepByStep(t *testing.T) {
 	key := create(t, e, c)
 	for _, w := range all {
 		if !t.Run(w.name, func(t *testing.T) {
-			w.tells(t, e, key)
+			w.awaitReported(t, e, key)
 			comesToRest(t, e, key, 3*time.Second)
 		}) {
 			return
 		}
-		w.mend(t, e, key)
+		w.fix(t, e, key)
 	}
 	ready(t, e, key)
-	t.Run("without the operator's own password", func(t *testing.T) { deletedSecretIsMadeAgainFromAPod(t, e, key) })
+	t.Run("without the operator's own password", func(t *testing.T) { deletedSecretIsRecreatedFromPod(t, e, key) })
 	t.Run("deleted", func(t *testing.T) { deletedClusterLeavesNothing(t, e, key) })
 }
 
 // A deleted generated password is still in the Pods. The commands in troubleshooting.md recreate the Secret, and give
 // root a new password.
-func deletedSecretIsMadeAgainFromAPod(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func deletedSecretIsRecreatedFromPod(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	lost, again := &corev1.Secret{}, &corev1.Secret{}
 	secret := named(key, key.Name+"-control")
 	must(t, e.Client.Get(t.Context(), secret, lost))
 	must(t, e.Client.Delete(t.Context(), lost.DeepCopy()))
-	wrong{condition: api.ConditionCredentialsReady, event: api.EventCredentialsIncomplete, words: []string{secret.Name, "/etc/cnmsql/credentials/control"}}.tells(t, e, key)
+	wrong{condition: api.ConditionCredentialsReady, event: api.EventCredentialsIncomplete, words: []string{secret.Name, "/etc/cnmsql/credentials/control"}}.awaitReported(t, e, key)
 	shell, err := e.Shell(t.Context(), key.Namespace, t.TempDir())
 	must(t, err)
 	lines := strings.Split(strings.ReplaceAll(strings.Join(commands(t, "docs/troubleshooting.md"), "\n"), "demo", key.Name), "\n")
@@ -208,7 +208,7 @@ func deletedSecretIsMadeAgainFromAPod(t *testing.T, e *framework.Environment, ke
 	must(t, e.Client.Get(t.Context(), secret, again))
 	t.Cleanup(func() { _ = e.Client.Delete(context.Background(), again) }) // it has no owner
 	g.Expect(again.Data).To(And(HaveKeyWithValue("username", lost.Data["username"]), HaveKeyWithValue("password", lost.Data["password"])))
-	g.Eventually(func() string { return told(status(t, e, key), api.ConditionCredentialsReady) }, readyWithin, "500ms").Should(BeEmpty())
+	g.Eventually(func() string { return conditionMessage(status(t, e, key), api.ConditionCredentialsReady) }, readyWithin, "500ms").Should(BeEmpty())
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	login := strings.Replace(lines[2], " mysql -S ", " "+tested.Client+" -S ", 1)
@@ -221,7 +221,7 @@ func deletedSecretIsMadeAgainFromAPod(t *testing.T, e *framework.Environment, ke
 // A storage class without a running provisioner is reported with the provisioner's name. Choosing another class is
 // enough: the unbound PVC is recreated. The only instance then acquires the primary lease once and, as configured, does
 // not renew it.
-func storageClassThatNobodyServesIsNamed(t *testing.T) {
+func missingProvisionerIsReported(t *testing.T) {
 	e := environment(t)
 	mode := storagev1.VolumeBindingWaitForFirstConsumer
 	class := &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "e2e-nobody"}, Provisioner: "nobody.example/disk", VolumeBindingMode: &mode}
@@ -233,7 +233,7 @@ func storageClassThatNobodyServesIsNamed(t *testing.T) {
 	c.Spec.Storage.StorageClass, c.Spec.EnablePrimaryLease = new(class.Name), new(false)
 	w := wrong{condition: api.ConditionReady, event: api.EventProvisioningFailed, words: []string{"PVC wrong-provisioner-1", class.Name, class.Provisioner}}
 	key := create(t, e, c)
-	w.tells(t, e, key)
+	w.awaitReported(t, e, key)
 	patch(`{"spec":{"storage":{"storageClass":null}}}`)(t, e, key)
 	ready(t, e, key)
 	lease := &coordinationv1.Lease{}
@@ -243,8 +243,8 @@ func storageClassThatNobodyServesIsNamed(t *testing.T) {
 	}
 }
 
-// told returns the message of a condition that is not True.
-func told(c *api.Cluster, kind string) string {
+// conditionMessage returns the message of a condition that is not True.
+func conditionMessage(c *api.Cluster, kind string) string {
 	condition := meta.FindStatusCondition(c.Status.Conditions, kind)
 	if condition == nil || condition.Status == metav1.ConditionTrue {
 		return ""

@@ -39,7 +39,7 @@ var uninstalled time.Time
 
 // The operator is uninstalled, replaced by two namespace-scoped ones, and then reinstalled for all namespaces.
 // Meanwhile the other Clusters keep running and lose nothing.
-func TestOperatorIsTakenAwayAndComesBackForSomeNamespaces(t *testing.T) {
+func TestOperatorIsReinstalledPerNamespace(t *testing.T) {
 	extended(featureOperator).require(t)
 	e, key := shared(t)
 	both := twoLimited(t)

@@ -24,7 +24,7 @@ done`
 
 // A primary is fully partitioned while a local client keeps writing to it. Semi-sync is off, so only self-fencing stops
 // its commits. This leaves a Cluster whose former primary has writes that no other instance has.
-func aPrimaryThatIsCutOffStopsBeforeAnotherBegins(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func partitionedPrimaryStopsFirst(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	ready(t, e, key)
 	patch(`{"spec":{"minSyncReplicas":0,"mysql":{"semiSync":null}}}`)(t, e, key)

@@ -44,7 +44,7 @@ func blockApplier(t *testing.T, e *framework.Environment, key client.ObjectKey, 
 
 // A replica whose lag exceeds the limit leaves the read Services, keeps receiving and acknowledging, and returns once
 // it has caught up. The limit does not affect the other replicas or the primary.
-func aReplicaBehindTheBoundIsNotReadFromUntilItHasCaughtUp(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func laggingReplicaIsNotRouted(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	c := status(t, e, key)
 	late := replica(t, e, key)
 	g := NewWithT(t)
@@ -60,7 +60,7 @@ func aReplicaBehindTheBoundIsNotReadFromUntilItHasCaughtUp(t *testing.T, e *fram
 		g.Eventually(func() string { return status(t, e, key).Status.PhaseReason }, "60s", "200ms").Should(ContainSubstring("behind maxReadyLag: " + late))
 		g.Eventually(func() string { return probe(t, e, key, late) }, "60s", "200ms").Should(MatchRegexp(`^replication lag \d+s exceeds maxReadyLag 5s`))
 		g.Eventually(func() map[string]int64 { return status(t, e, key).Status.ReplicationLagByInstance }, readyWithin, "1s").Should(HaveKeyWithValue(late, BeNumerically(">=", 5000)))
-		g.Eventually(func() []string { return silent(t, e, key) }, "60s", "200ms").ShouldNot(ContainElement(late), "%s acknowledges", late)
+		g.Eventually(func() []string { return notAcknowledging(t, e, key) }, "60s", "200ms").ShouldNot(ContainElement(late), "%s acknowledges", late)
 		g.Eventually(func() []string { return endpoints(t, e, named(key, c.ServiceName("ro"))) }, "60s", "200ms").Should(HaveLen(1), "-ro routes to the other replica")
 		must(t, resume())
 		ready(t, e, key)

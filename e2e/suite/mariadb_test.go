@@ -51,7 +51,7 @@ func mariadbSwitchesOverAndFailsOver(t *testing.T) {
 // failOver kills the primary's server once every replica acknowledges.
 func failOver(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
-	NewWithT(t).Eventually(func() []string { return silent(t, e, key) }, "60s", "100ms").Should(BeEmpty(), "replicas that do not acknowledge")
+	NewWithT(t).Eventually(func() []string { return notAcknowledging(t, e, key) }, "60s", "100ms").Should(BeEmpty(), "replicas that do not acknowledge")
 	_, err := e.ForceFailover(t.Context(), key, status(t, e, key).Status.CurrentPrimary, readyWithin)
 	must(t, err)
 	timelineEndsWithThePrimary(t, e, key)
@@ -88,7 +88,7 @@ func theOldestMariaDBFailsOverAndIsUpgraded(t *testing.T) {
 	newest := framework.MariaDB(framework.NewestMariaDB)
 	must(t, loadServer(e, newest))
 	before := status(t, e, key).Status.CurrentPrimaryGeneration
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		changeSpec(t, e, key, "/spec/imageName", newest.Image)
 		serverUpgradeBlocked(t, e, key, api.ReasonBackupRequired)
 		changeSpec(t, e, key, "/spec/upgrade", api.UpgradeConfiguration{BackupBeforeUpgrade: new(false)})
@@ -219,7 +219,7 @@ func aRenewedCertificateLeavesThePositionUnchanged(t *testing.T, e *framework.En
 	renew(t, e, key, api.ServerTLSSecretName(name))
 	g.Eventually(certificate, "5m", "1s").ShouldNot(Equal(old), "the server uses its new certificate")
 	g.Expect(position()).To(Equal(before))
-	whileWritingInPeace(t, e, key, func() {})
+	whileWritingWithoutDivergence(t, e, key, func() {})
 }
 
 // The tag reveals no flavor, so admission accepts it. The restart stops at the replica.
@@ -238,14 +238,14 @@ func aMySQLImageDoesNotTouchMariaDBData(t *testing.T, e *framework.Environment, 
 
 	changeSpec(t, e, key, "/spec/imageName", neutral)
 	plugin(t, e, key, "restart", key.Name, "--yes")
-	g.Eventually(func() string { return told(status(t, e, key), api.ConditionReady) }, readyWithin, "200ms").Should(And(
+	g.Eventually(func() string { return conditionMessage(status(t, e, key), api.ConditionReady) }, readyWithin, "200ms").Should(And(
 		ContainSubstring(name), ContainSubstring("spec.imageName")))
-	t.Log(told(status(t, e, key), api.ConditionReady))
+	t.Log(conditionMessage(status(t, e, key), api.ConditionReady))
 	g.Expect(filesOn(t, e, claim)).To(And(ContainSubstring("/ibdata1"), Not(MatchRegexp(`auto\.cnf|mysql\.ibd|#innodb_redo|\.dblwr`))), "files of MySQL")
 	g.Expect(pod(t, e, key, c.Status.CurrentPrimary).UID).To(Equal(primaryPod), "the primary is not restarted")
 
 	changeSpec(t, e, key, "/spec/imageName", c.Spec.ImageName)
 	ready(t, e, key)
-	whileWritingInPeace(t, e, key, func() {})
+	whileWritingWithoutDivergence(t, e, key, func() {})
 	g.Expect(claimUID(t, e, key, name)).To(Equal(volume), "the replica runs on the same data")
 }

@@ -79,7 +79,7 @@ func TestMonitoringAndSidecars(t *testing.T) {
 	t.Run("a sidecar without an image", m.missingImage)
 }
 
-func TestANewClusterWithAMissingSidecarImageSaysSoAndCanBeCorrected(t *testing.T) {
+func TestMissingSidecarImageIsReportedAndCorrectable(t *testing.T) {
 	extended(featureOperations).require(t)
 	e, g, c := environment(t), NewWithT(t), newCluster("sidecar", 2)
 	c.Spec.MinReadySeconds, c.Spec.MaxStopDelay, c.Spec.EnableSwitchoverOnDrain = new(int32(0)), 60, new(false)
@@ -171,7 +171,7 @@ func (m monitoringCase) sidecarCrashes(t *testing.T) {
 // The slow query is still configured, so one is running most of the time.
 func (m monitoringCase) switchover(t *testing.T) {
 	g, former, next := NewWithT(t), status(t, m.e, m.key).Status.CurrentPrimary, replica(t, m.e, m.key)
-	gap := whileWritingInPeace(t, m.e, m.key, func() { plugin(t, m.e, m.key, "promote", m.key.Name, next, "--wait") })
+	gap := whileWritingWithoutDivergence(t, m.e, m.key, func() { plugin(t, m.e, m.key, "promote", m.key.Name, next, "--wait") })
 	t.Logf("writes stopped for %s", gap.Round(time.Millisecond))
 	m.setQueries(t, monitoringQueries)
 	g.Eventually(m.metrics(t, next), readyWithin, "1s").Should(ContainSubstring("cnmsql_custom_primary_v 1"))

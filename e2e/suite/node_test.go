@@ -77,7 +77,7 @@ func TestADrainedNodeLosesNothing(t *testing.T) {
 		must(t, err)
 	}
 	defer func() { uncordon(context.WithoutCancel(t.Context())) }()
-	gap := whileWritingInPeace(t, e, key, func() {
+	gap := whileWritingWithoutDivergence(t, e, key, func() {
 		_, err := e.Kubectl(t.Context(), "drain", drained.Spec.NodeName, "--ignore-daemonsets", "--delete-emptydir-data",
 			"--pod-selector", api.LabelCluster+"="+key.Name, "--timeout", "3m")
 		must(t, err)
@@ -111,7 +111,7 @@ func TestNodesDrainedAtOnceTakeTurns(t *testing.T) {
 	}
 	defer func() { must(t, errors.Join(uncordon(nodes[0]), uncordon(nodes[1]))) }()
 	together := watchEvictions(t, e, key)
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		drained := make(chan error)
 		for _, node := range nodes {
 			go func() {
@@ -216,7 +216,7 @@ func leadFrom(t *testing.T, e *framework.Environment, node string) {
 // A node is partitioned that has one Cluster's primary, another's replica, and the leading operator. The old primary
 // becomes read-only before another is writable, and follows it when the node returns. Readers are routed to the replica
 // only until the node is known to be lost.
-func TestANodeThatIsCutOffLosesNothingAndIsNotReadFrom(t *testing.T) {
+func TestPartitionedNodeLosesNothingAndIsNotRouted(t *testing.T) {
 	extended(featureFailover).require(t)
 	e, key := shared(t)
 	_, other := ofThree(t, second)

@@ -24,7 +24,7 @@ func killOperator(t *testing.T, e *framework.Environment) {
 
 // The next operator continues the work of a killed one. It becomes the leader when the old lease expires, and the
 // status is stale until then.
-func TestOperatorMayBeRestartedInTheMiddle(t *testing.T) {
+func TestOperatorRestartDuringOperations(t *testing.T) {
 	extended(featureOperator).require(t)
 	// Each case starts an operation. It returns a check for its completion if ready is not enough.
 	for name, begin := range map[string]func(*testing.T, *framework.Environment, client.ObjectKey) func(Gomega){
@@ -40,14 +40,14 @@ func TestOperatorMayBeRestartedInTheMiddle(t *testing.T) {
 		"of a restart": func(t *testing.T, e *framework.Environment, key client.ObjectKey) func(Gomega) {
 			before := podUIDs(t, e, key)
 			plugin(t, e, key, "restart", key.Name, "--yes")
-			NewWithT(t).Eventually(func() []string { return madeAgain(t, e, key, before) }, readyWithin, "100ms").ShouldNot(BeEmpty())
-			return func(g Gomega) { g.Expect(madeAgain(t, e, key, before)).To(HaveLen(len(before))) }
+			NewWithT(t).Eventually(func() []string { return recreatedPods(t, e, key, before) }, readyWithin, "100ms").ShouldNot(BeEmpty())
+			return func(g Gomega) { g.Expect(recreatedPods(t, e, key, before)).To(HaveLen(len(before))) }
 		},
 		"of nothing": func(*testing.T, *framework.Environment, client.ObjectKey) func(Gomega) { return nil },
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, key := shared(t)
-			while := whileWritingInPeace
+			while := whileWritingWithoutDivergence
 			if name == "of a failover" {
 				while = whileWriting
 			}
@@ -118,7 +118,7 @@ func TestAHibernatedClusterWakesWithItsPrimaryAndEverythingWritten(t *testing.T)
 }
 
 // While the operator is down, only changes of a spec are blocked.
-func TestWithoutTheOperatorOnlySpecificationsWait(t *testing.T) {
+func TestOperatorOutageBlocksOnlySpecChanges(t *testing.T) {
 	quick(featureOperator).require(t)
 	e, key := shared(t)
 	t.Cleanup(func() {
@@ -146,7 +146,7 @@ func TestWithoutTheOperatorOnlySpecificationsWait(t *testing.T) {
 
 // An operator that shuts down cleanly serves the webhook until its successor does. With two replicas, one always serves
 // it.
-func TestSpecificationsCanBeChangedWhileAnOperatorGivesWayToTheNext(t *testing.T) {
+func TestSpecsCanChangeDuringOperatorRollout(t *testing.T) {
 	extended(featureOperator).require(t)
 	e, key := shared(t)
 	t.Cleanup(func() {

@@ -258,7 +258,7 @@ func (p *passwordsCluster) ignoreUnusable(t *testing.T) {
 	good := p.password(t, api.BuiltinApp)
 	for _, bad := range []string{"", p.generate() + "\n"} {
 		p.write(t, api.BuiltinApp, bad)
-		NewWithT(t).Eventually(func() string { return told(status(t, p.e, p.key), api.ConditionCredentialsReady) }, "1m", "200ms").Should(HavePrefix(api.ReasonSecretIncomplete))
+		NewWithT(t).Eventually(func() string { return conditionMessage(status(t, p.e, p.key), api.ConditionCredentialsReady) }, "1m", "200ms").Should(HavePrefix(api.ReasonSecretIncomplete))
 		reportsCause(t, p.e, p.key, api.ConditionPasswordsApplied, api.ReasonPasswordNotApplied)
 		p.expectLogin(t, "app", good, true)
 		p.write(t, api.BuiltinApp, good)

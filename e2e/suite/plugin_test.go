@@ -57,7 +57,7 @@ func theRoleOfTheManualIsEnoughForThePlugin(t *testing.T, e *framework.Environme
 		}
 		if tc.args[0] == "promote" {
 			// The former primary must be replicating before it can be promoted again.
-			NewWithT(t).Eventually(func() []string { return silent(t, e, key) }, "60s", "200ms").Should(BeEmpty(), "instances that acknowledge nothing")
+			NewWithT(t).Eventually(func() []string { return notAcknowledging(t, e, key) }, "60s", "200ms").Should(BeEmpty(), "instances that acknowledge nothing")
 		}
 	}
 }

@@ -31,7 +31,7 @@ func commands(t *testing.T, page string) []string {
 }
 
 // A new user copies the quick start's commands verbatim into a terminal, in order, and answers their prompts.
-func quickStartRunsAsItStands(t *testing.T) {
+func quickStartRunsAsWritten(t *testing.T) {
 	onlyMySQL(t, "the quick start creates a MySQL Cluster")
 	e := environment(t)
 	g := NewWithT(t)

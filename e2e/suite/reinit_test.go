@@ -38,7 +38,7 @@ func asked(t *testing.T, e *framework.Environment, key client.ObjectKey, name, q
 
 // A replica with errant transactions is out of service and untouched until the user re-clones it. It is then a copy of
 // the primary with its old name, number and server_id, and no write is missing.
-func aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func divergedReplicaIsRecloned(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	before := status(t, e, key).Status
 	name, primary := replica(t, e, key), before.CurrentPrimary
 	volume, primarys := claimUID(t, e, key, name), claimUID(t, e, key, primary)
@@ -91,17 +91,17 @@ func aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.E
 }
 
 // Unreadable data does not repair itself. The status reports it once, and the primary is never what is reinitialized.
-func aReplicaWithDamagedDataIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func damagedReplicaIsRecloned(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	name, primary := replica(t, e, key), status(t, e, key).Status.CurrentPrimary
 	volume := claimUID(t, e, key, name)
 	_, err := e.Kubectl(t.Context(), "-n", key.Namespace, "exec", name, "-c", "mysql", "--", "sh", "-c", "cd /var/lib/mysql/data && "+expected().damage)
 	must(t, err)
 	must(t, e.KillServer(t.Context(), named(key, name)))
 	g := NewWithT(t)
-	g.Eventually(func() string { return told(status(t, e, key), api.ConditionReady) }, readyWithin, "200ms").Should(And(
+	g.Eventually(func() string { return conditionMessage(status(t, e, key), api.ConditionReady) }, readyWithin, "200ms").Should(And(
 		ContainSubstring(name+": the server does not start: "), ContainSubstring("ibdata1")))
 	comesToRest(t, e, key, 20*time.Second)
-	t.Log(told(status(t, e, key), api.ConditionReady))
+	t.Log(conditionMessage(status(t, e, key), api.ConditionReady))
 	_, err = e.Plugin(t.Context(), key.Namespace, "reinit", key.Name, primary, "--yes")
 	g.Expect(err).To(MatchError(ContainSubstring("promote another instance first")))
 	plugin(t, e, key, "reinit", key.Name, name, "--yes", "--wait")
@@ -113,7 +113,7 @@ func aReplicaWithDamagedDataIsMadeAnewWhenAPersonAsksForIt(t *testing.T, e *fram
 
 // A replica that was down for longer than the primary keeps its binary logs is distinguished from one that merely lags,
 // and its receiver is not retried.
-func aReplicaThatThePrimarysBinaryLogsNoLongerReachIsNamedAndMadeAnew(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func replicaBehindPurgeIsRecloned(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	name, primary := replica(t, e, key), status(t, e, key).Status.CurrentPrimary
 	volume, restarts := claimUID(t, e, key, name), pod(t, e, key, name).Status.ContainerStatuses[0].RestartCount
 	g := NewWithT(t)

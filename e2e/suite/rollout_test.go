@@ -24,13 +24,13 @@ func TestRolloutSwitchesOverOnce(t *testing.T) {
 	pods := podUIDs(t, e, key)
 	var plain, rolling time.Duration
 	t.Run("plain switchover", func(t *testing.T) {
-		plain = whileWritingInPeace(t, e, key, func() { plugin(t, e, key, "promote", key.Name, replica(t, e, key), "--wait") })
+		plain = whileWritingWithoutDivergence(t, e, key, func() { plugin(t, e, key, "promote", key.Name, replica(t, e, key), "--wait") })
 	})
 	g.Expect(podUIDs(t, e, key)).To(Equal(pods))
 
 	before := status(t, e, key).Status
 	t.Run("rollout", func(t *testing.T) {
-		rolling = whileWritingInPeace(t, e, key, func() {
+		rolling = whileWritingWithoutDivergence(t, e, key, func() {
 			// Any sooner, and kube-proxy would delay the switchover's change of routing behind that of the last replica.
 			patch(fmt.Sprintf(`{"spec":{"minReadySeconds":3,"env":[{"name":"ROLLOUT","value":"%d"}]}}`, time.Now().Unix()))(t, e, key)
 			rolloutReaches(t, e, key, api.RolloutComplete)
@@ -39,7 +39,7 @@ func TestRolloutSwitchesOverOnce(t *testing.T) {
 	after := status(t, e, key)
 	g.Expect(after.Status.CurrentPrimaryGeneration).To(Equal(before.CurrentPrimaryGeneration+1), "exactly one switchover")
 	g.Expect(primaryWhenStopped(pods[before.CurrentPrimary])).To(Equal(after.Status.CurrentPrimary), "the primary when the former one's Pod was deleted")
-	g.Expect(madeAgain(t, e, key, pods)).To(HaveLen(len(pods)))
+	g.Expect(recreatedPods(t, e, key, pods)).To(HaveLen(len(pods)))
 	rolloutIsOnAllPods(t, e, key)
 	t.Logf("longest write gap: %s in the rollout, %s in a plain switchover; ratio %.2f", rolling, plain, rolling.Seconds()/plain.Seconds())
 }
@@ -83,7 +83,7 @@ func rolloutOfALiveParameter(t *testing.T, e *framework.Environment, key client.
 		t.Cleanup(func() { _ = session.Close() })
 		pings = append(pings, func() error { return session.PingContext(ctx) })
 	}
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		patch(`{"spec":{"mysql":{"parameters":{"wait_timeout":"12345"}}}}`)(t, e, key)
 		rolloutReaches(t, e, key, api.RolloutComplete)
 	})
@@ -102,7 +102,7 @@ func rolloutOfBadInput(t *testing.T, e *framework.Environment, key client.Object
 	g := NewWithT(t)
 	pods, servers := podUIDs(t, e, key), rolloutServerPIDs(t, e, key)
 	evicted := replica(t, e, key)
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		patch(`{"spec":{"mysql":{"parameters":{"no_such_variable":"1"}}}}`)(t, e, key)
 		g.Expect(rolloutReaches(t, e, key, api.RolloutHalted).Message).To(ContainSubstring("no_such_variable"))
 
@@ -120,13 +120,13 @@ func rolloutOfBadInput(t *testing.T, e *framework.Environment, key client.Object
 
 		t.Log("deleting a Pod, which must come back with the stable image")
 		must(t, e.Client.Delete(t.Context(), pod(t, e, key, evicted)))
-		g.Eventually(func() []string { return madeAgain(t, e, key, pods) }, readyWithin, "200ms").Should(Equal([]string{evicted}))
+		g.Eventually(func() []string { return recreatedPods(t, e, key, pods) }, readyWithin, "200ms").Should(Equal([]string{evicted}))
 		g.Expect(pod(t, e, key, evicted).Spec.Containers[0].Image).To(Equal(tested.Image))
 
 		patch(`{"spec":{"imagePullPolicy":"IfNotPresent","imageName":"`+tested.Image+`"}}`)(t, e, key)
 		rolloutReaches(t, e, key, api.RolloutComplete)
 	})
-	g.Expect(madeAgain(t, e, key, pods)).To(Equal([]string{evicted}))
+	g.Expect(recreatedPods(t, e, key, pods)).To(Equal([]string{evicted}))
 	rolloutLeavesNoTrial(t, e, key)
 }
 
@@ -135,14 +135,14 @@ func rolloutOfAValueThatFailsAtStart(t *testing.T, e *framework.Environment, key
 	g, bad := NewWithT(t), expected().failsAtStart
 	serverError, _, _ := strings.Cut(bad.pattern, "; ") // without the remedy
 	before, pods := status(t, e, key).Status, podUIDs(t, e, key)
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		// The variable needs a new Pod, so that no server can reject the value beforehand.
 		patch(`{"spec":{"env":[{"name":"ROLLOUT","value":"bad"}],"mysql":{"parameters":{"`+bad.parameter+`":"`+bad.value+`"}}}}`)(t, e, key)
 		g.Expect(rolloutReaches(t, e, key, api.RolloutHalted).Message).To(MatchRegexp(serverError))
 		reportsCause(t, e, key, api.ConditionUpToDate, api.ReasonRolloutHalted)
 		g.Eventually(func() string { return events(t, e, key) }, readyWithin, "500ms").Should(ContainSubstring(api.EventInstanceRestored))
 	})
-	touched, restored := madeAgain(t, e, key, pods), podUIDs(t, e, key)
+	touched, restored := recreatedPods(t, e, key, pods), podUIDs(t, e, key)
 	g.Expect(touched).To(And(HaveLen(1), Not(ContainElement(before.CurrentPrimary))))
 	g.Expect(operatorMetrics(t, e)).To(ContainSubstring(`cnmsql_rollout_state{cluster="%s",namespace="%s",state="Halted"} 1`, key.Name, key.Namespace))
 
@@ -157,11 +157,11 @@ func rolloutOfAValueThatFailsAtStart(t *testing.T, e *framework.Environment, key
 func rolloutUnderSupervision(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	before, pods := status(t, e, key).Status, podUIDs(t, e, key)
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		patch(`{"spec":{"primaryUpdateStrategy":"supervised","imageName":"docker.io/library/`+tested.Image+`"}}`)(t, e, key)
 		g.Expect(rolloutReaches(t, e, key, api.RolloutWaitingForUser).Version).NotTo(BeEmpty(), "the trial's result")
 		g.Eventually(func() api.Phase { return status(t, e, key).Status.Phase }, readyWithin, "200ms").Should(Equal(api.PhaseWaitingForUser))
-		g.Consistently(func() []string { return madeAgain(t, e, key, pods) }, "3s", "500ms").Should(And(HaveLen(2), Not(ContainElement(before.CurrentPrimary))))
+		g.Consistently(func() []string { return recreatedPods(t, e, key, pods) }, "3s", "500ms").Should(And(HaveLen(2), Not(ContainElement(before.CurrentPrimary))))
 		g.Expect(status(t, e, key).Status.CurrentPrimary).To(Equal(before.CurrentPrimary))
 
 		plugin(t, e, key, "promote", key.Name, replica(t, e, key), "--wait")
@@ -175,14 +175,14 @@ func rolloutUnderSupervision(t *testing.T, e *framework.Environment, key client.
 func rolloutByRestart(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	before, pods := status(t, e, key).Status, podUIDs(t, e, key)
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		patch(`{"spec":{"primaryUpdateStrategy":"unsupervised","primaryUpdateMethod":"restart","env":[{"name":"ROLLOUT","value":"restart"}]}}`)(t, e, key)
 		rolloutReaches(t, e, key, api.RolloutComplete)
 	})
 	after := status(t, e, key).Status
 	g.Expect(after.CurrentPrimary).To(Equal(before.CurrentPrimary))
 	g.Expect(after.CurrentPrimaryGeneration).To(Equal(before.CurrentPrimaryGeneration), "no switchover and no failover")
-	g.Expect(madeAgain(t, e, key, pods)).To(HaveLen(len(pods)))
+	g.Expect(recreatedPods(t, e, key, pods)).To(HaveLen(len(pods)))
 	rolloutIsOnAllPods(t, e, key)
 }
 

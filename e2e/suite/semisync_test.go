@@ -34,8 +34,8 @@ func awaitsMost(t *testing.T, e *framework.Environment, key client.ObjectKey) (e
 	return effective
 }
 
-// silent returns the replicas that do not acknowledge the primary's commits.
-func silent(t *testing.T, e *framework.Environment, key client.ObjectKey) []string {
+// notAcknowledging returns the replicas that do not acknowledge the primary's commits.
+func notAcknowledging(t *testing.T, e *framework.Environment, key client.ObjectKey) []string {
 	t.Helper()
 	now := status(t, e, key).Status
 	return slices.DeleteFunc(slices.Clone(now.InstanceNames), func(name string) bool {
@@ -58,7 +58,7 @@ func commitsWaitForAsManyReplicasAsThereAre(t *testing.T, e *framework.Environme
 		// The count drops before the replica's server stops, so no commit waits for it.
 		g.Eventually(effective, "20s", "20ms").Should(BeEquivalentTo(1))
 		t.Logf("lowered %s after the fence was asked for", time.Since(asked).Round(time.Millisecond))
-		g.Eventually(func() string { return told(status(t, e, key), api.ConditionSemiSyncReady) }, readyWithin, "100ms").Should(HavePrefix(api.ReasonSemiSyncLowered + ": "))
+		g.Eventually(func() string { return conditionMessage(status(t, e, key), api.ConditionSemiSyncReady) }, readyWithin, "100ms").Should(HavePrefix(api.ReasonSemiSyncLowered + ": "))
 		plugin(t, e, key, "fence", "off", key.Name, name)
 		ready(t, e, key)
 		g.Eventually(effective, readyWithin, "100ms").Should(Equal(mostAcks()))
@@ -85,7 +85,7 @@ func withRequiredDurabilityCommitsWaitForAll(t *testing.T, e *framework.Environm
 			for _, name := range group {
 				plugin(t, e, key, "fence", "on", key.Name, name, "--wait", "--yes")
 			}
-			g.Eventually(func() string { return told(status(t, e, key), api.ConditionSemiSyncReady) }, readyWithin, "100ms").Should(HavePrefix(api.ReasonSemiSyncStalled + ": "))
+			g.Eventually(func() string { return conditionMessage(status(t, e, key), api.ConditionSemiSyncReady) }, readyWithin, "100ms").Should(HavePrefix(api.ReasonSemiSyncStalled + ": "))
 			g.Consistently(effective, "3s", "100ms").Should(Equal(mostAcks()), "fenced: %s", group)
 			for _, name := range group {
 				plugin(t, e, key, "fence", "off", key.Name, name, "--wait")
@@ -103,7 +103,7 @@ func withRequiredDurabilityCommitsWaitForAll(t *testing.T, e *framework.Environm
 // Ackers are lost one after another in three ways. Their servers are killed, which their managers report at once. They
 // hang, which nothing reports. One is partitioned from the primary while the operator reaches both. Commits are not
 // blocked by any of these.
-func TestAReplicaThatIsLostHoldsUpNoCommitForLong(t *testing.T) {
+func TestLostReplicaBlocksCommitsOnlyBriefly(t *testing.T) {
 	extended(featureFailover).require(t)
 	e, key := shared(t)
 	c := status(t, e, key)

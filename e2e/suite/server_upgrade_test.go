@@ -101,12 +101,12 @@ func serverUpgradeIsBlockedThenReverted(t *testing.T, e *framework.Environment, 
 	g.Expect(serverUpgradeBlocked(t, e, key, api.ReasonBackupRequired)).To(ContainSubstring("configure spec.backup"))
 	g.Expect(podUIDs(t, e, key)).To(Equal(pods), "a blocked upgrade touches no instance")
 
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		changeSpec(t, e, key, "/spec/backup", api.BackupConfiguration{Store: newBucket(t, namespace, "series").Store()})
 		plugin(t, e, key, "backup", key.Name, "--wait")
 		rolloutReaches(t, e, key, api.RolloutWaitingForUser)
 		g.Expect(asked(t, e, key, name, "SELECT VERSION()")).To(HavePrefix("8.4."))
-		g.Eventually(func() []string { return silent(t, e, key) }, "2m", "200ms").Should(BeEmpty(), "a replica of 8.4 acknowledges the commits of 8.0")
+		g.Eventually(func() []string { return notAcknowledging(t, e, key) }, "2m", "200ms").Should(BeEmpty(), "a replica of 8.4 acknowledges the commits of 8.0")
 		t.Log("a backup of the upgraded replica runs its image")
 		plugin(t, e, key, "backup", key.Name, "--name", "mixed", "--wait")
 
@@ -114,7 +114,7 @@ func serverUpgradeIsBlockedThenReverted(t *testing.T, e *framework.Environment, 
 		g.Expect(serverUpgradeBlocked(t, e, key, api.ReasonUnsupportedUpgrade)).To(ContainSubstring("kubectl cnmsql reinit " + key.Name))
 		for _, upgraded := range status(t, e, key).Status.InstanceNames {
 			if upgraded != primary {
-				g.Eventually(func() []string { return silent(t, e, key) }, "2m", "200ms").Should(BeEmpty(), "replicas that do not acknowledge")
+				g.Eventually(func() []string { return notAcknowledging(t, e, key) }, "2m", "200ms").Should(BeEmpty(), "replicas that do not acknowledge")
 				plugin(t, e, key, "reinit", key.Name, upgraded, "--yes", "--wait")
 			}
 		}
@@ -126,7 +126,7 @@ func serverUpgradeIsBlockedThenReverted(t *testing.T, e *framework.Environment, 
 func serverUpgradeByName(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	before := status(t, e, key).Status.CurrentPrimaryGeneration
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		// A change of series uses a switchover, whatever the method.
 		patch(`{"spec":{"imageName":"mysql:8.4","primaryUpdateStrategy":"unsupervised","primaryUpdateMethod":"restart"}}`)(t, e, key)
 		g.Expect(serverUpgradeBlocked(t, e, key, api.ReasonBackupRequired)).To(ContainSubstring("kubectl cnmsql backup "+key.Name), "earlier backups do not count")
@@ -140,7 +140,7 @@ func serverUpgradeByName(t *testing.T, e *framework.Environment, key client.Obje
 func serverUpgradeWithABadCatalog(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	pods := podUIDs(t, e, key)
-	problem := func() string { return told(status(t, e, key), api.ConditionSpecValid) }
+	problem := func() string { return conditionMessage(status(t, e, key), api.ConditionSpecValid) }
 	patch(fmt.Sprintf(`{"spec":{"imageCatalogRef":{"kind":"ImageCatalog","name":%q,"series":"8.4"}}}`, key.Name))(t, e, key)
 	g.Eventually(problem, "2m", "200ms").Should(ContainSubstring("ImageCatalog series does not exist"))
 	g.Expect(status(t, e, key)).To(And(HaveField("Spec.ImageName", ""), HaveField("Status.Image", "mysql:8.4")))
@@ -161,7 +161,7 @@ func serverUpgradeByCatalog(t *testing.T, e *framework.Environment, key client.O
 	g := NewWithT(t)
 	before := status(t, e, key).Status.CurrentPrimaryGeneration
 	changeSpec(t, e, key, "/spec/upgrade", api.UpgradeConfiguration{BackupBeforeUpgrade: new(false)})
-	whileWritingInPeace(t, e, key, func() { plugin(t, e, key, "upgrade", key.Name, "--series", "9.7", "--yes", "--wait") })
+	whileWritingWithoutDivergence(t, e, key, func() { plugin(t, e, key, "upgrade", key.Name, "--series", "9.7", "--yes", "--wait") })
 	g.Expect(status(t, e, key).Status).To(And(HaveField("Image", framework.ServerImage), HaveField("CurrentPrimaryGeneration", before+1)))
 	g.Expect(tryPatch(t, e, key, `{"spec":{"imageCatalogRef":{"series":"8.4"}}}`)).To(MatchError(ContainSubstring("spec.imageCatalogRef.series")))
 

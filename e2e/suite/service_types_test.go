@@ -161,7 +161,7 @@ func TestAServiceGoesThroughAllTypesAndKeepsWhatOthersWrote(t *testing.T) {
 	if int(lb.Spec.HealthCheckNodePort) == another {
 		another--
 	}
-	trouble := func() string { return told(status(t, e, key), api.ConditionServicesReady) }
+	trouble := func() string { return conditionMessage(status(t, e, key), api.ConditionServicesReady) }
 	s.user(fmt.Sprintf(`{"healthCheckNodePort":%d,`, another) + balancer + `["10.1.0.0/16"]}`)
 	s.Eventually(trouble, "10s", "50ms").Should(And(HavePrefix(api.ReasonApplyFailed), ContainSubstring("spec.healthCheckNodePort"), ContainSubstring("revert the named field")))
 	s.user(`{` + balancer + `["10.1.0.0/16"]}`)

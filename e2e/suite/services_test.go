@@ -19,7 +19,7 @@ func endpoints(t *testing.T, e *framework.Environment, service client.ObjectKey)
 	return names
 }
 
-func TestServicesLeadToTheirRoles(t *testing.T) {
+func TestServicesRouteByRole(t *testing.T) {
 	quick(featureCluster).require(t)
 	e, key := shared(t)
 	c := status(t, e, key)
@@ -32,7 +32,7 @@ func TestServicesLeadToTheirRoles(t *testing.T) {
 	}
 }
 
-func servicesAreAddedDisabledAndTakenBack(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func servicesAreAddedDisabledAndReverted(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	c := status(t, e, key)
 	managed := func(content string) { patch(`{"spec":{"managed":`+content+`}}`)(t, e, key) }

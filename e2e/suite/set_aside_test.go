@@ -63,11 +63,11 @@ func TestOnClustersOfTheirOwn(t *testing.T) {
 	aside("Recoverable heals after a reset and a replaced key", extended(featureBackup).of(recoverableHealsAfterAResetAndAReplacedKey))
 	aside("a volume store serves backups from schedule to deletion", extended(featureBackup).of(aVolumeStoreServesBackupsFromScheduleToDeletion))
 	aside("what is wrong is named and corrected", extended(featureCluster).of(correctedStepByStep))
-	aside("the quick start runs as written", extended(featureOperator).of(quickStartRunsAsItStands))
+	aside("the quick start runs as written", extended(featureOperator).of(quickStartRunsAsWritten))
 	aside("certificates change under writes", extended(featureSecurity).of(certificatesChangeUnderWrites))
-	aside("a storage class without a provisioner is reported", extended(featureCluster).of(storageClassThatNobodyServesIsNamed))
+	aside("a storage class without a provisioner is reported", extended(featureCluster).of(missingProvisionerIsReported))
 	aside("the webhooks' certificate is renewed unnoticed", extended(featureSecurity).of(theWebhooksCertificateIsRenewedUnnoticed))
-	aside("a Cluster that is deleted and recreated at once is a new one", extended(featureCluster).of(aClusterThatIsDeletedAndMadeAgainAtOnceIsANewOne))
+	aside("a Cluster that is deleted and recreated at once is a new one", extended(featureCluster).of(recreatedClusterIsNew))
 }
 
 // disturbance is a test on a Cluster of three that is Ready before and after.
@@ -80,15 +80,15 @@ type disturbance struct {
 func onTheSharedCluster(t *testing.T) {
 	inTurn(t, first, []disturbance{
 		{"a write through rw is read through ro", aWriteThroughRWIsReadThroughRO, quick(featureCluster)},
-		{"Services are added, disabled and reverted", servicesAreAddedDisabledAndTakenBack, quick(featureCluster)},
+		{"Services are added, disabled and reverted", servicesAreAddedDisabledAndReverted, quick(featureCluster)},
 		{"the Role of the manual is enough for the plugin", theRoleOfTheManualIsEnoughForThePlugin, quick(featureSecurity)},
-		{"a client that writes to the former primary is disconnected", aClientThatWritesToTheFormerPrimaryIsSentAway, extended(featureFailover)},
+		{"a client that writes to the former primary is disconnected", writerOnFormerPrimaryIsDisconnected, extended(featureFailover)},
 		{"a switchover waits for a lagging replica", aSwitchoverWaitsForALaggingReplica, extended(featureFailover)},
 		{"a fenced primary fails over and keeps its Pod", aFencedPrimaryFailsOverAndKeepsItsPod, extended(featureMaintenance)},
 		{"fences of all instances lose nothing", fencesOfAllInstancesLoseNothing, extended(featureMaintenance)},
-		{"a replica that needs purged binary logs is reported and re-cloned", aReplicaThatThePrimarysBinaryLogsNoLongerReachIsNamedAndMadeAnew, extended(featureMaintenance)},
+		{"a replica that needs purged binary logs is reported and re-cloned", replicaBehindPurgeIsRecloned, extended(featureMaintenance)},
 		{"a killed manager of the primary loses nothing", killedManagerOfThePrimaryLosesNothing, extended(featureFailover)},
-		{"a killed server of a replica affects no client", killedServerOfAReplicaDisturbsNobody, extended(featureFailover)},
+		{"a killed server of a replica affects no client", killedReplicaAffectsNoClient, extended(featureFailover)},
 		{"all Pods deleted at once come back with everything", allPodsDeletedAtOnceComeBackWithEverything, extended(featureFailover)},
 		// This has a time limit, so it runs last, when the machine is quieter.
 		{"a hung server of the primary is replaced and loses nothing", hungServerOfThePrimaryIsReplacedAndLosesNothing, quick(featureFailover)},
@@ -98,12 +98,12 @@ func onTheSharedCluster(t *testing.T) {
 func onTheSecondCluster(t *testing.T) {
 	inTurn(t, second, []disturbance{
 		{"it shrinks and grows under writes", itShrinksAndGrowsUnderWrites, extended(featureCluster)},
-		{"a restart waits for a spec that servers can start with", aRestartWaitsForASpecificationThatServersStartWith, extended(featureMaintenance)},
+		{"a restart waits for a spec that servers can start with", restartWaitsForValidSpec, extended(featureMaintenance)},
 		{"a fenced replica is out of service until the fence ends", aFencedReplicaIsOutOfServiceUntilTheFenceEnds, extended(featureMaintenance)},
-		{"a replica beyond the lag limit is not routed until it has caught up", aReplicaBehindTheBoundIsNotReadFromUntilItHasCaughtUp, extended(featureCluster)},
+		{"a replica beyond the lag limit is not routed until it has caught up", laggingReplicaIsNotRouted, extended(featureCluster)},
 		{"commits wait for as many replicas as there are", commitsWaitForAsManyReplicasAsThereAre, extended(featureFailover)},
 		{"with required durability commits wait for all", withRequiredDurabilityCommitsWaitForAll, extended(featureFailover)},
-		{"a diverged replica is re-cloned on request", aDivergedReplicaIsMadeAnewWhenAPersonAsksForIt, extended(featureMaintenance)},
+		{"a diverged replica is re-cloned on request", divergedReplicaIsRecloned, extended(featureMaintenance)},
 		{"a Pod of the primary that is deleted at once loses nothing", podOfThePrimaryDeletedAtOnceLosesNothing, extended(featureFailover)},
 		{"a primary that loses its volume is replaced and comes back as a replica", primaryThatLosesItsVolumeIsReplacedAndComesBackAsAReplica, extended(featureFailover)},
 	})
@@ -113,13 +113,13 @@ func onTheSecondCluster(t *testing.T) {
 // previous one leaves.
 func onAClusterOfTwo(t *testing.T) {
 	all := slices.DeleteFunc([]disturbance{
-		{"an application that writes from the start does not block the bootstrap", earlyApplicationHoldsNothingUp, quick(featureCluster)},
-		{"waiting commits do not block the re-clone of the only replica", theOnlyReplicaIsMadeAnewUnderWrites, extended(featureMaintenance)},
-		{"a primary that restarts in place has its replica back at once", aPrimaryThatIsStartedAgainInPlaceHasItsReplicaBackAtOnce, extended(featureFailover)},
-		{"a replica with damaged data is reported, left alone, and re-cloned on request", aReplicaWithDamagedDataIsMadeAnewWhenAPersonAsksForIt, extended(featureMaintenance)},
-		{"a restart switches over before it deletes the primary's Pod", aRestartMovesTheRoleBeforeItTakesThePrimarysPod, quick(featureMaintenance)},
-		{"a partitioned primary stops before another starts", aPrimaryThatIsCutOffStopsBeforeAnotherBegins, extended(featureFailover)},
-		{"an accepted loss allows the failover", aLossThatAPersonAcceptsIsFollowed, extended(featureFailover)},
+		{"an application that writes from the start does not block the bootstrap", earlyWritesDoNotBlockBootstrap, quick(featureCluster)},
+		{"waiting commits do not block the re-clone of the only replica", onlyReplicaIsReclonedUnderWrites, extended(featureMaintenance)},
+		{"a primary that restarts in place has its replica back at once", replicaReconnectsAfterPrimaryRestart, extended(featureFailover)},
+		{"a replica with damaged data is reported, left alone, and re-cloned on request", damagedReplicaIsRecloned, extended(featureMaintenance)},
+		{"a restart switches over before it deletes the primary's Pod", restartSwitchesOverFirst, quick(featureMaintenance)},
+		{"a partitioned primary stops before another starts", partitionedPrimaryStopsFirst, extended(featureFailover)},
+		{"an accepted loss allows the failover", acceptedLossAllowsFailover, extended(featureFailover)},
 	}, func(d disturbance) bool { return !d.tier.selected() })
 	if len(all) == 0 {
 		t.Skip("no test on this Cluster is selected")

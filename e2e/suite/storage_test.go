@@ -37,7 +37,7 @@ func TestVolumesGrow(t *testing.T) {
 
 func storageGrowsOnline(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g, pods, instances := NewWithT(t), storagePods(t, e, key), status(t, e, key).Status.InstanceNames
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		changeSpec(t, e, key, "/spec/storage/size", "2Gi")
 		g.Eventually(func() []string { return status(t, e, key).Status.ResizingPVC }, readyWithin, "200ms").Should(Equal(instances))
 		for _, name := range instances {
@@ -54,7 +54,7 @@ func storageGrowsOnline(t *testing.T, e *framework.Environment, key client.Objec
 func storageGrowsOffline(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g, before := NewWithT(t), status(t, e, key).Status
 	order := []string{replica(t, e, key), before.CurrentPrimary}
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		must(t, tryPatch(t, e, key, `{"spec":{"storage":{"size":"3Gi","resizeInUseVolumes":false}}}`))
 		for _, name := range order {
 			stopped := func() bool { return storagePods(t, e, key)[name] == "" }
@@ -74,7 +74,7 @@ func storageGrowsOffline(t *testing.T, e *framework.Environment, key client.Obje
 
 func storageGrowthIsRefused(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g, pods := NewWithT(t), storagePods(t, e, key)
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		changeSpec(t, e, key, "/spec/binlogStorage/size", "2Gi")
 		refused := storageAwaitReason(t, e, key, api.ConditionVolumesReady, api.ReasonResizeRefused)
 		g.Expect(refused.Status).To(Equal(metav1.ConditionFalse))
@@ -101,7 +101,7 @@ func TestVolumesAreAdopted(t *testing.T) {
 	key := create(t, e, c)
 	ready(t, e, key)
 	// The primary is not the first instance, and the history has two authors.
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		plugin(t, e, key, "promote", key.Name, key.Name+"-2")
 		_, err := e.AwaitPrimary(t.Context(), key, key.Name+"-1", readyWithin)
 		must(t, err)
@@ -194,7 +194,7 @@ func storageAcrossDeletion(t *testing.T, e *framework.Environment, key client.Ob
 	g.Expect(c.Status.CurrentPrimary).To(Equal(former.Status.CurrentPrimary))
 	g.Expect(c.Status.InstanceNames).To(Equal(former.Status.InstanceNames))
 	g.Expect(password() == before).To(BeTrue(), "the application's password changed")
-	whileWritingInPeace(t, e, key, func() {})
+	whileWritingWithoutDivergence(t, e, key, func() {})
 	db, err = e.Database(ctx, key)
 	must(t, err)
 	for _, name := range c.Status.InstanceNames {

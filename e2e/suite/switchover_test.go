@@ -14,7 +14,7 @@ import (
 )
 
 // The API server refuses a target that does not exist, and the plugin does not even send the request.
-func TestSwitchoverToNobodyIsRefused(t *testing.T) {
+func TestSwitchoverToUnknownInstanceIsRefused(t *testing.T) {
 	quick(featureFailover).require(t)
 	e, key := shared(t)
 	before := status(t, e, key)
@@ -29,10 +29,10 @@ func TestSwitchoverToNobodyIsRefused(t *testing.T) {
 
 // A node with stale routes sends a client to the former primary once that admits readers again. Here the client
 // connects to it by name.
-func aClientThatWritesToTheFormerPrimaryIsSentAway(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func writerOnFormerPrimaryIsDisconnected(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g, ctx := NewWithT(t), t.Context()
 	former := status(t, e, key).Status.CurrentPrimary
-	whileWritingInPeace(t, e, key, func() { plugin(t, e, key, "promote", key.Name, replica(t, e, key), "--wait") })
+	whileWritingWithoutDivergence(t, e, key, func() { plugin(t, e, key, "promote", key.Name, replica(t, e, key), "--wait") })
 	db, err := e.Database(ctx, key)
 	must(t, err)
 	db.Patience = time.Minute // so that a slow response does not end the session
@@ -59,7 +59,7 @@ func aClientThatWritesToTheFormerPrimaryIsSentAway(t *testing.T, e *framework.En
 func aSwitchoverWaitsForALaggingReplica(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g, before, late := NewWithT(t), status(t, e, key).Status, replica(t, e, key)
 	current := func() api.ClusterStatus { return status(t, e, key).Status }
-	whileWritingInPeace(t, e, key, func() {
+	whileWritingWithoutDivergence(t, e, key, func() {
 		resume := sync.OnceValue(blockApplier(t, e, key, late))
 		defer resume()
 		g.Eventually(current, readyWithin, "1s").Should(HaveField("ReplicationLagByInstance", HaveKeyWithValue(late, BeNumerically(">=", 5000))))

@@ -44,7 +44,7 @@ func TestUpgradeFromTheOldestRelease(t *testing.T) {
 	must(t, installCheckout(ctx, e))
 	// Only the new operator sets this condition, so it is now the leader.
 	becomesTrue(t, e, key, api.ConditionVolumesReady)
-	g.Eventually(func() string { return told(status(t, e, key), api.ConditionUpToDate) }, "2m", "200ms").Should(HavePrefix(api.ReasonPodsOutdated))
+	g.Eventually(func() string { return conditionMessage(status(t, e, key), api.ConditionUpToDate) }, "2m", "200ms").Should(HavePrefix(api.ReasonPodsOutdated))
 	g.Consistently(func() map[string]string { return managerImages(t, e, key) }, "10s", "500ms").Should(And(HaveLen(3), HaveEach(oldImage)))
 	ready(t, e, key)
 	writeMore(t, w)
@@ -62,10 +62,10 @@ func TestUpgradeFromTheOldestRelease(t *testing.T) {
 	for name := range pods {
 		g.Eventually(func() string { return pod(t, e, key, name).Annotations[api.AnnotationRevision] }, "1m", "200ms").Should(Equal(target), name)
 	}
-	g.Consistently(func() []string { return madeAgain(t, e, key, pods) }, "5s", "500ms").Should(BeEmpty())
+	g.Consistently(func() []string { return recreatedPods(t, e, key, pods) }, "5s", "500ms").Should(BeEmpty())
 	g.Expect(rolloutServerPIDs(t, e, key)).To(Equal(servers))
 	g.Expect(status(t, e, key).Status.Rollout.State).To(Equal(api.RolloutComplete))
-	g.Expect(told(status(t, e, key), api.ConditionUpToDate)).To(HavePrefix(api.ReasonPodsOutdated))
+	g.Expect(conditionMessage(status(t, e, key), api.ConditionUpToDate)).To(HavePrefix(api.ReasonPodsOutdated))
 	keepsRootPassword()
 
 	t.Log("failing over with the old instance managers")

@@ -46,7 +46,7 @@ func loseVolume(t *testing.T, e *framework.Environment, instance client.ObjectKe
 
 // A Cluster's only replica loses its volume under writes. The commits that wait for it would block its re-clone for an
 // hour.
-func theOnlyReplicaIsMadeAnewUnderWrites(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+func onlyReplicaIsReclonedUnderWrites(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	before := status(t, e, key).Status
 	whileWriting(t, e, key, func() {

@@ -19,9 +19,9 @@ func whileWriting(t *testing.T, e *framework.Environment, key client.ObjectKey, 
 	return writeUntil(t, e, key, e.AwaitHealed, do)
 }
 
-// whileWritingInPeace is whileWriting for operations that change the primary only by switchover. No instance may
+// whileWritingWithoutDivergence is whileWriting for operations that change the primary only by switchover. No instance may
 // diverge.
-func whileWritingInPeace(t *testing.T, e *framework.Environment, key client.ObjectKey, do func()) time.Duration {
+func whileWritingWithoutDivergence(t *testing.T, e *framework.Environment, key client.ObjectKey, do func()) time.Duration {
 	t.Helper()
 	return writeUntil(t, e, key, e.AwaitUnharmed, do)
 }

@@ -100,7 +100,7 @@ func expectLines(t testing.TB, body string, lines ...string) {
 	}
 }
 
-func TestAServerThatCannotBeAskedCostsOnlyItsOwnMetrics(t *testing.T) {
+func TestUnreachableServerLosesOnlyItsOwnMetrics(t *testing.T) {
 	for name, f := range map[string]*fakeServer{
 		"one that is not there":    {err: errors.New("no such file")},
 		"one that does not answer": {hangs: true},
@@ -114,7 +114,7 @@ func TestAServerThatCannotBeAskedCostsOnlyItsOwnMetrics(t *testing.T) {
 	}
 }
 
-func TestTheHeartbeatIsReadOnlyWhereThereIsOne(t *testing.T) {
+func TestHeartbeatIsScrapedOnlyIfEnabled(t *testing.T) {
 	for _, is := range []bool{true, false} {
 		f := &fakeServer{rows: map[string][][]string{"SHOW GLOBAL STATUS": {{"Threads_running", "3"}}}}
 		body := scrape(t, endpoint(exporter.New(exporter.Options{Server: f, Heartbeat: func() bool { return is }, Log: logr.Discard()})))
@@ -138,7 +138,7 @@ func TestTheHeartbeatIsThatOfTheLatestPrimary(t *testing.T) {
 }
 
 // Variables are most of the server's output, and change only when the user or the manager sets them.
-func TestVariablesAreAskedForOnceAMinuteAndAnewWhenTheServerIsConfiguredOtherwise(t *testing.T) {
+func TestVariablesAreRereadEachMinuteAndOnReconfiguration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const line = "mysql_global_variables_max_connections 100"
 		f := &fakeServer{rows: map[string][][]string{"SHOW GLOBAL VARIABLES": {{"max_connections", "100"}}}}
@@ -166,7 +166,7 @@ func TestVariablesAreAskedForOnceAMinuteAndAnewWhenTheServerIsConfiguredOtherwis
 
 // Otherwise a server that hangs for an hour would have a hundred waiting sessions, and no connection left for the
 // manager.
-func TestNoScrapeBeginsWhileThereIsSomethingLeftOfTheLast(t *testing.T) {
+func TestNoScrapeStartsWhileOldSessionsRemain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeServer{hangs: true, left: 1}
 		h := serve(f, logr.Discard())
@@ -190,7 +190,7 @@ func TestNoScrapeBeginsWhileThereIsSomethingLeftOfTheLast(t *testing.T) {
 	})
 }
 
-func TestByDefaultTheLogSaysNothing(t *testing.T) {
+func TestNothingIsLoggedByDefault(t *testing.T) {
 	for verbosity, says := range []bool{false, true} {
 		var b bytes.Buffer
 		log := funcr.New(func(prefix, args string) { fmt.Fprintln(&b, prefix, args) }, funcr.Options{Verbosity: verbosity})

@@ -66,16 +66,16 @@ func pair(t testing.TB) (primary, replica *mysqltest.Server) {
 			return 0, err
 		}
 		return m.SemiSync.Clients, nil
-	}).WithTimeout(patience).Should(gomega.Equal(1))
+	}).WithTimeout(waitTimeout).Should(gomega.Equal(1))
 	if !primary.SQL.Dialect().Stamps {
 		return primary, replica
 	}
 	must(t, primary.SQL.Stamp(t.Context(), 1))
-	eventually(func() ([]mysql.Stamp, error) { return replica.SQL.Stamps(t.Context()) }).WithTimeout(patience).Should(gomega.HaveLen(1))
+	eventually(func() ([]mysql.Stamp, error) { return replica.SQL.Stamps(t.Context()) }).WithTimeout(waitTimeout).Should(gomega.HaveLen(1))
 	return primary, replica
 }
 
-const patience = 60 * time.Second
+const waitTimeout = 60 * time.Second
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -84,7 +84,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func TestTheNamesAreThoseThatDashboardsKnow(t *testing.T) {
+func TestMetricNamesMatchDashboards(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "list of names")
 	primary, replica := pair(t)
 	endpoints := []http.Handler{of(primary, exporter.Options{}), of(replica, exporter.Options{})}
@@ -108,7 +108,7 @@ func TestTheNamesAreThoseThatDashboardsKnow(t *testing.T) {
 	raw, err := os.ReadFile(namesFile)
 	must(t, err)
 	// Some appear only once replication has begun.
-	gomega.NewWithT(t).Eventually(read).WithTimeout(patience).WithPolling(100*time.Millisecond).
+	gomega.NewWithT(t).Eventually(read).WithTimeout(waitTimeout).WithPolling(100*time.Millisecond).
 		Should(gomega.Equal(strings.Fields(string(raw))), "%s is not what the server gives: go test ./instance/exporter -update", namesFile)
 	theSeriesAreThoseOfMysqldExporter(t, primary, replica)
 
@@ -120,12 +120,12 @@ func TestTheNamesAreThoseThatDashboardsKnow(t *testing.T) {
 	}
 }
 
-func TestAServerThatHangsEndsNoScrape(t *testing.T) {
+func TestScrapeSurvivesHungServer(t *testing.T) {
 	s := mysqltest.Start(t, "one", mysqltest.Options{})
 	h := of(s, exporter.Options{Deadline: 500 * time.Millisecond})
 	answers := func() {
 		t.Helper()
-		gomega.NewWithT(t).Eventually(func() string { return scrape(t, h) }).WithTimeout(patience).Should(gomega.ContainSubstring("\nmysql_up 1\n"))
+		gomega.NewWithT(t).Eventually(func() string { return scrape(t, h) }).WithTimeout(waitTimeout).Should(gomega.ContainSubstring("\nmysql_up 1\n"))
 	}
 	answers()
 	resume := s.Hang(t)
@@ -160,10 +160,10 @@ func TestStatementsThatWaitDoNotPileUp(t *testing.T) {
 		expectLines(t, body, "mysql_up 1", `mysql_exporter_collector_success{collector="collect.heartbeat"} 0`)
 		inARow++
 		return inARow
-	}).WithTimeout(patience).Should(gomega.Equal(3), "scrapes in a row that the server answers")
+	}).WithTimeout(waitTimeout).Should(gomega.Equal(3), "scrapes in a row that the server answers")
 	_, err = conn.ExecContext(t.Context(), "UNLOCK TABLES")
 	must(t, err)
-	gomega.NewWithT(t).Eventually(func() string { return scrape(t, h) }).WithTimeout(patience).
+	gomega.NewWithT(t).Eventually(func() string { return scrape(t, h) }).WithTimeout(waitTimeout).
 		Should(gomega.ContainSubstring("\n" + `mysql_exporter_collector_success{collector="collect.heartbeat"} 1` + "\n"))
 	if n := sessions(t, db); n != 1 {
 		t.Errorf("%d sessions afterwards", n)

@@ -6,7 +6,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-func TestAnEventIsEnabledForItsDefinerWhateverTheNames(t *testing.T) {
+func TestEnableEventQuotesNamesAndKeepsDefiner(t *testing.T) {
 	for _, c := range []struct{ schema, name, definer, want string }{
 		{"app", "e", "root@localhost", "ALTER DEFINER = 'root'@'localhost' EVENT `app`.`e` ENABLE"},
 		{"a`b", "it's", `o'dd @\"@%`, "ALTER DEFINER = 'o''dd @\\\\\"'@'%' EVENT `a``b`.`it's` ENABLE"},
@@ -18,7 +18,7 @@ func TestAnEventIsEnabledForItsDefinerWhateverTheNames(t *testing.T) {
 	}
 }
 
-func TestWhatAReplicaSaysOfItsEventsIsKnownInEveryVersion(t *testing.T) {
+func TestReplicatedEventStatusIsRecognizedInEveryVersion(t *testing.T) {
 	for status, want := range map[string][2]bool{
 		"ENABLED": {true, false}, "DISABLED": {false, false},
 		"SLAVESIDE_DISABLED": {false, true}, "REPLICA_SIDE_DISABLED": {false, true},

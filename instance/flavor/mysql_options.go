@@ -45,7 +45,7 @@ const (
 	useCertificates = "remove it and provide your own certificates in spec.certificates"
 	useSemiSync     = "use spec.mysql.semiSync and minSyncReplicas"
 	usePlugins      = "remove it and list the libraries in spec.mysql.plugins, which every instance loads"
-	whoIsPrimary    = "the operator decides which instance accepts writes"
+	decidesPrimary  = "the operator decides which instance accepts writes"
 	identityOf      = "it identifies the instance in replication, so the operator sets it"
 	sameData        = "replicas could silently diverge from the primary"
 	positions       = "replication and failover rely on GTIDs in every binary log"
@@ -83,11 +83,11 @@ var mysqlManaged = []ManagedOption{
 	{Name: "init_replica", Reason: sameData, Remedy: leaveOut},
 	{Name: "init_file", Reason: "its statements would also run on replicas", Remedy: "remove it and run them once on the primary, or use spec.bootstrap.initdb.postInitSQL in a new Cluster"},
 
-	{Name: "read_only", Reason: whoIsPrimary, Remedy: useStatus},
-	{Name: "super_read_only", Reason: whoIsPrimary, Remedy: useStatus},
-	{Name: "innodb_read_only", Reason: whoIsPrimary, Remedy: useStatus},
+	{Name: "read_only", Reason: decidesPrimary, Remedy: useStatus},
+	{Name: "super_read_only", Reason: decidesPrimary, Remedy: useStatus},
+	{Name: "innodb_read_only", Reason: decidesPrimary, Remedy: useStatus},
 	{Name: "transaction_read_only", Reason: "it blocks all writes, including the instance manager's", Remedy: leaveOut, Harmless: "OFF,FALSE,0"},
-	{Name: "offline_mode", Reason: whoIsPrimary, Remedy: useStatus},
+	{Name: "offline_mode", Reason: decidesPrimary, Remedy: useStatus},
 	{Name: "skip_replica_start", Reason: "the instance manager starts replication when it is safe", Remedy: leaveOut},
 	{Name: "persisted_globals_load", Reason: "persisted variables could make a restarted instance writable", Remedy: "remove it and use spec.mysql.parameters instead of SET PERSIST"},
 	{Name: "group_replication*", Reason: "the Cluster does not use Group Replication", Remedy: "remove it, or create a Cluster with spec.replication.mode groupReplication"},

@@ -46,7 +46,7 @@ func TestPasswordsWithSpecialCharactersAreQuoted(t *testing.T) {
 	}
 }
 
-func TestSourcesThatTheServerWouldRefuseAreErrorsThatKeepTheSecret(t *testing.T) {
+func TestInvalidSourcesAreErrorsWithoutThePassword(t *testing.T) {
 	for name, change := range map[string]func(*flavor.Source){
 		"password":         func(s *flavor.Source) { s.Password = strings.Repeat("p", 33) },
 		"password    ":     func(s *flavor.Source) { s.Password = strings.Repeat("é", 17) },

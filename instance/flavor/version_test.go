@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-func TestVersionsAreReadFromWhatServersSay(t *testing.T) {
+func TestVersionsAreParsedFromServerOutput(t *testing.T) {
 	for _, c := range []struct {
 		text    string
 		flavor  flavor.Flavor
@@ -54,7 +54,7 @@ func TestVersionsAreOrdered(t *testing.T) {
 	}
 }
 
-func TestServersTakeTheDataOfWhatCameBefore(t *testing.T) {
+func TestServersAcceptDataOfEarlierVersions(t *testing.T) {
 	for _, c := range []struct{ data, next, says string }{
 		{"8.0.42", "8.0.43", ""},
 		{"8.0.42", "8.4.3", ""},
@@ -107,7 +107,7 @@ func TestUnsupportedServersAreRefusedWithAReason(t *testing.T) {
 	}
 }
 
-func TestImagesTellTheirVersion(t *testing.T) {
+func TestVersionIsGuessedFromImage(t *testing.T) {
 	for _, c := range []struct{ image, version string }{
 		{"mysql:9.7", "9.7"},
 		{"mysql:26.7", "26.7"},

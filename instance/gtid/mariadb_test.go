@@ -86,7 +86,7 @@ func TestAUnionOfDivergedHistoriesContainsBothAndSurvivesItsText(t *testing.T) {
 	}
 }
 
-func TestMySQLAndMariaDBNeverMeet(t *testing.T) {
+func TestMySQLAndMariaDBSetsAreDisjoint(t *testing.T) {
 	mysql, maria := parse(t, "A:1-100"), parseMariaDB(t, "0-1-1")
 	if mysql.Contains(maria) || maria.Contains(mysql) || mysql.Equal(maria) {
 		t.Error("a set of one kind contains one of the other kind")

@@ -184,7 +184,7 @@ func TestContainment(t *testing.T) {
 	}
 }
 
-func TestASourceIsTakenOut(t *testing.T) {
+func TestWithoutSource(t *testing.T) {
 	s := parse(t, "A:1-5:x:3,B:1-7")
 	want(t, "without A", s.WithoutSource(strings.ToUpper(a)), "B:1-7")
 	want(t, "without B", s.WithoutSource(b), "A:1-5:x:3")
@@ -196,7 +196,7 @@ func TestASourceIsTakenOut(t *testing.T) {
 	}
 }
 
-func TestTheNumbersOfASourceEndAndHaveGaps(t *testing.T) {
+func TestLastAndFirstGap(t *testing.T) {
 	for _, c := range []struct {
 		set       string
 		last, gap uint64
@@ -245,7 +245,7 @@ func TestTheZeroValueIsTheEmptySet(t *testing.T) {
 	}
 }
 
-func TestSetsTravelInJSON(t *testing.T) {
+func TestSetJSONRoundTrip(t *testing.T) {
 	type report struct {
 		Executed gtid.Set `json:"executed"`
 		Errant   gtid.Set `json:"errant,omitzero"`

@@ -64,7 +64,7 @@ func (s State) VouchAt() time.Duration {
 	if s.vouched > s.renewed {
 		at = max(at, s.vouched+s.times.VouchEvery)
 	}
-	if s.doubted {
+	if s.roundFailed {
 		at = max(at, s.asked+s.times.VouchRetry)
 	}
 	return at

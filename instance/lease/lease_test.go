@@ -23,7 +23,7 @@ func holder() State {
 	return New(mine, DefaultTimes()).Observe(90*second, held("1", "")).Observe(100*second, held("2", mine)).Acquired(100*second, 100*second)
 }
 
-func TestTheTimesHoldAndWrongOnesDoNot(t *testing.T) {
+func TestCheckAcceptsDefaultTimesAndRejectsInvalidOnes(t *testing.T) {
 	d := DefaultTimes()
 	if err := d.Check(); err != nil {
 		t.Error(err)
@@ -97,7 +97,7 @@ func TestAHealthyHoldersLeaseNeverLooksExpired(t *testing.T) {
 	})
 }
 
-func TestWhatIsDueFollowsTheTimes(t *testing.T) {
+func TestDueActionsFollowTimes(t *testing.T) {
 	s := holder()
 	cases := []struct {
 		name string
@@ -134,7 +134,7 @@ func TestWhatIsDueFollowsTheTimes(t *testing.T) {
 	}
 }
 
-func TestTheLeaseIsInForceOnlyWhileItIsConfirmed(t *testing.T) {
+func TestLeaseIsValidOnlyWhileConfirmed(t *testing.T) {
 	s := holder()
 	if s.Remaining(104*second) != 6*second || s.InForce(110*second) || !s.InForce(110*second-1) {
 		t.Errorf("remaining %s", s.Remaining(104*second))
@@ -192,7 +192,7 @@ func TestAServerIsWatchedWhileItMayBeWritable(t *testing.T) {
 	}
 }
 
-func TestTheLeaseIsTakenByTheRules(t *testing.T) {
+func TestLeaseAcquisitionRules(t *testing.T) {
 	fresh := New(mine, DefaultTimes())
 	promised := func(r Record) State {
 		s, a := fresh.Observe(100*second, r).Answer(100*second, "c-1", Question{Instance: "c-2", Holder: theirs}, View{})
@@ -230,7 +230,7 @@ func TestTheLeaseIsTakenByTheRules(t *testing.T) {
 	}
 }
 
-func TestAnInstanceVouchesForWhomItKnowsNothingAgainst(t *testing.T) {
+func TestPeerConfirmsLeaseUnlessItKnowsOfConflict(t *testing.T) {
 	q := Question{Instance: "c-2", Holder: theirs, Generation: 4}
 	view := func(change func(*View)) View {
 		v := View{Known: true, Generation: 4, Primary: "c-2", Instances: []string{"c-1", "c-2"}}
@@ -279,7 +279,7 @@ func TestAnInstanceVouchesForWhomItKnowsNothingAgainst(t *testing.T) {
 
 // The operator relies on Vouching to conclude that no instance is writable, so false must be correct after any earlier
 // promise.
-func TestAnInstanceIsVouchingUntilNobodyCanWriteByItsWord(t *testing.T) {
+func TestVouchingLastsWhileHolderMayRelyOnIt(t *testing.T) {
 	vouch := func(s State, at time.Duration) State {
 		s, a := s.Answer(at, "c-1", Question{Instance: "c-2", Holder: theirs}, View{})
 		if !a.Vouches {
@@ -306,7 +306,7 @@ func TestAnInstanceIsVouchingUntilNobodyCanWriteByItsWord(t *testing.T) {
 	}
 }
 
-func TestARoundIsUnanimousOnlyWhenEverybodyVouches(t *testing.T) {
+func TestRoundIsUnanimousOnlyIfAllPeersConfirm(t *testing.T) {
 	all := []string{"c-1", "c-2", "c-3"}
 	yes := func(from string, lists ...string) Answer { return Answer{From: from, Vouches: true, Instances: lists} }
 	for _, c := range []struct {
@@ -342,7 +342,7 @@ func TestARoundIsUnanimousOnlyWhenEverybodyVouches(t *testing.T) {
 	}
 }
 
-func TestALeaseThatIsKeptGoesOnlyToTheNextPodOfItsInstance(t *testing.T) {
+func TestKeptLeasePassesOnlyToSameInstance(t *testing.T) {
 	kept := Record{Version: "1", Holder: theirs, Kept: true}
 	for name, tc := range map[string]struct {
 		me   string

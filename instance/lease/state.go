@@ -32,14 +32,14 @@ type State struct {
 	record Record
 	since  time.Duration // when record's version was first seen
 
-	holding  bool          // acquired by this process, and neither released nor lost
-	acquired time.Duration // end of the acquisition
-	renewed  time.Duration // start of the last renewal, or acquisition, that succeeded
-	tried    time.Duration // start of the last renewal
-	failing  bool          // the last renewal failed
-	vouched  time.Duration // start of the last unanimous round
-	asked    time.Duration // start of the last round
-	doubted  bool          // the last round was not unanimous
+	holding     bool          // acquired by this process, and neither released nor lost
+	acquired    time.Duration // end of the acquisition
+	renewed     time.Duration // start of the last renewal, or acquisition, that succeeded
+	tried       time.Duration // start of the last renewal
+	failing     bool          // the last renewal failed
+	vouched     time.Duration // start of the last unanimous round
+	asked       time.Duration // start of the last round
+	roundFailed bool          // the last round was not unanimous
 
 	lost     Loss          // why this process lost the lease; cleared when self-fencing starts
 	fencing  bool          // self-fencing has started and the server may still be writable
@@ -95,7 +95,7 @@ func (s State) Acquired(started, now time.Duration) State {
 		s.acquired = now
 	}
 	s.holding, s.lost = true, ""
-	s.renewed, s.vouched, s.failing, s.doubted = started, started, false, false
+	s.renewed, s.vouched, s.failing, s.roundFailed = started, started, false, false
 	s.tried, s.asked = started, started
 	s.fenced = false
 	return s

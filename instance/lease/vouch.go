@@ -157,13 +157,13 @@ func (s State) Agreed(started time.Duration) State {
 	if !s.holding || s.fencedOf == s.Confirmed() {
 		return s
 	}
-	s.vouched, s.asked, s.doubted = max(s.vouched, started), max(s.asked, started), false
+	s.vouched, s.asked, s.roundFailed = max(s.vouched, started), max(s.asked, started), false
 	return s
 }
 
 // Doubted records that the round begun at started was not unanimous.
 func (s State) Doubted(started time.Duration) State {
-	s.asked, s.doubted = max(s.asked, started), true
+	s.asked, s.roundFailed = max(s.asked, started), true
 	return s
 }
 

@@ -25,9 +25,9 @@ type walk struct {
 
 // breakage selects a rule for the walk to break, to show that the rule matters.
 type breakage struct {
-	ignorePromise bool // a peer acquires the lease despite its promise
-	deafRound     bool // an unreachable peer counts as confirming
-	noWatchdog    bool // nothing kills the server of a stalled manager
+	ignorePromise    bool // a peer acquires the lease despite its promise
+	countUnreachable bool // an unreachable peer counts as confirming
+	noWatchdog       bool // nothing kills the server of a stalled manager
 }
 
 // call is a call in flight. Its request or its response may be lost.
@@ -217,7 +217,7 @@ func (n *node) watchdog() {
 // turn runs one tick of a manager. Actions that became due during a stall run either first or last.
 func (n *node) turn() {
 	w := n.w
-	steps := []func(){n.see, n.answerOfRenewal, n.answerOfTaking, n.roundGoesOn, n.fence, n.begin}
+	steps := []func(){n.see, n.finishRenewal, n.finishAcquisition, n.advanceRound, n.fence, n.begin}
 	if w.oneIn(2) {
 		w.random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
 	}
@@ -238,7 +238,7 @@ func (n *node) see() {
 	}
 }
 
-func (n *node) answerOfRenewal() {
+func (n *node) finishRenewal() {
 	c := n.renewal
 	switch {
 	case c == nil:
@@ -264,7 +264,7 @@ func (n *node) take(c *call) {
 	}
 }
 
-func (n *node) answerOfTaking() {
+func (n *node) finishAcquisition() {
 	c := n.taking
 	switch {
 	case c == nil:
@@ -286,7 +286,7 @@ func (n *node) answerOfTaking() {
 
 func (n *node) names() []string { return []string{"c-1", "c-2", "c-3"} }
 
-func (n *node) roundGoesOn() {
+func (n *node) advanceRound() {
 	r := n.round
 	if r == nil {
 		return
@@ -304,7 +304,7 @@ func (n *node) roundGoesOn() {
 		}
 	}
 	v := Tally(n.name, n.names(), nil, r.answers)
-	if w.broken.deafRound && len(v.Ask) > 0 && len(v.Ask) < 2 && w.now >= r.gives {
+	if w.broken.countUnreachable && len(v.Ask) > 0 && len(v.Ask) < 2 && w.now >= r.gives {
 		v.Unanimous = true
 	}
 	switch {
@@ -348,11 +348,11 @@ func (n *node) begin() {
 			}
 		}
 	}
-	n.wish(now)
+	n.compete(now)
 }
 
-// wish makes every node compete for the lease at all times.
-func (n *node) wish(now time.Duration) {
+// compete makes every node compete for the lease at all times.
+func (n *node) compete(now time.Duration) {
 	may := n.state.MayAcquire(now)
 	if n.w.broken.ignorePromise {
 		may = may || n.state.UntilExpiry(now) == 0
@@ -364,7 +364,7 @@ func (n *node) wish(now time.Duration) {
 
 const walkLength = 10 * time.Minute
 
-func TestNobodyElseCanTakeTheLeaseWhileAServerMayBeWritable(t *testing.T) {
+func TestLeaseIsExclusiveWhileServerMayBeWritable(t *testing.T) {
 	took, words, kills := 0, 0, 0
 	for seed := range uint64(120) {
 		w := newWalk(seed, DefaultTimes(), breakage{})
@@ -382,7 +382,7 @@ func TestNobodyElseCanTakeTheLeaseWhileAServerMayBeWritable(t *testing.T) {
 }
 
 // The walk only shows that the rules are right if it fails when one is broken.
-func TestTheWalkFindsEachRuleThatIsBroken(t *testing.T) {
+func TestWalkDetectsEachBrokenRule(t *testing.T) {
 	right := DefaultTimes()
 	with := func(change func(*Times)) Times {
 		wrong := right
@@ -398,7 +398,7 @@ func TestTheWalkFindsEachRuleThatIsBroken(t *testing.T) {
 		"watched for too short a time":   {with(func(w *Times) { w.TTL = 9 * time.Second }), breakage{}},
 		"promised for too short a time":  {with(func(w *Times) { w.Promise = 6 * time.Second }), breakage{}},
 		"a promise is not kept":          {right, breakage{ignorePromise: true}},
-		"an unreachable peer counts":     {right, breakage{deafRound: true}},
+		"an unreachable peer counts":     {right, breakage{countUnreachable: true}},
 		"there is no watchdog":           {right, breakage{noWatchdog: true}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -38,7 +38,7 @@ func TestManagedOptionsAreRefusedInEverySpelling(t *testing.T) {
 	}
 }
 
-func TestOtherOptionsAreTheUsers(t *testing.T) {
+func TestUnmanagedOptionsAreAccepted(t *testing.T) {
 	parameters := map[string]string{
 		"max_connections": "200", "innodb_buffer_pool_size": "1G", "skip_name_resolve": "ON", "loose-audit_log_format": "JSON", "log_bin_trust_function_creators": "ON",
 		"binlog_expire_logs_seconds": "3600", "replica_parallel_workers": "8", "slave_compressed_protocol": "ON", "sync_binlog": "0", "sync_relay_log": "0",
@@ -51,7 +51,7 @@ func TestOtherOptionsAreTheUsers(t *testing.T) {
 	}
 }
 
-func TestWhatAUserSetsIsFoundInEverySpelling(t *testing.T) {
+func TestUserOptionsAreFoundInEverySpelling(t *testing.T) {
 	for _, tc := range []struct {
 		parameters, files map[string]string
 		is                bool
@@ -79,7 +79,7 @@ func TestAServerWithoutTLSIsRefused(t *testing.T) {
 }
 
 // mysqld's own validation accepts these values, but they break connections, cloning or the manager's assumptions.
-func TestValuesThatUndoWhatTheOperatorNeedsAreRefused(t *testing.T) {
+func TestValuesThatBreakTheOperatorAreRefused(t *testing.T) {
 	for _, tc := range []struct {
 		key, bad, good string
 	}{
@@ -121,7 +121,7 @@ func TestValuesThatUndoWhatTheOperatorNeedsAreRefused(t *testing.T) {
 	}
 }
 
-func TestDurabilityIsNotForTheUserWithSemiSync(t *testing.T) {
+func TestDurabilityIsManagedWithSemiSync(t *testing.T) {
 	for _, key := range []string{"sync_binlog", "sync-binlog", "loose_sync_binlog", "innodb_flush_log_at_trx_commit", "innodb-flush-log-at-trx-comm"} {
 		if problems := (mycnf.Target{SemiSync: true}).Check(map[string]string{key: "2"}); len(problems) != 1 {
 			t.Errorf("%s with semi-sync: %v", key, problems)
@@ -212,7 +212,7 @@ func TestOptionsThatTheVersionLacksAreRefused(t *testing.T) {
 	}
 }
 
-func TestProblemsComeInOrder(t *testing.T) {
+func TestProblemsAreSorted(t *testing.T) {
 	problems := mycnf.Check(map[string]string{"port": "1", "datadir": "/", "user": "x", "read_only": "0"})
 	var keys []string
 	for _, p := range problems {
@@ -274,7 +274,7 @@ func TestNoParameterLetsClientsMakeTablesThatAreNotCloned(t *testing.T) {
 	}
 }
 
-func TestWhatDataWereInitialisedWithStays(t *testing.T) {
+func TestOptionsFixedAtInitializationCannotChange(t *testing.T) {
 	for name, tc := range map[string]struct {
 		before, after map[string]string
 		key           string

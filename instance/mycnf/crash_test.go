@@ -47,7 +47,7 @@ type outcome struct {
 
 // This crashes a replica that has acknowledged transactions only in its relay log, and removes the source. The two
 // trials that deviate from the rendered settings show that the test would detect a loss.
-func TestWhatAReplicaAcknowledgedSurvivesACrashAsItIsConfiguredAndOtherwiseDoesNot(t *testing.T) {
+func TestAcknowledgedTransactionsSurviveReplicaCrash(t *testing.T) {
 	t.Parallel()
 	p := newPair(t, func(p *pair) *realServer { return p.replica })
 	for _, c := range []struct {

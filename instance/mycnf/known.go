@@ -34,8 +34,8 @@ type Stranger struct {
 	Meant string
 }
 
-// mostStrangers limits the number of warnings, and the work that a user can cause.
-const mostStrangers = 5
+// maxUnknownOptions limits the number of warnings, and the work that a user can cause.
+const maxUnknownOptions = 5
 
 // Strangers returns the first few of the user's options, in parameters or additional files, that are probably
 // misspelled. A server does not start with an unknown option, but another series or vendor may know it. Options with
@@ -48,7 +48,7 @@ func Strangers(parameters, files map[string]string) []Stranger {
 func (t Target) Strangers(parameters, files map[string]string) []Stranger {
 	var all []Stranger
 	for _, s := range settings(parameters, files) {
-		if len(all) < mostStrangers && isKey(s.key) && len(s.key) <= maxKey && !t.Knows(s.key) {
+		if len(all) < maxUnknownOptions && isKey(s.key) && len(s.key) <= maxKey && !t.Knows(s.key) {
 			all = append(all, Stranger{s.key, t.catalog().nearest(s.key)})
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/mycnf"
 )
 
-func TestMisspeltOptionsAreFoundWithWhatWasMeant(t *testing.T) {
+func TestMisspelledOptionsGetSuggestions(t *testing.T) {
 	for key, meant := range map[string]string{
 		"max_conections": "max_connections", "innodb-bufer-pool-size": "innodb_buffer_pool_size", "slave_net_timeuot": "replica_net_timeout",
 		"no_such_variable": "", "validate_password.length": "", "sqlmode": "sql_mode", "skip_name_resolv": "skip_name_resolve",
@@ -24,7 +24,7 @@ func TestMisspeltOptionsAreFoundWithWhatWasMeant(t *testing.T) {
 	}
 }
 
-func TestNoOptionThatAServerMayHaveIsCalledMisspelt(t *testing.T) {
+func TestKnownOptionsAreNotReportedAsMisspelled(t *testing.T) {
 	for _, key := range []string{
 		"max-connections", "skip_log_bin", "disable_general_log", "slave_net_timeout", "replica_net_timeout", "ansi", "clone_max_concurrency",
 		"hot.key_buffer_size", "loose_max_conections", "loose-validate_password.length", "expire_logs_days", "innodb_log_file_size", "skip_host_cache",

@@ -18,7 +18,7 @@ import (
 
 var mariadb = mycnf.Target{Server: flavor.Server{Flavor: flavor.MariaDB}}
 
-func TestParametersAreJudgedByMariaDBsNames(t *testing.T) {
+func TestParametersAreCheckedUnderMariaDBNames(t *testing.T) {
 	for option, says := range map[string]string{
 		"innodb_log_file_size=1G": "", "query_cache_size=0": "", "slave_parallel_threads=4": "", "gtid_strict_mode=ON": "",
 		"log_slave_updates=1": "", "loose_innodb_redo_log_capacity=1G": "", "enforce_storage_engine=": "", "skip-show-database=1": "",
@@ -66,7 +66,7 @@ func TestRefusedOptionsOfMariaDB(t *testing.T) {
 	expectGolden(t, "testdata/refused-mariadb.txt", refused.String())
 }
 
-func TestARealMariaDBHasNoOptionOrSectionThatIsNotJudged(t *testing.T) {
+func TestAllOptionsAndSectionsOfRealMariaDBAreChecked(t *testing.T) {
 	mysqltest.OnlyMariaDB(t, "its option names")
 	g := NewWithT(t)
 	out, err := os.Create(filepath.Join(t.TempDir(), "help"))
@@ -92,7 +92,7 @@ func TestARealMariaDBHasNoOptionOrSectionThatIsNotJudged(t *testing.T) {
 	g.Expect(mariadb.CheckFile("a.cnf", "[mariadb-dump]\nuser = x\n[mariadb]\n# comment")).To(BeEmpty())
 }
 
-func TestARealMariaDBStartsClosedAndDurable(t *testing.T) {
+func TestRealMariaDBStartsReadOnlyAndDurable(t *testing.T) {
 	mysqltest.OnlyMariaDB(t, "its option file")
 	g := NewWithT(t)
 	const text = `SET @a = "it's # 1; \ 2"`

@@ -182,7 +182,7 @@ func help(t *testing.T) string {
 	return string(out)
 }
 
-func TestSectionsThatARealServerReadsAreJudged(t *testing.T) {
+func TestSectionsReadByRealServerAreChecked(t *testing.T) {
 	_, line, _ := strings.Cut(help(t), "The following groups are read: ")
 	line, _, _ = strings.Cut(line, "\n")
 	sections := strings.Fields(line)
@@ -196,7 +196,7 @@ func TestSectionsThatARealServerReadsAreJudged(t *testing.T) {
 	}
 }
 
-func TestARealServerReadsSizesAsWeDo(t *testing.T) {
+func TestSizeParsingMatchesRealServer(t *testing.T) {
 	t.Parallel()
 	s := newRealServer(t)
 	for _, text := range []string{"65536", "64k", "64Ki", "1KK", "10Gi", "10GB", "2T", "10 GB", "1.5G", "80%", "lots"} {

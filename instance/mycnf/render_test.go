@@ -148,7 +148,7 @@ func TestNoManagedOptionIsLoose(t *testing.T) {
 	}
 }
 
-func TestDefaultsGiveWayToTheUser(t *testing.T) {
+func TestUserSettingsOverrideDefaults(t *testing.T) {
 	for _, c := range []struct{ key, value, without string }{
 		{"innodb-buffer-pool-size", "1G", "innodb_buffer_pool_instances"},
 		{"innodb_dedicated_server", "ON", "innodb_buffer_pool_size"},
@@ -165,7 +165,7 @@ func TestDefaultsGiveWayToTheUser(t *testing.T) {
 }
 
 // A server with data starts without the refused settings, but keeps those that its data was initialized with.
-func TestWhatIsLeftOutIsNothingThatTheDataNeed(t *testing.T) {
+func TestFitKeepsOptionsFixedAtInitialization(t *testing.T) {
 	in := healthy(t, "9.7.4", func(in *mycnf.Input) {
 		in.Parameters = map[string]string{"innodb_data_file_path": "ibdata1:1G:autoextend", "transaction_read_only": "ON"}
 		in.AdditionalFiles = map[string]string{"a.cnf": "innodb_page_size = 8k\nsort_buffer_size = 80%"}
@@ -200,7 +200,7 @@ func TestTheBufferPoolFollowsTheMemoryLimit(t *testing.T) {
 	}
 }
 
-func TestAnInputThatMakesNoSenseIsRefused(t *testing.T) {
+func TestInvalidInputIsRefused(t *testing.T) {
 	for says, change := range map[string]func(*mycnf.Input){
 		"mode":          func(in *mycnf.Input) { in.Mode = "group" },
 		"version":       func(in *mycnf.Input) { in.Server = flavor.Server{} },

@@ -56,7 +56,7 @@ func TestResourcesChangeNothingWithoutTuning(t *testing.T) {
 	}
 }
 
-func TestTuningGivesWayToTheUser(t *testing.T) {
+func TestUserSettingsOverrideTuning(t *testing.T) {
 	const mysql, mariadb = "8.0.42", "11.8.9-MariaDB"
 	for _, c := range []struct{ version, key, value, without string }{
 		{mysql, "slave-parallel-workers", "2", "replica_parallel_workers"},

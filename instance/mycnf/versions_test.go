@@ -72,7 +72,7 @@ func TestNoSeriesGetsAnOptionThatItsServersDoNotKnow(t *testing.T) {
 	}
 }
 
-func TestARealServerKnowsTheOptionsThatTheTableSaysItDoes(t *testing.T) {
+func TestOptionTableMatchesRealServer(t *testing.T) {
 	t.Parallel()
 	rows, series := optionTable(t)
 	s := newRealServer(t, semiSync)

@@ -70,7 +70,7 @@ func (s *Server) ChangeAccountsLocally(ctx context.Context, statements ...string
 		err = run(ctx, conn, statements...)
 	}
 	if err != nil {
-		return fmt.Errorf("changing accounts: %w", withheld(err))
+		return fmt.Errorf("changing accounts: %w", redactSyntaxError(err))
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func (s *Server) ChangeAccounts(ctx context.Context, statements ...string) error
 		return run(ctx, conn, statements...)
 	})
 	if err != nil {
-		return fmt.Errorf("changing accounts: %w", withheld(err))
+		return fmt.Errorf("changing accounts: %w", redactSyntaxError(err))
 	}
 	return nil
 }

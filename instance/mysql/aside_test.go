@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-func TestANewPrimaryLeavesOutWhatOthersMayHave(t *testing.T) {
+func TestNewPrimarySkipsHeartbeatGTIDsOthersMayHave(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	stamp := func(server uint32, generation int64, ago time.Duration) Stamp {
 		return Stamp{server, generation, now.Add(-ago)}
 	}
 	for _, c := range []struct {
-		name       string
-		all        []Stamp
-		generation int64
-		aside      uint64
+		name         string
+		all          []Stamp
+		generation   int64
+		stampsToSkip uint64
 	}{
 		{"the first heartbeat of a Cluster", nil, 1, 0},
 		{"the first heartbeat of a Cluster that predates the feature", nil, 7, 64},
@@ -24,8 +24,8 @@ func TestANewPrimaryLeavesOutWhatOthersMayHave(t *testing.T) {
 		{"everything was stopped for a night", []Stamp{stamp(2, 8, 8*time.Hour)}, 9, 64 + 7200},
 		{"the former primary's clock is ahead", []Stamp{stamp(2, 8, -time.Hour)}, 9, 64},
 	} {
-		if got := aside(c.all, 1, c.generation, now); got != c.aside {
-			t.Errorf("%s: %d, want %d", c.name, got, c.aside)
+		if got := stampsToSkip(c.all, 1, c.generation, now); got != c.stampsToSkip {
+			t.Errorf("%s: %d, want %d", c.name, got, c.stampsToSkip)
 		}
 	}
 }

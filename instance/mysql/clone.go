@@ -37,14 +37,14 @@ func (s *Server) Clone(ctx context.Context, source Source) error {
 		err = s.Execute(ctx, statement)
 	}
 	switch {
-	case err == nil, among(err, s.d.Errors.CloneRestart), ctx.Err() == nil && hungUp(err):
+	case err == nil, among(err, s.d.Errors.CloneRestart), ctx.Err() == nil && disconnected(err):
 		return nil
 	}
 	return fmt.Errorf("cloning from %s: %w", address, withPlatformRemedy(s.d, err))
 }
 
-// hungUp reports whether the connection was lost during the statement.
-func hungUp(err error) bool {
+// disconnected reports whether the connection was lost during the statement.
+func disconnected(err error) bool {
 	return errors.Is(err, driver.ErrInvalidConn) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// closing is a SET GLOBAL super_read_only = ON in flight on its own connection. The statement waits for the locks of
+// readOnlySwitch is a SET GLOBAL super_read_only = ON in flight on its own connection. The statement waits for the locks of
 // running statements and commits, and blocks new ones meanwhile.
-type closing struct {
+type readOnlySwitch struct {
 	s    *Server
 	conn *sql.Conn
 	id   uint64
@@ -18,7 +18,7 @@ type closing struct {
 	err  error // valid once done is closed
 }
 
-func (s *Server) startClosing(ctx context.Context) (*closing, error) {
+func (s *Server) startReadOnlySwitch(ctx context.Context) (*readOnlySwitch, error) {
 	// Wait for an OpenWrites that passed MayOpen before writes were forbidden. Otherwise it could run last.
 	s.opening.Lock()
 	s.opening.Unlock() //nolint:staticcheck // the wait is the purpose
@@ -29,7 +29,7 @@ func (s *Server) startClosing(ctx context.Context) (*closing, error) {
 	if err != nil {
 		return nil, fmt.Errorf("making the server read-only: %w", err)
 	}
-	c := &closing{s: s, conn: conn, id: id, done: make(chan struct{})}
+	c := &readOnlySwitch{s: s, conn: conn, id: id, done: make(chan struct{})}
 	// Ignore the cancellation of ctx: the driver would disconnect and leave the statement waiting in the server.
 	background, stop := context.WithCancel(context.WithoutCancel(ctx))
 	c.stop = stop
@@ -41,7 +41,7 @@ func (s *Server) startClosing(ctx context.Context) (*closing, error) {
 }
 
 // finished reports whether the statement has returned.
-func (c *closing) finished() bool {
+func (c *readOnlySwitch) finished() bool {
 	select {
 	case <-c.done:
 		return true
@@ -51,7 +51,7 @@ func (c *closing) finished() bool {
 }
 
 // await returns once the statement has succeeded.
-func (c *closing) await(ctx context.Context) error {
+func (c *readOnlySwitch) await(ctx context.Context) error {
 	select {
 	case <-c.done:
 	case <-ctx.Done():
@@ -64,7 +64,7 @@ func (c *closing) await(ctx context.Context) error {
 }
 
 // end kills the statement if it still waits. Otherwise it could take effect after the server was made writable again.
-func (c *closing) end() {
+func (c *readOnlySwitch) end() {
 	if !c.finished() {
 		ctx, cancel := context.WithTimeout(context.Background(), c.s.o.Timeout)
 		defer cancel()

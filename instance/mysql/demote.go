@@ -42,7 +42,7 @@ type DemoteOptions struct {
 func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
-	c, err := s.startClosing(ctx)
+	c, err := s.startReadOnlySwitch(ctx)
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 			return fmt.Errorf("refusing clients: %w", err)
 		}
 	}
-	released, err := c.endClients(ctx)
+	released, err := c.disconnectClients(ctx)
 	if err != nil {
 		if released {
 			// Do this before the statement is killed, or the sessions queued behind it would commit without an
@@ -72,9 +72,9 @@ func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 	return s.confirmReadOnly(ctx)
 }
 
-// endClients returns when the switch to read-only has succeeded and no result can reach a client that connected before
+// disconnectClients returns when the switch to read-only has succeeded and no result can reach a client that connected before
 // it. released is true if that required ending the wait for acknowledgements.
-func (c *closing) endClients(ctx context.Context) (released bool, err error) {
+func (c *readOnlySwitch) disconnectClients(ctx context.Context) (released bool, err error) {
 	var upTo uint64 // later sessions are already blocked from writing
 	for {
 		closed := c.finished()
@@ -110,7 +110,7 @@ func (c *closing) endClients(ctx context.Context) (released bool, err error) {
 }
 
 // waits reports whether the process list shows the statement waiting for its locks.
-func (c *closing) waits(list []processlist.Session) bool {
+func (c *readOnlySwitch) waits(list []processlist.Session) bool {
 	for _, other := range list {
 		if other.ID == c.id {
 			return strings.HasPrefix(other.State, "Waiting for ")
@@ -119,7 +119,7 @@ func (c *closing) waits(list []processlist.Session) bool {
 	return false
 }
 
-func (c *closing) pause(ctx context.Context) error {
+func (c *readOnlySwitch) pause(ctx context.Context) error {
 	if c.finished() {
 		return processlist.Pause(ctx)
 	}
@@ -134,7 +134,7 @@ func (c *closing) pause(ctx context.Context) error {
 
 // releaseWaiters ends the wait for acknowledgements if any commit is waiting. The caller must have ensured that no
 // result can reach a client.
-func (c *closing) releaseWaiters(ctx context.Context) (bool, error) {
+func (c *readOnlySwitch) releaseWaiters(ctx context.Context) (bool, error) {
 	m, err := c.s.Read(ctx)
 	if err != nil {
 		return false, err
@@ -147,7 +147,7 @@ func (c *closing) releaseWaiters(ctx context.Context) (bool, error) {
 }
 
 // awaitAcknowledgements enables or disables the semi-sync source.
-func (c *closing) awaitAcknowledgements(ctx context.Context, wait bool) error {
+func (c *readOnlySwitch) awaitAcknowledgements(ctx context.Context, wait bool) error {
 	server, err := c.s.detect(ctx)
 	if err != nil {
 		return err

@@ -51,7 +51,7 @@ func later(c *sql.Conn, statements ...string) <-chan error {
 	return done
 }
 
-func TestNoClientIsAnsweredOKWithoutAnAcknowledgement(t *testing.T) {
+func TestNoCommitSucceedsWithoutAcknowledgement(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "way to end a commit's wait without answering its group")
 	t.Parallel()
 	g := gomega.NewWithT(t)
@@ -68,8 +68,8 @@ func TestNoClientIsAnsweredOKWithoutAnAcknowledgement(t *testing.T) {
 	long := later(client(t, s), "BEGIN", "INSERT INTO app.t VALUES (2, 1)", "COMMIT")
 	stamp := make(chan error, 1)
 	go func() { stamp <- s.SQL.Execute(context.Background(), "INSERT INTO app.t VALUES (3, 1)") }()
-	g.Eventually(committing).WithTimeout(patience).Should(gomega.Equal("3"))
-	g.Eventually(func() int { return read(t, s).SemiSync.Waiting }).WithTimeout(patience).Should(gomega.BeNumerically(">", 0))
+	g.Eventually(committing).WithTimeout(waitTimeout).Should(gomega.Equal("3"))
+	g.Eventually(func() int { return read(t, s).SemiSync.Waiting }).WithTimeout(waitTimeout).Should(gomega.BeNumerically(">", 0))
 	open := client(t, s)
 	must(t, <-later(open, "BEGIN", "INSERT INTO app.t VALUES (4, 1)"))
 	blocked := later(client(t, s), "INSERT INTO app.t VALUES (4, 2)")
@@ -112,7 +112,7 @@ func TestNoClientIsAnsweredOKWithoutAnAcknowledgement(t *testing.T) {
 			if err == nil {
 				t.Errorf("%s was answered OK", name)
 			}
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Errorf("%s was not answered at all", name)
 		}
 	}
@@ -134,7 +134,7 @@ func TestNoClientIsAnsweredOKWithoutAnAcknowledgement(t *testing.T) {
 	}
 }
 
-func TestAPrimaryWithoutWorkStepsDownAtOnceAndEndsItsClients(t *testing.T) {
+func TestIdlePrimaryStepsDownAtOnceAndKillsClients(t *testing.T) {
 	t.Parallel()
 	s := unacknowledged(t)
 	idle := client(t, s)
@@ -168,7 +168,7 @@ func TestAPrimaryWithoutWorkStepsDownAtOnceAndEndsItsClients(t *testing.T) {
 	}
 }
 
-func TestTransactionsMayFinishWhileTheDrainLasts(t *testing.T) {
+func TestTransactionsMayFinishDuringDrain(t *testing.T) {
 	t.Parallel()
 	g := gomega.NewWithT(t)
 	s := mysqltest.Start(t, "alone", mysqltest.Options{})
@@ -178,7 +178,7 @@ func TestTransactionsMayFinishWhileTheDrainLasts(t *testing.T) {
 	slow := later(client(t, s), "INSERT INTO app.t SELECT 1, SLEEP(5)")
 	g.Eventually(func() string {
 		return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE STATE = 'User sleep'")
-	}).WithTimeout(patience).Should(gomega.Equal("1"))
+	}).WithTimeout(waitTimeout).Should(gomega.Equal("1"))
 	must(t, s.SQL.Demote(t.Context(), mysql.DemoteOptions{DrainAfter: 20 * time.Second}))
 	// Its client may be disconnected between the commit and the response.
 	<-slow
@@ -187,13 +187,13 @@ func TestTransactionsMayFinishWhileTheDrainLasts(t *testing.T) {
 	}
 }
 
-func TestAStepDownThatDoesNotSucceedLeavesNothingBehind(t *testing.T) {
+func TestFailedStepDownIsUndone(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "way to end a commit's wait without answering its group")
 	t.Parallel()
 	s := unacknowledged(t)
 	ctx := t.Context()
 	waiter := later(client(t, s), "INSERT INTO app.t VALUES (7, 1)")
-	gomega.NewWithT(t).Eventually(func() int { return read(t, s).SemiSync.Waiting }).WithTimeout(patience).Should(gomega.BeNumerically(">", 0))
+	gomega.NewWithT(t).Eventually(func() int { return read(t, s).SemiSync.Waiting }).WithTimeout(waitTimeout).Should(gomega.BeNumerically(">", 0))
 	// A session of the control account is not killed, and holds the lock that the statement waits for.
 	holder := mysql.Open(mysql.Options{Dialect: mysqltest.Dialect(t), Socket: s.Socket, User: mysqltest.Accounts.Control.User, Password: func() (string, error) {
 		return mysqltest.Accounts.Control.Password, nil
@@ -203,7 +203,7 @@ func TestAStepDownThatDoesNotSucceedLeavesNothingBehind(t *testing.T) {
 	go func() { held <- holder.Execute(context.Background(), "INSERT INTO app.t SELECT 1, SLEEP(6)") }()
 	gomega.NewWithT(t).Eventually(func() string {
 		return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE STATE = 'User sleep'")
-	}).WithTimeout(patience).Should(gomega.Equal("1"))
+	}).WithTimeout(waitTimeout).Should(gomega.Equal("1"))
 
 	short, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -235,7 +235,7 @@ func TestAStepDownThatDoesNotSucceedLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-func TestTheStepDownSucceedsWhereClientsUseAllConnections(t *testing.T) {
+func TestStepDownSucceedsAtConnectionLimit(t *testing.T) {
 	t.Parallel()
 	s := mysqltest.Start(t, "alone", mysqltest.Options{Parameters: map[string]string{"max_connections": "20"}})
 	must(t, s.SQL.OpenWrites(t.Context()))
@@ -252,7 +252,7 @@ func TestTheStepDownSucceedsWhereClientsUseAllConnections(t *testing.T) {
 	gomega.NewWithT(t).Eventually(func() (err error) {
 		root, err = admin.Conn(t.Context())
 		return err
-	}).WithTimeout(patience).Should(gomega.Succeed())
+	}).WithTimeout(waitTimeout).Should(gomega.Succeed())
 	defer root.Close()
 	must(t, s.SQL.Demote(t.Context(), demoteNow))
 }

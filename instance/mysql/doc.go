@@ -18,7 +18,7 @@
 // continues from the highest number that it has. This has three consequences:
 //
 //   - A former primary may have heartbeat GTIDs that its successor lacks, and it would not acknowledge a GTID that it
-//     already has. The successor therefore skips ahead (stampsAside) and then fills the gap (FillStamps). After that
+//     already has. The successor therefore skips ahead (minSkippedStamps) and then fills the gap (FillStamps). After that
 //     all servers have the same heartbeat GTIDs, and no replica requests one that was purged from the binary logs.
 //   - A server's row may differ between replicas until that server writes it again. The write is logged as a
 //     statement that succeeds whatever the row holds, and if it is missing.

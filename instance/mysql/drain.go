@@ -18,7 +18,7 @@ const rowWaitPoll = 110 * time.Millisecond
 //
 // That is common under load. One transaction holds a row lock, and its next statement waits behind the switch. The
 // switch waits for another statement, which waits for that row. No deadlock detector sees this cycle.
-func (c *closing) drain(ctx context.Context, limit time.Duration) {
+func (c *readOnlySwitch) drain(ctx context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for pause, stuck := processlist.Poll, false; !stuck; {
@@ -34,7 +34,7 @@ func (c *closing) drain(ctx context.Context, limit time.Duration) {
 }
 
 // deadlocked reports whether the drain should end, or else when to check again. It is false if that cannot be read.
-func (c *closing) deadlocked(ctx context.Context) (stuck bool, again time.Duration) {
+func (c *readOnlySwitch) deadlocked(ctx context.Context) (stuck bool, again time.Duration) {
 	// A query that is cancelled with the drain would close a connection that the step-down needs.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()

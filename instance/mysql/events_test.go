@@ -27,7 +27,7 @@ func TestScheduledEvents(t *testing.T) {
 		{"without events nothing is written", withoutEventsNothingIsWritten},
 		{"they run on the new primary as they were", eventsRunOnTheNewPrimary},
 		{"and on the former one when it is promoted again", eventsRunWhereTheyRanBefore},
-		{"a step-down aborts enabling them", aStepDownEndsTheEnabling},
+		{"a step-down aborts enabling them", stepDownAbortsEnabling},
 	} {
 		if !t.Run(part.name, func(t *testing.T) { part.test(t, p) }) {
 			return
@@ -45,7 +45,7 @@ func withoutEventsNothingIsWritten(t *testing.T, p *pair) {
 
 func keepEvents(t *testing.T, s *mysqltest.Server) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	must(t, s.SQL.KeepEvents(ctx))
 	if start := s.SQL.Dialect().Events.StartScheduler; start != "" {
@@ -103,7 +103,7 @@ func (p *pair) pass(t *testing.T, from, to *mysqltest.Server) {
 	must(t, from.SQL.SetSemiSync(ctx, false, true, 0))
 	must(t, from.Follow(ctx, to.Source(p.client)))
 	must(t, to.SQL.OpenWrites(ctx))
-	p.Eventually(func() int { return read(t, to).SemiSync.Clients }).WithTimeout(patience).Should(gomega.Equal(1))
+	p.Eventually(func() int { return read(t, to).SemiSync.Clients }).WithTimeout(waitTimeout).Should(gomega.Equal(1))
 }
 
 func eventsRunOnTheNewPrimary(t *testing.T, p *pair) {
@@ -123,7 +123,7 @@ func eventsRunOnTheNewPrimary(t *testing.T, p *pair) {
 		"CREATE DEFINER = 'o''dd `x`\"@\xe9'@'%' EVENT \"d`b '\xfc' x\".\"we`ird 'n\"\"\xe4me\" ON SCHEDULE EVERY 1 HOUR STARTS '2031-01-01 00:00:00'"+
 			" ON COMPLETION PRESERVE COMMENT 'c''\xf6' DO INSERT INTO app.ran VALUES ('a\\b\xe4', 0)",
 	))
-	p.Eventually(func() string { return schedule(t, p.a)["done"]["STATUS"] }).WithTimeout(patience).Should(gomega.Equal("DISABLED"))
+	p.Eventually(func() string { return schedule(t, p.a)["done"]["STATUS"] }).WithTimeout(waitTimeout).Should(gomega.Equal("DISABLED"))
 	keepEvents(t, p.a)
 	p.a.Exec(t, "ALTER EVENT app.offlater DISABLE", "DROP EVENT app.dropped")
 	keepEvents(t, p.a)
@@ -156,7 +156,7 @@ func (p *pair) runsOn(t *testing.T, s *mysqltest.Server) {
 	t.Helper()
 	runs := func() string { return s.Query(t, "SELECT COUNT(*) FROM app.ran WHERE server = @@server_id") }
 	before := runs()
-	p.Eventually(runs).WithTimeout(patience).ShouldNot(gomega.Equal(before))
+	p.Eventually(runs).WithTimeout(waitTimeout).ShouldNot(gomega.Equal(before))
 }
 
 func eventsRunWhereTheyRanBefore(t *testing.T, p *pair) {
@@ -178,13 +178,13 @@ func eventsRunWhereTheyRanBefore(t *testing.T, p *pair) {
 }
 
 // The replica stays connected but does not acknowledge.
-func aStepDownEndsTheEnabling(t *testing.T, p *pair) {
+func stepDownAbortsEnabling(t *testing.T, p *pair) {
 	p.pass(t, p.a, p.b)
 	resume := p.a.Hang(t)
 	defer resume()
 	ended := make(chan error, 1)
 	go func() { ended <- p.b.SQL.KeepEvents(t.Context()) }()
-	p.Eventually(func() int { return read(t, p.b).SemiSync.Waiting }).WithTimeout(patience).Should(gomega.BeNumerically(">", 0))
+	p.Eventually(func() int { return read(t, p.b).SemiSync.Waiting }).WithTimeout(waitTimeout).Should(gomega.BeNumerically(">", 0))
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	if err := p.b.SQL.Demote(ctx, demoteNow); errors.Is(err, mysql.ErrCommitsInFlight) {
@@ -197,13 +197,13 @@ func aStepDownEndsTheEnabling(t *testing.T, p *pair) {
 		if err == nil {
 			t.Error("all events were enabled without an acknowledgement")
 		}
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Error("it still waits")
 	}
 }
 
 // The data predates the record.
-func TestEventsOfWhichNobodyKnowsWhetherTheyRanStayDisabled(t *testing.T) {
+func TestEventsWithoutRecordStayDisabled(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)
 	p.semiSync(t)
@@ -227,7 +227,7 @@ func TestEventsOfWhichNobodyKnowsWhetherTheyRanStayDisabled(t *testing.T) {
 }
 
 // A former primary and its clones have enabled events.
-func TestAReadOnlyServerRunsNoEventsAndSaysSoOnce(t *testing.T) {
+func TestReadOnlyServerRunsNoEventsAndLogsOnce(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "scheduler that suspends itself")
 	t.Parallel()
 	p := &pair{WithT: gomega.NewWithT(t), a: mysqltest.Start(t, "a", mysqltest.Options{})}
@@ -242,13 +242,13 @@ func TestAReadOnlyServerRunsNoEventsAndSaysSoOnce(t *testing.T) {
 	}
 	// A run that the step-down aborts would add a log line of its own.
 	p.a.Exec(t, "ALTER EVENT app.e ON SCHEDULE EVERY 1 SECOND STARTS CURRENT_TIMESTAMP + INTERVAL 10 SECOND")
-	p.Eventually(threads("event_worker")).WithTimeout(patience).Should(gomega.Equal("0"))
+	p.Eventually(threads("event_worker")).WithTimeout(waitTimeout).Should(gomega.Equal("0"))
 	must(t, p.a.SQL.Demote(t.Context(), demoteNow))
 	before := all(t, p.a)
 	// The scheduler stops when the first event is due.
 	gone := func(when string) {
 		t.Helper()
-		p.Eventually(threads("event_scheduler")).WithTimeout(patience).Should(gomega.Equal("0"))
+		p.Eventually(threads("event_scheduler")).WithTimeout(waitTimeout).Should(gomega.Equal("0"))
 		if n := p.a.Query(t, "SELECT COUNT(*) FROM performance_schema.error_log WHERE DATA LIKE 'Event Scheduler%'"); n != "1" {
 			t.Errorf("%s: %s lines in the log", when, n)
 		}
@@ -257,7 +257,7 @@ func TestAReadOnlyServerRunsNoEventsAndSaysSoOnce(t *testing.T) {
 		}
 	}
 	gone("after a step-down")
-	stop, cancel := context.WithTimeout(t.Context(), patience)
+	stop, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	must(t, p.a.Supervisor.Stop(stop))
 	p.a.Run(t)
@@ -281,7 +281,7 @@ func TestAStepDownStopsMariaDBsEventScheduler(t *testing.T) {
 	sleeping := func() string {
 		return p.a.Query(t, "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'DO SLEEP%'")
 	}
-	p.Eventually(sleeping).WithTimeout(patience).Should(gomega.Equal("1"))
+	p.Eventually(sleeping).WithTimeout(waitTimeout).Should(gomega.Equal("1"))
 	must(t, p.a.SQL.Demote(t.Context(), demoteNow))
 	before := all(t, p.a)
 	if state := p.a.Query(t, "SELECT @@event_scheduler"); state != "OFF" || sleeping() != "0" {

@@ -26,8 +26,8 @@ func Connections(present func() (string, error), with func(string) (string, erro
 // Never is the value for an event that has not happened.
 const Never = flavor.Never
 
-// Withheld exposes withheld.
-var Withheld = withheld
+// Withheld exposes redactSyntaxError.
+var Withheld = redactSyntaxError
 
 // Globals parses the first row of the facts.
 func Globals(r map[string]string) (*protocol.MySQL, error) { return facts.Globals(flavor.Default(), r) }

@@ -28,10 +28,10 @@ var (
 // that it lacks. Its predecessor may have written some while partitioned. If it was a lagging replica, it also lacks
 // all those written since it fell behind. A replica does not acknowledge a GTID that it already has.
 const (
-	// stampsAside is more heartbeats than a primary can write between two renewals of its lease.
-	stampsAside = 64
-	// stampsFar limits the numbers that a lagging replica skips to an hour of heartbeats.
-	stampsFar = 7200
+	// minSkippedStamps is more heartbeats than a primary can write between two renewals of its lease.
+	minSkippedStamps = 64
+	// maxSkippedStamps limits the numbers that a lagging replica skips to an hour of heartbeats.
+	maxSkippedStamps = 7200
 	// shortestInterval is the shortest heartbeat interval that a Cluster may set.
 	shortestInterval = 500 * time.Millisecond
 )
@@ -75,8 +75,8 @@ func openWriter(o Options, l *login) *sql.DB {
 // counted is the last GTID number that this process assigned to a heartbeat write, finished or not, and the generation
 // of that write. It is zero before the first.
 type counted struct {
-	written uint64
-	reign   int64
+	written      uint64
+	inGeneration int64
 }
 
 // split removes the heartbeat GTIDs from the sets that were read.
@@ -94,10 +94,10 @@ func (h *heartbeat) split(m *protocol.MySQL) {
 
 // next reserves the GTID number of the next heartbeat write. Within a generation the numbers are consecutive, because
 // no other server writes heartbeats. The table shows whether this server wrote in the generation before the manager or
-// mysqld restarted. Call giveBack if the write fails.
-func (h *heartbeat) next(ctx context.Context, conn *sql.Conn, server uint32, generation int64) (number uint64, giveBack func(), err error) {
-	number, before, goesOn := h.count(generation)
-	if !goesOn {
+// mysqld restarted. Call unreserve if the write fails.
+func (h *heartbeat) next(ctx context.Context, conn *sql.Conn, server uint32, generation int64) (number uint64, unreserve func(), err error) {
+	number, before, continues := h.count(generation)
+	if !continues {
 		rows, err := conn.QueryContext(ctx, h.d.Heartbeat.Read)
 		if err != nil {
 			return 0, nil, err
@@ -106,9 +106,9 @@ func (h *heartbeat) next(ctx context.Context, conn *sql.Conn, server uint32, gen
 		if err != nil {
 			return 0, nil, err
 		}
-		number += aside(all, server, generation, time.Now())
+		number += stampsToSkip(all, server, generation, time.Now())
 		h.mu.Lock()
-		h.counted = counted{written: number, reign: generation}
+		h.counted = counted{written: number, inGeneration: generation}
 		h.mu.Unlock()
 	}
 	return number, func() {
@@ -122,19 +122,19 @@ func (h *heartbeat) next(ctx context.Context, conn *sql.Conn, server uint32, gen
 
 // count reserves the next number if this process has written in the generation. Otherwise it returns that number
 // without reserving it.
-func (h *heartbeat) count(generation int64) (number uint64, before counted, goesOn bool) {
+func (h *heartbeat) count(generation int64) (number uint64, before counted, continues bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	before, number = h.counted, h.seen.Last(flavor.HeartbeatSource)+1
-	if goesOn = h.written > 0 && h.reign == generation; goesOn {
+	if continues = h.written > 0 && h.inGeneration == generation; continues {
 		number = max(number, h.written+1)
 		h.written = number
 	}
-	return number, before, goesOn
+	return number, before, continues
 }
 
-// aside returns how many GTID numbers to skip before the next heartbeat write, given the existing heartbeat rows.
-func aside(all []Stamp, server uint32, generation int64, now time.Time) uint64 {
+// stampsToSkip returns how many GTID numbers to skip before the next heartbeat write, given the existing heartbeat rows.
+func stampsToSkip(all []Stamp, server uint32, generation int64, now time.Time) uint64 {
 	var newest time.Time
 	for _, s := range all {
 		if s.ServerID == server && s.Generation == generation {
@@ -148,10 +148,10 @@ func aside(all []Stamp, server uint32, generation int64, now time.Time) uint64 {
 	case newest.IsZero() && generation <= 1:
 		return 0
 	case newest.IsZero():
-		return stampsAside
+		return minSkippedStamps
 	}
 	missed := max(now.Sub(newest)/shortestInterval, 0)
-	return stampsAside + uint64(min(missed, stampsFar)) // #nosec G115 -- not negative
+	return minSkippedStamps + uint64(min(missed, maxSkippedStamps)) // #nosec G115 -- not negative
 }
 
 // writes reports whether a session is one of the manager's writers. A step-down kills those like client sessions.
@@ -275,12 +275,12 @@ func (h *heartbeat) alone(ctx context.Context) (leave func(), err error) {
 }
 
 func (h *heartbeat) stamp(ctx context.Context, conn *sql.Conn, server uint32, generation int64) error {
-	next, giveBack, err := h.next(ctx, conn, server, generation)
+	next, unreserve, err := h.next(ctx, conn, server, generation)
 	if err != nil {
 		return err
 	}
 	if err := h.numbered(ctx, conn, next, h.d.Heartbeat.Write(server, generation, time.Now())); err != nil {
-		giveBack()
+		unreserve()
 		return err
 	}
 	return nil
@@ -297,14 +297,14 @@ func (h *heartbeat) push(ctx context.Context) error {
 	}
 	defer end()
 	h.mu.Lock()
-	generation := h.reign
+	generation := h.inGeneration
 	h.mu.Unlock()
-	next, giveBack, err := h.next(ctx, conn, server, generation)
+	next, unreserve, err := h.next(ctx, conn, server, generation)
 	if err != nil {
 		return err
 	}
 	if err := h.numbered(ctx, conn, next, h.d.Heartbeat.Commit); err != nil {
-		giveBack()
+		unreserve()
 		return err
 	}
 	return nil

@@ -34,14 +34,14 @@ func stamps(t testing.TB, s *mysqltest.Server) gtid.Set {
 // sameStamps waits until both servers have the same executed set, including heartbeat GTIDs.
 func (p *pair) sameStamps(t testing.TB) {
 	t.Helper()
-	p.Eventually(func() bool { return all(t, p.a).Equal(all(t, p.b)) }).WithTimeout(patience).Should(gomega.BeTrue())
+	p.Eventually(func() bool { return all(t, p.a).Equal(all(t, p.b)) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 }
 
 // stamp reads the facts and writes a heartbeat. It fails the test if the write does not return.
 func stamp(t testing.TB, s *mysqltest.Server, generation int64) {
 	t.Helper()
 	read(t, s)
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	must(t, s.SQL.Stamp(ctx, generation))
 }
@@ -59,8 +59,8 @@ func stampOf(t testing.TB, of, on *mysqltest.Server) time.Time {
 	return time.Time{}
 }
 
-// TestTheHeartbeat runs the heartbeat scenarios in order on one pair of servers.
-func TestTheHeartbeat(t *testing.T) {
+// TestHeartbeat runs the heartbeat scenarios in order on one pair of servers.
+func TestHeartbeat(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "heartbeat table")
 	t.Parallel()
 	p := newPair(t)
@@ -71,12 +71,12 @@ func TestTheHeartbeat(t *testing.T) {
 		name string
 		test func(*testing.T, *pair)
 	}{
-		{"a heartbeat reaches the replica and is in no GTID set", aStampReachesTheReplica},
-		{"heartbeats are in UTC", stampsAreInUTC},
+		{"a heartbeat reaches the replica and is in no GTID set", heartbeatReachesReplica},
+		{"heartbeats are in UTC", heartbeatsAreInUTC},
 		{"the tools read the table", theToolsReadTheTable},
-		{"a step-down kills a waiting heartbeat write", aWaitingStampIsEndedByAStepDown},
-		{"no heartbeat write starts without a replica", noStampIsBegunWithoutAReplica},
-		{"unreplicated heartbeats do not make servers diverge", strayStampsDoNotPart},
+		{"a step-down kills a waiting heartbeat write", stepDownKillsWaitingHeartbeat},
+		{"no heartbeat write starts without a replica", heartbeatNeedsAcker},
+		{"unreplicated heartbeats do not make servers diverge", unreplicatedHeartbeatsDoNotDiverge},
 	} {
 		if !t.Run(part.name, func(t *testing.T) { part.test(t, p) }) {
 			return
@@ -84,7 +84,7 @@ func TestTheHeartbeat(t *testing.T) {
 	}
 }
 
-func aStampReachesTheReplica(t *testing.T, p *pair) {
+func heartbeatReachesReplica(t *testing.T, p *pair) {
 	if found, err := p.a.SQL.Stamps(t.Context()); err != nil || len(found) > 0 {
 		t.Errorf("heartbeats before the first write: %v, %v", found, err)
 	}
@@ -123,7 +123,7 @@ func aStampReachesTheReplica(t *testing.T, p *pair) {
 }
 
 // Heartbeats are in UTC, whatever the server's time zone.
-func stampsAreInUTC(t *testing.T, p *pair) {
+func heartbeatsAreInUTC(t *testing.T, p *pair) {
 	p.a.Exec(t, "SET GLOBAL time_zone = '+09:00'")
 	defer p.a.Exec(t, "SET GLOBAL time_zone = 'SYSTEM'")
 	begin := time.Now()
@@ -133,14 +133,14 @@ func stampsAreInUTC(t *testing.T, p *pair) {
 	}
 }
 
-func aWaitingStampIsEndedByAStepDown(t *testing.T, p *pair) {
+func stepDownKillsWaitingHeartbeat(t *testing.T, p *pair) {
 	p.semiSync(t)
 	// b stays connected but does not acknowledge, so the write starts and blocks.
 	resume := p.b.Hang(t)
 	defer resume()
 	ended := make(chan error, 1)
 	go func() { ended <- p.a.SQL.Stamp(t.Context(), 1) }()
-	p.Eventually(func() int { return read(t, p.a).SemiSync.Waiting }).WithTimeout(patience).Should(gomega.Equal(1))
+	p.Eventually(func() int { return read(t, p.a).SemiSync.Waiting }).WithTimeout(waitTimeout).Should(gomega.Equal(1))
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	must(t, p.a.SQL.Demote(ctx, mysql.DemoteOptions{DrainAfter: 10 * time.Millisecond}))
@@ -149,7 +149,7 @@ func aWaitingStampIsEndedByAStepDown(t *testing.T, p *pair) {
 		if err == nil {
 			t.Error("the heartbeat write returned without an acknowledgement")
 		}
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Error("the heartbeat write still waits")
 	}
 	// b may have received part of the write, and would wait for the rest when it is stopped.
@@ -157,11 +157,11 @@ func aWaitingStampIsEndedByAStepDown(t *testing.T, p *pair) {
 	p.sameStamps(t)
 }
 
-func noStampIsBegunWithoutAReplica(t *testing.T, p *pair) {
+func heartbeatNeedsAcker(t *testing.T, p *pair) {
 	must(t, p.a.SQL.SetSemiSync(t.Context(), true, false, 1))
 	must(t, p.a.SQL.OpenWrites(t.Context()))
 	must(t, p.b.SQL.StopReplicaIO(t.Context()))
-	p.Eventually(func() int { return read(t, p.a).SemiSync.Clients }).WithTimeout(patience).Should(gomega.Equal(0))
+	p.Eventually(func() int { return read(t, p.a).SemiSync.Clients }).WithTimeout(waitTimeout).Should(gomega.Equal(0))
 	if err := p.a.SQL.Stamp(t.Context(), 1); !errors.Is(err, mysql.ErrUnacknowledged) {
 		t.Errorf("a heartbeat write without an acker: %v", err)
 	}
@@ -172,7 +172,7 @@ func noStampIsBegunWithoutAReplica(t *testing.T, p *pair) {
 
 // a has heartbeat GTIDs that b never received. b is promoted, and a becomes its only acker. Neither blocks or stops,
 // and both end up with all heartbeat GTIDs.
-func strayStampsDoNotPart(t *testing.T, p *pair) {
+func unreplicatedHeartbeatsDoNotDiverge(t *testing.T, p *pair) {
 	ctx := t.Context()
 	must(t, p.a.SQL.SetSemiSync(ctx, false, false, 0))
 	must(t, p.a.SQL.OpenWrites(ctx))
@@ -193,7 +193,7 @@ func strayStampsDoNotPart(t *testing.T, p *pair) {
 	must(t, p.b.SQL.SetSemiSync(ctx, true, false, 1))
 	must(t, p.a.SQL.SetSemiSync(ctx, false, true, 0))
 	must(t, p.a.Follow(ctx, p.b.Source(p.client)))
-	p.Eventually(func() int { return read(t, p.b).SemiSync.Clients }).WithTimeout(patience).Should(gomega.Equal(1))
+	p.Eventually(func() int { return read(t, p.b).SemiSync.Clients }).WithTimeout(waitTimeout).Should(gomega.Equal(1))
 	must(t, p.b.SQL.OpenWrites(ctx))
 	stamp(t, p.b, 2)
 	gap := stray.Count() // at least that many numbers are missing on b
@@ -202,13 +202,13 @@ func strayStampsDoNotPart(t *testing.T, p *pair) {
 	p.b.Exec(t, "SET GLOBAL binlog_group_commit_sync_delay = 1000000")
 	stamped := make(chan error, 1)
 	go func() {
-		ctx, cancel := context.WithTimeout(ctx, patience)
+		ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 		defer cancel()
 		stamped <- p.b.SQL.Stamp(ctx, 2)
 	}()
 	p.Eventually(func() string {
 		return p.b.Query(t, "SELECT COUNT(*) FROM performance_schema.processlist WHERE STATE = 'waiting for handler commit'")
-	}).WithTimeout(patience).WithPolling(time.Millisecond).ShouldNot(gomega.Equal("0"))
+	}).WithTimeout(waitTimeout).WithPolling(time.Millisecond).ShouldNot(gomega.Equal("0"))
 	filled := make(chan error, 1)
 	go func() {
 		n, err := p.b.SQL.FillStamps(ctx)
@@ -223,7 +223,7 @@ func strayStampsDoNotPart(t *testing.T, p *pair) {
 	p.Eventually(func() bool {
 		stamp(t, p.b, 2)
 		return len(filled) == 1
-	}).WithTimeout(5 * patience).WithPolling(50 * time.Millisecond).Should(gomega.BeTrue())
+	}).WithTimeout(5 * waitTimeout).WithPolling(50 * time.Millisecond).Should(gomega.BeTrue())
 	must(t, <-filled)
 	p.b.Exec(t, "INSERT INTO app.t (v) VALUES (1)")
 	p.caughtUp(t, p.b, p.a)
@@ -243,7 +243,7 @@ func strayStampsDoNotPart(t *testing.T, p *pair) {
 }
 
 // A table that pt-heartbeat created is adopted. Any other table of that name is left alone.
-func TestATableOfSomebodyElse(t *testing.T) {
+func TestExistingHeartbeatTable(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "heartbeat table")
 	t.Parallel()
 	s := mysqltest.Start(t, "s", mysqltest.Options{})

@@ -151,7 +151,7 @@ func ptHeartbeat(t *testing.T, s *mysqltest.Server, id string, args ...string) [
 	process, err := s.Reaper.Start(command)
 	must(t, err)
 	defer func() { _ = process.Kill() }()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	exit, err := process.Wait(ctx)
 	mu.Lock()

@@ -32,7 +32,7 @@ func mayKillSessions(ctx context.Context, s *Server) error {
 // withoutReleasing makes a server with KillEndsAckWait read-only. One session waits for the acknowledgements of its whole
 // commit group there, and killing it reports success to the other members. So the sessions that delay read_only are
 // killed only while commits are blocked. If commits cannot be blocked, the server is killed.
-func (c *closing) withoutReleasing(ctx context.Context, o DemoteOptions) error {
+func (c *readOnlySwitch) withoutReleasing(ctx context.Context, o DemoteOptions) error {
 	if !c.finished() {
 		if err := c.unblock(ctx, o); err != nil {
 			return err
@@ -52,7 +52,7 @@ func (c *closing) withoutReleasing(ctx context.Context, o DemoteOptions) error {
 }
 
 // unblock kills the sessions that keep the server from becoming read-only, or the server.
-func (c *closing) unblock(ctx context.Context, o DemoteOptions) error {
+func (c *readOnlySwitch) unblock(ctx context.Context, o DemoteOptions) error {
 	s := c.s
 	if !o.Admit {
 		if _, err := s.reader.ExecContext(ctx, s.d.Writes.RefuseClients); err != nil {
@@ -79,7 +79,7 @@ func (c *closing) unblock(ctx context.Context, o DemoteOptions) error {
 }
 
 // awaitQueued waits until the statement waits for its locks or has returned.
-func (c *closing) awaitQueued(ctx context.Context) error {
+func (c *readOnlySwitch) awaitQueued(ctx context.Context) error {
 	for !c.finished() {
 		list, err := c.s.sessions.Read(ctx)
 		if err != nil || c.waits(list) {
@@ -93,7 +93,7 @@ func (c *closing) awaitQueued(ctx context.Context) error {
 }
 
 // killServer kills the server unless it has become read-only meanwhile. cause is why commits could not be blocked.
-func (c *closing) killServer(cause error) error {
+func (c *readOnlySwitch) killServer(cause error) error {
 	if c.finished() {
 		return nil
 	}

@@ -32,7 +32,7 @@ func waitingGroup(t *testing.T, s *mysqltest.Server, n int, before ...string) (r
 		must(t, <-later(c, before...))
 		results = append(results, later(c, fmt.Sprintf("INSERT INTO app.t VALUES (%d, 1)", id)))
 	}
-	gomega.NewWithT(t).Eventually(func() int { return read(t, s).SemiSync.Waiting }).WithTimeout(patience).Should(gomega.Equal(1))
+	gomega.NewWithT(t).Eventually(func() int { return read(t, s).SemiSync.Waiting }).WithTimeout(waitTimeout).Should(gomega.Equal(1))
 	s.Exec(t, "SET GLOBAL binlog_commit_wait_count = 0")
 	return results
 }
@@ -53,7 +53,7 @@ func demoteByKilling(t *testing.T, s *mysqltest.Server) {
 	if err := s.SQL.Demote(t.Context(), demoteNow); !errors.Is(err, mysql.ErrCommitsInFlight) {
 		t.Fatalf("Demote: %v", err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	_, err := s.Supervisor.Await(ctx, func(st mysqld.State) bool { return st.Pid != pid && st.Server == "running" })
 	must(t, err)
@@ -82,7 +82,7 @@ func TestNoStepReleasesACommitGroupThatWaitsForAnAcknowledgement(t *testing.T) {
 	results := waitingGroup(t, s, 3)
 	// The next group holds the binary log's lock while it waits for the first. The server can still be read.
 	results = append(results, later(client(t, s), "INSERT INTO app.t VALUES (9, 1)"))
-	g.Eventually(func() uint64 { return read(t, s).Executed.Count() }).WithTimeout(patience).Should(gomega.Equal(before.Count() + 4))
+	g.Eventually(func() uint64 { return read(t, s).Executed.Count() }).WithTimeout(waitTimeout).Should(gomega.Equal(before.Count() + 4))
 	fresh := mysql.Open(mysql.Options{
 		Dialect: s.SQL.Dialect(), Socket: s.Socket, User: mysqltest.Accounts.Control.User,
 		Password: func() (string, error) { return mysqltest.Accounts.Control.Password, nil },
@@ -121,7 +121,7 @@ func TestAStepDownKillsALongStatementAndNotTheServer(t *testing.T) {
 			open := client(t, s)
 			must(t, <-later(open, "BEGIN", "SELECT 1"))
 			long := later(client(t, s), c.statements...)
-			g.Eventually(sessions(t, s, "STATE = 'User sleep'")).WithTimeout(patience).Should(gomega.Equal("1"))
+			g.Eventually(sessions(t, s, "STATE = 'User sleep'")).WithTimeout(waitTimeout).Should(gomega.Equal("1"))
 			must(t, s.SQL.Demote(ctx, demoteNow))
 			g.Expect(<-long).To(gomega.HaveOccurred())
 			g.Expect(<-later(open, "COMMIT")).To(gomega.HaveOccurred())
@@ -148,8 +148,8 @@ func TestAStepDownUnderAcknowledgedLoadKeepsTheServerAndEveryCommit(t *testing.T
 			committed <- n
 		}()
 	}
-	p.Eventually(func() uint64 { return read(t, p.a).SemiSync.Done }).WithTimeout(patience).Should(gomega.BeNumerically(">", 50))
-	must(t, p.a.SQL.Demote(ctx, mysql.DemoteOptions{DrainAfter: patience / 2}))
+	p.Eventually(func() uint64 { return read(t, p.a).SemiSync.Done }).WithTimeout(waitTimeout).Should(gomega.BeNumerically(">", 50))
+	must(t, p.a.SQL.Demote(ctx, mysql.DemoteOptions{DrainAfter: waitTimeout / 2}))
 	total := 0
 	for range writers {
 		total += <-committed

@@ -29,8 +29,8 @@ func silentPort(t testing.TB) uint16 {
 	return uint16(port)
 }
 
-// connectInVain makes a server's receiver wait for a dead source for longer than any test runs.
-func connectInVain(t testing.TB, s *mysqltest.Server) {
+// connectToDeadSource makes a server's receiver wait for a dead source for longer than any test runs.
+func connectToDeadSource(t testing.TB, s *mysqltest.Server) {
 	t.Helper()
 	source := s.Source(s.TLS)
 	source.Port = silentPort(t)
@@ -38,20 +38,20 @@ func connectInVain(t testing.TB, s *mysqltest.Server) {
 	must(t, s.Follow(t.Context(), source))
 	gomega.NewWithT(t).Eventually(func() string {
 		return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE STATE LIKE 'Connecting to %'")
-	}).WithTimeout(patience).Should(gomega.Equal("1"))
+	}).WithTimeout(waitTimeout).Should(gomega.Equal("1"))
 }
 
-func TestAReceiverThatWaitsForASourceWhichIsGoneIsInterrupted(t *testing.T) {
+func TestReceiverConnectingToDeadSourceIsInterrupted(t *testing.T) {
 	t.Parallel()
 	g, s := gomega.NewWithT(t), mysqltest.Start(t, "a", mysqltest.Options{})
-	connectInVain(t, s)
+	connectToDeadSource(t, s)
 	g.Expect(read(t, s).Replication.IOErrno).To(gomega.BeZero())
 
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	ended := make(chan error, 1)
 	go func() { ended <- s.SQL.InterruptConnecting(ctx) }()
-	g.Eventually(func() any { return read(t, s).Replication.IOErrno }).WithTimeout(patience).
+	g.Eventually(func() any { return read(t, s).Replication.IOErrno }).WithTimeout(waitTimeout).
 		Should(gomega.BeEquivalentTo(2003), "it abandons this attempt")
 	cancel()
 	<-ended
@@ -59,17 +59,17 @@ func TestAReceiverThatWaitsForASourceWhichIsGoneIsInterrupted(t *testing.T) {
 
 	s.Interrupts.Store(0)
 	g.Eventually(func() int64 { // on a busy machine the server's own 2 s may pass first
-		connectInVain(t, s)
+		connectToDeadSource(t, s)
 		must(t, s.SQL.StopReplicaIO(t.Context()))
 		return s.Interrupts.Load()
-	}).WithTimeout(patience).ShouldNot(gomega.BeZero(), "a stop interrupts it")
+	}).WithTimeout(waitTimeout).ShouldNot(gomega.BeZero(), "a stop interrupts it")
 	g.Expect(read(t, s).Replication).To(gomega.And(gomega.HaveField("IORunning", false), gomega.HaveField("SQLRunning", true)))
 	g.Expect(s.Supervisor.State().Restarts).To(gomega.BeZero())
 }
 
-// BenchmarkLeaveASourceThatIsGone measures what each replica does in a failover after a node loss. It needs a real
+// BenchmarkLeaveDeadSource measures what each replica does in a failover after a node loss. It needs a real
 // server.
-func BenchmarkLeaveASourceThatIsGone(b *testing.B) {
+func BenchmarkLeaveDeadSource(b *testing.B) {
 	s := mysqltest.Start(b, "a", mysqltest.Options{})
 	for name, stop := range map[string]func(context.Context) error{
 		"by the statement alone": func(ctx context.Context) error { return s.SQL.Execute(ctx, "STOP REPLICA IO_THREAD") },
@@ -78,7 +78,7 @@ func BenchmarkLeaveASourceThatIsGone(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				b.StopTimer()
-				connectInVain(b, s)
+				connectToDeadSource(b, s)
 				b.StartTimer()
 				must(b, stop(b.Context()))
 			}

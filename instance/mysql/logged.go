@@ -68,6 +68,6 @@ func WriteLogged(ctx context.Context, s *Server, long bool, do func(exec func(st
 		if number(err) == flavor.ErrnoOptionPrevents && s.confirmReadOnly(ctx) == nil {
 			return ErrReadOnly
 		}
-		return withheld(err)
+		return redactSyntaxError(err)
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/mysql"
 )
 
-func TestAPasswordThatWorkedIsKeptWhateverTheSecretSaysLater(t *testing.T) {
+func TestWorkingPasswordSurvivesSecretChange(t *testing.T) {
 	present, unreadable, down := "one", error(nil), error(nil)
 	known := "one" // the server's password
 	tried := 0

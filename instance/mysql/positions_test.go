@@ -41,9 +41,9 @@ func noStepDeletesABacklog(t *testing.T, p *pair) {
 	g.Expect(p.b.SQL.Follow(ctx, p.a.Source(p.client), all)).To(gomega.MatchError(mysql.ErrReceivedMore))
 	must(t, p.b.SQL.StartReplica(ctx))
 	must(t, p.b.SQL.SetSemiSync(ctx, false, false, 0)) // restarts the receiver
-	g.Eventually(func() (bool, error) { return p.b.SQL.ApplierLocked(ctx) }).WithTimeout(patience).Should(gomega.BeTrue())
+	g.Eventually(func() (bool, error) { return p.b.SQL.ApplierLocked(ctx) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	must(t, p.b.SQL.KillClients(ctx))
-	g.Eventually(func() bool { return read(t, p.b).Executed.Contains(all) }).WithTimeout(patience).Should(gomega.BeTrue())
+	g.Eventually(func() bool { return read(t, p.b).Executed.Contains(all) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	resume()
 
 	p.b.Exec(t, "STOP SLAVE SQL_THREAD")
@@ -67,12 +67,12 @@ func theSourceIsUnknownUntilItHasAnswered(t *testing.T, p *pair) {
 	p.b.Run(t)
 	g.Expect(state()).To(unanswered, "after a restart")
 	must(t, p.b.SQL.StartReplica(ctx))
-	g.Eventually(state).WithTimeout(patience).Should(gomega.HaveField("SourceUUID", read(t, p.a).ServerUUID))
+	g.Eventually(state).WithTimeout(waitTimeout).Should(gomega.HaveField("SourceUUID", read(t, p.a).ServerUUID))
 
 	resume := p.a.Hang(t)
-	g.Eventually(func() int64 { return state().HeartbeatAgeMillis }).WithTimeout(patience).Should(gomega.BeNumerically(">", 2500))
+	g.Eventually(func() int64 { return state().HeartbeatAgeMillis }).WithTimeout(waitTimeout).Should(gomega.BeNumerically(">", 2500))
 	resume()
-	g.Eventually(func() int64 { return state().HeartbeatAgeMillis }).WithTimeout(patience).Should(gomega.BeNumerically("<", 1000))
+	g.Eventually(func() int64 { return state().HeartbeatAgeMillis }).WithTimeout(waitTimeout).Should(gomega.BeNumerically("<", 1000))
 
 	other := p.a.Source(p.client)
 	other.Port = silentPort(t)
@@ -121,7 +121,7 @@ func aForkedReplicaIsSeen(t *testing.T, p *pair) {
 	must(t, p.b.SQL.Demote(ctx, demoteNow))
 	for _, source := range []string{"is behind", "has the same number", "has passed the number"} {
 		must(t, p.b.Follow(ctx, p.a.Source(p.client)))
-		g.Eventually(func() bool { return read(t, p.b).Replication.Forked() }).WithTimeout(patience).Should(gomega.BeTrue(), "the source "+source)
+		g.Eventually(func() bool { return read(t, p.b).Replication.Forked() }).WithTimeout(waitTimeout).Should(gomega.BeTrue(), "the source "+source)
 		g.Expect(read(t, p.b).Replication.SourcePurged()).To(gomega.BeFalse())
 		p.a.Exec(t, "INSERT INTO app.t (v) VALUES (2)")
 	}
@@ -142,14 +142,14 @@ func TestAccountsThatCanWriteDespiteReadOnlyAreReported(t *testing.T) {
 		"GRANT INSERT ON app.* TO direct, nested, super", "GRANT SUPER ON *.* TO super", "GRANT READ_ONLY ADMIN ON *.* TO direct",
 		"CREATE ROLE admin1, outer1, unused", "GRANT READ_ONLY ADMIN ON *.* TO admin1, unused", "GRANT admin1 TO outer1", "GRANT outer1 TO nested",
 		"SET DEFAULT ROLE outer1 FOR nested")
-	g.Eventually(bypassing).WithTimeout(patience).Should(gomega.Equal([]string{"direct@%", "nested@%"}))
+	g.Eventually(bypassing).WithTimeout(waitTimeout).Should(gomega.Equal([]string{"direct@%", "nested@%"}))
 	must(t, s.SQL.AdmitClients(ctx))
 	for user, writes := range map[string]bool{"direct": true, "nested": true, "super": false} {
 		_, err := s.Client(t, user, "x").ExecContext(ctx, "INSERT INTO app.t VALUES (1)")
 		g.Expect(err == nil).To(gomega.Equal(writes), "%s: %v", user, err)
 	}
 	run("DROP USER direct, nested", "GRANT outer1 TO PUBLIC")
-	g.Eventually(bypassing).WithTimeout(patience).Should(gomega.Equal([]string{"PUBLIC"}))
+	g.Eventually(bypassing).WithTimeout(waitTimeout).Should(gomega.Equal([]string{"PUBLIC"}))
 	run("REVOKE outer1 FROM PUBLIC")
-	g.Eventually(bypassing).WithTimeout(patience).Should(gomega.BeEmpty())
+	g.Eventually(bypassing).WithTimeout(waitTimeout).Should(gomega.BeEmpty())
 }

@@ -45,7 +45,7 @@ func noStepOfAPromotionWaitsForAcknowledgements(t *testing.T, p *pair) {
 
 	root := connection(t, p.a.DB(t))
 	commit := later(root, "INSERT INTO app.t (v) VALUES (9)")
-	p.Eventually(func() int { return read(t, p.a).SemiSync.Waiting }).WithTimeout(patience).Should(gomega.Equal(1))
+	p.Eventually(func() int { return read(t, p.a).SemiSync.Waiting }).WithTimeout(waitTimeout).Should(gomega.Equal(1))
 	soon("SetSemiSync to fewer", func(ctx context.Context) error { return p.a.SQL.SetSemiSync(ctx, true, false, 1) })
 	if n := read(t, p.a).SemiSync.Waiting; n != 1 {
 		t.Errorf("%d commits wait without an acknowledgement", n)
@@ -64,7 +64,7 @@ func noStepOfAPromotionWaitsForAcknowledgements(t *testing.T, p *pair) {
 	soon("SetSemiSync to the replica's side", func(ctx context.Context) error { return p.a.SQL.SetSemiSync(ctx, false, true, 0) })
 }
 
-func whatIsToBeAppliedLateIsAppliedAtOnce(t *testing.T, p *pair) {
+func replicationDelayIsRemoved(t *testing.T, p *pair) {
 	mysqltest.OnlyMySQL(t, "change of source that keeps the relay log")
 	ctx := t.Context()
 	must(t, p.b.SQL.StartReplica(ctx))
@@ -80,14 +80,14 @@ func whatIsToBeAppliedLateIsAppliedAtOnce(t *testing.T, p *pair) {
 	_, err := backup.ExecContext(ctx, "LOCK INSTANCE FOR BACKUP")
 	must(t, err)
 	must(t, timed(t, "ApplyAtOnce", func() error { return p.b.SQL.ApplyAtOnce(ctx) }))
-	p.Eventually(func() bool { return read(t, p.b).Executed.Contains(all) }).WithTimeout(patience).Should(gomega.BeTrue())
+	p.Eventually(func() bool { return read(t, p.b).Executed.Contains(all) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	if r := read(t, p.b).Replication; r.DelaySeconds != 0 || r.IORunning || !r.SQLRunning {
 		t.Errorf("after: %+v", r)
 	}
 }
 
 // A client of b blocks the applier until its session is killed.
-func anotherSourceIsFollowedWithSomethingStillToApply(t *testing.T, p *pair) {
+func sourceChangesWithBacklog(t *testing.T, p *pair) {
 	mysqltest.OnlyMySQL(t, "change of source that keeps the relay log")
 	ctx := t.Context()
 	must(t, p.b.SQL.StartReplica(ctx))
@@ -102,18 +102,18 @@ func anotherSourceIsFollowedWithSomethingStillToApply(t *testing.T, p *pair) {
 		t.Errorf("held %s, executed %s, %+v", m.Held(), m.Executed, m.Replication)
 	}
 	locked := func() (bool, error) { return p.b.SQL.ApplierLocked(ctx) }
-	p.Eventually(locked).WithTimeout(patience).Should(gomega.BeTrue())
+	p.Eventually(locked).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	must(t, p.b.SQL.KillClients(ctx))
-	p.Eventually(func() bool { return read(t, p.b).Executed.Contains(all) }).WithTimeout(patience).Should(gomega.BeTrue())
-	p.Eventually(locked).WithTimeout(patience).Should(gomega.BeFalse())
+	p.Eventually(func() bool { return read(t, p.b).Executed.Contains(all) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
+	p.Eventually(locked).WithTimeout(waitTimeout).Should(gomega.BeFalse())
 }
 
 // A client of b keeps a read lock on the row that the applier must change.
-func aRowThatAClientHasLockedIsSeen(t *testing.T, p *pair) {
+func rowLockOnApplierIsDetected(t *testing.T, p *pair) {
 	ctx := t.Context()
 	must(t, p.b.SQL.StartReplica(ctx))
 	all := p.received(t)
-	p.Eventually(func() bool { return read(t, p.b).Executed.Contains(all) }).WithTimeout(patience).Should(gomega.BeTrue())
+	p.Eventually(func() bool { return read(t, p.b).Executed.Contains(all) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	reader := connection(t, p.b.DB(t))
 	defer reader.Close()
 	for _, statement := range []string{"BEGIN", "SELECT * FROM app.t LOCK IN SHARE MODE"} {
@@ -123,9 +123,9 @@ func aRowThatAClientHasLockedIsSeen(t *testing.T, p *pair) {
 	p.a.Exec(t, "UPDATE app.t SET v = v + 1")
 	locked := func() (bool, error) { return p.b.SQL.ApplierLocked(ctx) }
 	const seldom = 200 * time.Millisecond // InnoDB returns cached lock waits if it is queried again within 100 ms
-	p.Eventually(locked).WithTimeout(patience).WithPolling(seldom).Should(gomega.BeTrue())
+	p.Eventually(locked).WithTimeout(waitTimeout).WithPolling(seldom).Should(gomega.BeTrue())
 	must(t, p.b.SQL.KillClients(ctx))
-	p.Eventually(locked).WithTimeout(patience).WithPolling(seldom).Should(gomega.BeFalse())
+	p.Eventually(locked).WithTimeout(waitTimeout).WithPolling(seldom).Should(gomega.BeFalse())
 }
 
 // received commits on a, waits until b has received that, and returns a's executed set.
@@ -133,7 +133,7 @@ func (p *pair) received(t *testing.T) gtid.Set {
 	t.Helper()
 	p.a.Exec(t, "INSERT INTO app.t (v) VALUES (1)")
 	all := read(t, p.a).Executed
-	p.Eventually(func() bool { return read(t, p.b).Held().Contains(all) }).WithTimeout(patience).Should(gomega.BeTrue())
+	p.Eventually(func() bool { return read(t, p.b).Held().Contains(all) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	return all
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 // A real server's error for purged binary logs is distinguished from all other faults.
-func TestAReplicaThatItsSourcesBinaryLogsNoLongerReachIsSeen(t *testing.T) {
+func TestPurgedSourceIsDetected(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)
 	ctx := t.Context()
@@ -17,12 +17,12 @@ func TestAReplicaThatItsSourcesBinaryLogsNoLongerReachIsSeen(t *testing.T) {
 	p.Eventually(func() bool {
 		p.a.Exec(t, "FLUSH BINARY LOGS", "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY")
 		return read(t, p.b).Executed.Contains(read(t, p.a).Purged)
-	}).WithTimeout(patience).Should(gomega.BeFalse())
+	}).WithTimeout(waitTimeout).Should(gomega.BeFalse())
 	if read(t, p.b).Replication.SourcePurged() {
 		t.Error("it is reported before the receiver has connected")
 	}
 	must(t, p.b.SQL.StartReplica(ctx))
-	p.Eventually(func() bool { return read(t, p.b).Replication.SourcePurged() }).WithTimeout(patience).Should(gomega.BeTrue())
+	p.Eventually(func() bool { return read(t, p.b).Replication.SourcePurged() }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	if r := read(t, p.b).Replication; !r.Broken() || r.Connected {
 		t.Errorf("%+v", r)
 	}

@@ -13,7 +13,7 @@ import (
 func (s *Server) SetReadOnly(ctx context.Context) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
-	c, err := s.startClosing(ctx)
+	c, err := s.startReadOnlySwitch(ctx)
 	if err != nil {
 		return err
 	}

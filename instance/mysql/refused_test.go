@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
-func onlyClientsWhoseWriteWasRefusedAreSentAway(t *testing.T, p *pair) {
+func onlyRefusedWritersAreDisconnected(t *testing.T, p *pair) {
 	p.a.Exec(t, "CREATE USER misled@'%' IDENTIFIED BY 'x'", "GRANT ALL ON app.* TO misled@'%'")
 	p.caughtUp(t, p.a, p.b)
 	killRefusedWriters(t, p.b)

@@ -99,7 +99,7 @@ func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) erro
 	if !among(err, s.d.Errors.RelayLogLost) {
 		return err
 	}
-	return s.followAnew(ctx, source)
+	return s.followWithNewRelayLog(ctx, source)
 }
 
 // ApplyAtOnce removes the replication delay, and leaves the receiver stopped.
@@ -137,9 +137,9 @@ func (s *Server) ApplyAtOnce(ctx context.Context) (err error) {
 	return nil
 }
 
-// followAnew replicates from a source with a new relay log. Relay log files that the server has no record of stay on
+// followWithNewRelayLog replicates from a source with a new relay log. Relay log files that the server has no record of stay on
 // the volume.
-func (s *Server) followAnew(ctx context.Context, source Source) error {
+func (s *Server) followWithNewRelayLog(ctx context.Context, source Source) error {
 	server, err := s.detect(ctx)
 	if err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 )
 
 // The server counts every acknowledgement. A commit that only an external replica has would be lost with the primary.
-func TestOutsidersThatAcknowledgeAreToldApart(t *testing.T) {
+func TestExternalAckersAreIdentified(t *testing.T) {
 	t.Parallel()
 	p := newPair(t)
 	ctx := t.Context()
@@ -26,7 +26,7 @@ func TestOutsidersThatAcknowledgeAreToldApart(t *testing.T) {
 		p.Eventually(func() bool {
 			s := read(t, p.a).SemiSync
 			return s.Clients == clients && slices.Equal(s.Outsiders, outsiders)
-		}).WithTimeout(patience).Should(gomega.BeTrue())
+		}).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	}
 	counts(2, "dr@127.0.0.1")
 	must(t, c.SQL.StopReplica(ctx))

@@ -22,7 +22,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-const patience = 60 * time.Second
+const waitTimeout = 60 * time.Second
 
 // read returns the facts, or fails the test.
 func read(t testing.TB, s *mysqltest.Server) *protocol.MySQL {
@@ -94,7 +94,7 @@ func TestFactsAreReadQuickly(t *testing.T) {
 	})
 }
 
-func TestWritesOpenOnlyWhileTheyMay(t *testing.T) {
+func TestOpenWritesRespectsMayOpen(t *testing.T) {
 	t.Parallel()
 	var forbidden error
 	s := mysqltest.Start(t, "one", mysqltest.Options{MySQL: mysql.Options{MayOpen: func() error { return forbidden }}})
@@ -120,7 +120,7 @@ func TestWritesOpenOnlyWhileTheyMay(t *testing.T) {
 
 // A server thread may stall in the statement that makes the server writable. If the server is made read-only meanwhile,
 // it must stay read-only.
-func TestAnOpeningThatWasGivenUpIsNotCarriedOutLater(t *testing.T) {
+func TestAbandonedOpenWritesDoesNotRunLate(t *testing.T) {
 	t.Parallel()
 	for name, closed := range map[string]func(*mysql.Server) error{
 		"it is read-only": func(s *mysql.Server) error { return s.Demote(t.Context(), demoteNow) },
@@ -150,7 +150,7 @@ func TestAnOpeningThatWasGivenUpIsNotCarriedOutLater(t *testing.T) {
 	}
 }
 
-func TestFewerAcknowledgementsThatWereGivenUpDoNotComeLater(t *testing.T) {
+func TestAbandonedAckCountChangeDoesNotRunLate(t *testing.T) {
 	t.Parallel()
 	s := mysqltest.Start(t, "one", mysqltest.Options{})
 	names, most := mysqltest.Flavor(t).SemiSync, byFlavor(t, 2, 1)
@@ -241,7 +241,7 @@ func holdBack(t *testing.T, to, statement string) (socket string, deliver func()
 
 // The user sets super_read_only while a statement runs. The server is not read-only until that statement ends, whatever
 // the variable shows. Its commit would be missing from the handoff.
-func TestAServerIsClosedOnlyWhenNoCommitIsStillToCome(t *testing.T) {
+func TestServerIsReadOnlyOnlyWithNoCommitInFlight(t *testing.T) {
 	t.Parallel()
 	g := gomega.NewWithT(t)
 	s := mysqltest.Start(t, "one", mysqltest.Options{})
@@ -258,11 +258,11 @@ func TestAServerIsClosedOnlyWhenNoCommitIsStillToCome(t *testing.T) {
 			return s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE STATE LIKE '"+like+"'")
 		}
 	}
-	g.Eventually(state("User lock")).WithTimeout(patience).Should(gomega.Equal("1"))
+	g.Eventually(state("User lock")).WithTimeout(waitTimeout).Should(gomega.Equal("1"))
 	person, err := s.Control(t).Conn(t.Context())
 	must(t, err)
 	closes := later(person, s.SQL.Dialect().Writes.Close)
-	g.Eventually(state("Waiting for%lock")).WithTimeout(patience).Should(gomega.Equal("1"))
+	g.Eventually(state("Waiting for%lock")).WithTimeout(waitTimeout).Should(gomega.Equal("1"))
 	before := read(t, s)
 	t.Logf("while the statement runs: read_only %t, super_read_only %t", before.ReadOnly, before.SuperReadOnly)
 	if before.Closed() {
@@ -301,14 +301,14 @@ func TestAwkwardPasswordsWorkForTheManagerAndForReplication(t *testing.T) {
 		to := source.Source(client)
 		to.Password = password
 		// The previous source may still be sending.
-		g.Eventually(func() error { return replica.Follow(t.Context(), to) }).WithTimeout(patience).Should(gomega.Succeed())
-		g.Eventually(func() bool { return read(t, replica).Replication.Connected }).WithTimeout(patience).
+		g.Eventually(func() error { return replica.Follow(t.Context(), to) }).WithTimeout(waitTimeout).Should(gomega.Succeed())
+		g.Eventually(func() bool { return read(t, replica).Replication.Connected }).WithTimeout(waitTimeout).
 			Should(gomega.BeTrue(), "replication with password %q", password)
 	}
 	stranger := source.Source(pki.Issue(t, "stranger"))
 	stranger.Password = awkward[len(awkward)-1]
-	g.Eventually(func() error { return replica.Follow(t.Context(), stranger) }).WithTimeout(patience).Should(gomega.Succeed())
-	g.Eventually(func() int { return read(t, replica).Replication.IOErrno }).WithTimeout(patience).Should(gomega.Equal(1045), "a certificate with another subject")
+	g.Eventually(func() error { return replica.Follow(t.Context(), stranger) }).WithTimeout(waitTimeout).Should(gomega.Succeed())
+	g.Eventually(func() int { return read(t, replica).Replication.IOErrno }).WithTimeout(waitTimeout).Should(gomega.Equal(1045), "a certificate with another subject")
 	for _, password := range []string{"a\n", "a\x00b", strings.Repeat("x", 33), ""} {
 		to := source.Source(client)
 		to.Password = password

@@ -63,7 +63,7 @@ func (s *Server) PrepareStop(ctx context.Context) error {
 	defer s.keepIdle(0, 0)
 	for {
 		err := s.endAll(ctx)
-		if !cutOff(err) || processlist.Pause(ctx) != nil {
+		if !connectionLost(err) || processlist.Pause(ctx) != nil {
 			return err
 		}
 	}
@@ -72,10 +72,10 @@ func (s *Server) PrepareStop(ctx context.Context) error {
 // endTime bounds one attempt to kill all sessions.
 const endTime = 2 * time.Second
 
-// cutOff reports whether a connection was lost or timed out. That can happen to a new connection while mysqld 9.7 is
+// connectionLost reports whether a connection was lost or timed out. That can happen to a new connection while mysqld 9.7 is
 // killing others.
-func cutOff(err error) bool {
-	return hungUp(err) || errors.Is(err, driver.ErrBusyBuffer) || errors.Is(err, context.DeadlineExceeded)
+func connectionLost(err error) bool {
+	return disconnected(err) || errors.Is(err, driver.ErrBusyBuffer) || errors.Is(err, context.DeadlineExceeded)
 }
 
 func (s *Server) endAll(ctx context.Context) error {

@@ -16,7 +16,7 @@ import (
 // Execute runs one statement. No error contains its text.
 func (s *Server) Execute(ctx context.Context, statement string) error {
 	if _, err := s.db.ExecContext(ctx, statement); err != nil {
-		return withheld(err)
+		return redactSyntaxError(err)
 	}
 	return nil
 }
@@ -39,8 +39,8 @@ func step(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, StepTimeout)
 }
 
-// withheld removes the quoted statement from a syntax error, because it may contain a password.
-func withheld(err error) error {
+// redactSyntaxError removes the quoted statement from a syntax error, because it may contain a password.
+func redactSyntaxError(err error) error {
 	if number(err) == flavor.ErrnoSyntax {
 		return &driver.MySQLError{Number: flavor.ErrnoSyntax, Message: "SQL syntax error (the statement is withheld because it may contain a password)"}
 	}

@@ -44,7 +44,7 @@ func newPair(t testing.TB) *pair {
 func (p *pair) caughtUp(t testing.TB, source, replica *mysqltest.Server) {
 	t.Helper()
 	want := read(t, source).Executed
-	p.Eventually(func() bool { return read(t, replica).Executed.Contains(want) }).WithTimeout(patience).Should(gomega.BeTrue())
+	p.Eventually(func() bool { return read(t, replica).Executed.Contains(want) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 }
 
 // semiSync makes b acknowledge what a commits.
@@ -52,7 +52,7 @@ func (p *pair) semiSync(t testing.TB) {
 	t.Helper()
 	must(t, p.a.SQL.SetSemiSync(t.Context(), true, false, 1))
 	must(t, p.b.SQL.SetSemiSync(t.Context(), false, true, 0))
-	p.Eventually(func() int { return read(t, p.a).SemiSync.Clients }).WithTimeout(patience).Should(gomega.Equal(1))
+	p.Eventually(func() int { return read(t, p.a).SemiSync.Clients }).WithTimeout(waitTimeout).Should(gomega.Equal(1))
 }
 
 // TestTwoServers runs its parts in order on one pair. Each part starts from the state that the previous one left.
@@ -63,13 +63,13 @@ func TestTwoServers(t *testing.T) {
 		name string
 		test func(*testing.T, *pair)
 	}{
-		{"a replica reports its state", aReplicaTellsHowItStands},
+		{"a replica reports its state", replicaReportsItsState},
 		{"semi-sync is switched only where it differs", semiSyncIsSwitchedOnlyWhereItDiffers},
-		{"semi-sync settings reach a running server", whatSemiSyncGoesByReachesAServerThatRuns},
-		{"only clients whose write was refused are disconnected", onlyClientsWhoseWriteWasRefusedAreSentAway},
-		{"a stop leaves no session connected", aStopLeavesNobodyConnected},
-		{"a manual switchover", theRoleMovesByHand},
-		{"a clean stop waits for no session", aCleanStopWaitsForNobody},
+		{"semi-sync settings reach a running server", semiSyncSettingsReachRunningServer},
+		{"only clients whose write was refused are disconnected", onlyRefusedWritersAreDisconnected},
+		{"a stop leaves no session connected", prepareStopKillsAllSessions},
+		{"a manual switchover", manualSwitchover},
+		{"a clean stop waits for no session", cleanStopDoesNotWait},
 		{"no step on a replica writes a transaction", noStepOnAReplicaWritesATransaction},
 		{"no step of a promotion waits for acknowledgements", noStepOfAPromotionWaitsForAcknowledgements},
 	} {
@@ -79,10 +79,10 @@ func TestTwoServers(t *testing.T) {
 	}
 }
 
-func aReplicaTellsHowItStands(t *testing.T, p *pair) {
+func replicaReportsItsState(t *testing.T, p *pair) {
 	ctx := t.Context()
 	state := func() *protocol.Replication { return read(t, p.b).Replication }
-	p.Eventually(func() int64 { return state().HeartbeatAgeMillis }).WithTimeout(patience).Should(gomega.BeNumerically(">=", 0))
+	p.Eventually(func() int64 { return state().HeartbeatAgeMillis }).WithTimeout(waitTimeout).Should(gomega.BeNumerically(">=", 0))
 
 	t.Run("following", func(t *testing.T) {
 		r := state()
@@ -106,7 +106,7 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 			}
 		}
 		sent("at once")
-		stop, cancel := context.WithTimeout(ctx, patience)
+		stop, cancel := context.WithTimeout(ctx, waitTimeout)
 		defer cancel()
 		must(t, p.b.Supervisor.Stop(stop))
 		p.b.Run(t)
@@ -119,11 +119,11 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 		}
 		p.b.Exec(t, "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1'")
 		must(t, p.b.SQL.StartReplica(ctx))
-		p.Eventually(func() bool { return state().Connected }).WithTimeout(patience).Should(gomega.BeTrue())
+		p.Eventually(func() bool { return state().Connected }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	})
 	t.Run("its source knows its name", func(t *testing.T) {
 		// A replica registers only after it has connected.
-		p.Eventually(func() ([]string, error) { return p.a.SQL.ReplicaHosts(ctx) }).WithTimeout(patience).
+		p.Eventually(func() ([]string, error) { return p.a.SQL.ReplicaHosts(ctx) }).WithTimeout(waitTimeout).
 			Should(gomega.ConsistOf(gomega.And(gomega.Not(gomega.BeEmpty()), gomega.Equal(p.b.Query(t, "SELECT @@report_host")))))
 		if hosts, err := p.b.SQL.ReplicaHosts(ctx); err != nil || len(hosts) != 0 {
 			t.Errorf("no replica follows it: %q, %v", hosts, err)
@@ -135,8 +135,8 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 				"SELECT VARIABLE_VALUE FROM information_schema.global_status WHERE VARIABLE_NAME = 'Slave_received_heartbeats'"))
 		}
 		before := beats()
-		p.Eventually(beats).WithTimeout(patience).ShouldNot(gomega.Equal(before))
-		p.Eventually(func() int64 { return state().HeartbeatAgeMillis }).WithTimeout(patience).
+		p.Eventually(beats).WithTimeout(waitTimeout).ShouldNot(gomega.Equal(before))
+		p.Eventually(func() int64 { return state().HeartbeatAgeMillis }).WithTimeout(waitTimeout).
 			Should(gomega.BeNumerically("<=", 1000), "the age right after a heartbeat")
 	})
 	t.Run("received and not applied is held", func(t *testing.T) {
@@ -145,7 +145,7 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 		must(t, p.b.SQL.Execute(ctx, "START REPLICA IO_THREAD"))
 		p.a.Exec(t, "INSERT INTO app.t (v) VALUES (1)")
 		all := read(t, p.a).Executed
-		p.Eventually(func() bool { return read(t, p.b).Held().Contains(all) }).WithTimeout(patience).Should(gomega.BeTrue())
+		p.Eventually(func() bool { return read(t, p.b).Held().Contains(all) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 		if err := p.b.Follow(ctx, p.a.Source(p.client)); !errors.Is(err, mysql.ErrReceivedMore) {
 			t.Errorf("left its source with something unapplied: %v", err)
 		}
@@ -156,18 +156,18 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 		}
 		must(t, p.b.SQL.StopReplicaIO(ctx))
 		must(t, p.b.SQL.StartReplicaSQL(ctx))
-		p.Eventually(func() bool { return read(t, p.b).Executed.Contains(all) }).WithTimeout(patience).Should(gomega.BeTrue())
+		p.Eventually(func() bool { return read(t, p.b).Executed.Contains(all) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 		if r := state(); r.IORunning || r.Connected || !r.SQLRunning {
 			t.Errorf("with the receiver stopped: %+v", r)
 		}
 	})
-	t.Run("the replication delay is removed", func(t *testing.T) { whatIsToBeAppliedLateIsAppliedAtOnce(t, p) })
-	t.Run("another source is followed with something still to apply", func(t *testing.T) { anotherSourceIsFollowedWithSomethingStillToApply(t, p) })
-	t.Run("a row that a client has locked is seen", func(t *testing.T) { aRowThatAClientHasLockedIsSeen(t, p) })
+	t.Run("the replication delay is removed", func(t *testing.T) { replicationDelayIsRemoved(t, p) })
+	t.Run("another source is followed with something still to apply", func(t *testing.T) { sourceChangesWithBacklog(t, p) })
+	t.Run("a row that a client has locked is seen", func(t *testing.T) { rowLockOnApplierIsDetected(t, p) })
 	t.Run("what the applier stopped at", func(t *testing.T) {
 		must(t, p.b.SQL.StartReplica(ctx))
 		p.a.Exec(t, "CREATE TABLE app.u (v INT PRIMARY KEY)")
-		p.Eventually(func() bool { return read(t, p.b).Executed.Contains(read(t, p.a).Executed) }).WithTimeout(patience).Should(gomega.BeTrue())
+		p.Eventually(func() bool { return read(t, p.b).Executed.Contains(read(t, p.a).Executed) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 		replicaOnly := func(statement string) {
 			if !mysqltest.IsMySQL(t) {
 				must(t, p.b.SQL.Execute(ctx, statement)) // the control account is not bound by read_only, and does not log
@@ -177,28 +177,28 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 		}
 		replicaOnly("INSERT INTO app.u VALUES (3)")
 		p.a.Exec(t, "INSERT INTO app.u VALUES (3)")
-		p.Eventually(func() string { return state().SQLError }).WithTimeout(patience).Should(gomega.And(
+		p.Eventually(func() string { return state().SQLError }).WithTimeout(waitTimeout).Should(gomega.And(
 			gomega.ContainSubstring("app.u"), gomega.ContainSubstring("Duplicate entry '3'")))
 		replicaOnly("DELETE FROM app.u")
 		// START REPLICA would treat an applier that is about to stop as already running.
-		p.Eventually(func() bool { return state().SQLRunning }).WithTimeout(patience).Should(gomega.BeFalse())
+		p.Eventually(func() bool { return state().SQLRunning }).WithTimeout(waitTimeout).Should(gomega.BeFalse())
 		must(t, p.b.SQL.StartReplica(ctx))
-		p.Eventually(func() string { return state().SQLError }).WithTimeout(patience).Should(gomega.BeEmpty())
+		p.Eventually(func() string { return state().SQLError }).WithTimeout(waitTimeout).Should(gomega.BeEmpty())
 	})
 	t.Run("a source that is gone", func(t *testing.T) {
 		must(t, p.b.SQL.StartReplica(ctx))
-		p.Eventually(func() bool { return state().Connected }).WithTimeout(patience).Should(gomega.BeTrue())
-		stop, cancel := context.WithTimeout(ctx, patience)
+		p.Eventually(func() bool { return state().Connected }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
+		stop, cancel := context.WithTimeout(ctx, waitTimeout)
 		defer cancel()
 		must(t, p.a.Supervisor.Stop(stop))
-		p.Eventually(func() bool { return state().Connected }).WithTimeout(patience).Should(gomega.BeFalse())
-		p.Eventually(func() int { return state().IOErrno }).WithTimeout(patience).ShouldNot(gomega.BeZero())
+		p.Eventually(func() bool { return state().Connected }).WithTimeout(waitTimeout).Should(gomega.BeFalse())
+		p.Eventually(func() int { return state().IOErrno }).WithTimeout(waitTimeout).ShouldNot(gomega.BeZero())
 		if r := state(); !r.IORunning || r.Broken() || r.IOError == "" {
 			t.Errorf("while it tries to connect: %+v", r)
 		}
 		p.a.Run(t)
 		must(t, p.a.SQL.OpenWrites(ctx))
-		p.Eventually(func() bool { return state().Connected }).WithTimeout(patience).Should(gomega.BeTrue())
+		p.Eventually(func() bool { return state().Connected }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	})
 	t.Run("another source is not followed with more than was compared", func(t *testing.T) {
 		known := read(t, p.b).Held()
@@ -220,13 +220,13 @@ func aReplicaTellsHowItStands(t *testing.T, p *pair) {
 		aPartArrives(t, p, func() {
 			const begun = `SELECT EXISTS (SELECT 1 FROM performance_schema.replication_applier_status_by_worker WHERE APPLYING_TRANSACTION <> '')
 				OR EXISTS (SELECT 1 FROM app.large)`
-			p.Eventually(func() string { return p.b.Query(t, begun) }).WithTimeout(patience).Should(gomega.Equal("1"), "the applier has begun")
+			p.Eventually(func() string { return p.b.Query(t, begun) }).WithTimeout(waitTimeout).Should(gomega.Equal("1"), "the applier has begun")
 			// The statement times out after some seconds, and the applier continues to the end of the transaction.
-			p.Eventually(func() error { return p.b.SQL.StopReplica(ctx) }).WithTimeout(3 * patience).Should(gomega.Succeed())
+			p.Eventually(func() error { return p.b.SQL.StopReplica(ctx) }).WithTimeout(3 * waitTimeout).Should(gomega.Succeed())
 		})
 		// Without workers, as in 8.0.26, the applier rolls back the partial transaction and does not wait for the rest.
-		goesOn := p.b.Query(t, "SELECT @@replica_parallel_workers") != "0"
-		if m := read(t, p.b); goesOn && !m.Executed.Contains(read(t, p.a).Executed) || m.Replication.IORunning || m.Replication.SQLRunning {
+		continues := p.b.Query(t, "SELECT @@replica_parallel_workers") != "0"
+		if m := read(t, p.b); continues && !m.Executed.Contains(read(t, p.a).Executed) || m.Replication.IORunning || m.Replication.SQLRunning {
 			t.Errorf("executed %s of %s, %+v", m.Executed, read(t, p.a).Executed, m.Replication)
 		}
 	})
@@ -247,7 +247,7 @@ func onlyAPartArrives(t *testing.T, p *pair) {
 		must(t, p.b.Follow(t.Context(), p.a.Source(p.client)))
 		aPartArrives(t, p, func() {
 			// The statement times out after some seconds, but the receiver still stops.
-			p.Eventually(func() error { return p.b.SQL.StopReplicaIO(t.Context()) }).WithTimeout(patience).Should(gomega.Succeed())
+			p.Eventually(func() error { return p.b.SQL.StopReplicaIO(t.Context()) }).WithTimeout(waitTimeout).Should(gomega.Succeed())
 		})
 		if !read(t, p.b).Held().Contains(read(t, p.a).Executed) {
 			return
@@ -284,7 +284,7 @@ func aPartArrives(t *testing.T, p *pair, do func()) {
 	committed := later(c, "BEGIN",
 		"INSERT INTO app.large SELECT n, REPEAT('x', 8000000) FROM (WITH RECURSIVE s(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n < 25) SELECT n FROM s) s",
 		"COMMIT")
-	p.Eventually(received).WithTimeout(patience).WithPolling(time.Millisecond).Should(gomega.BeNumerically(">", before+10_000_000))
+	p.Eventually(received).WithTimeout(waitTimeout).WithPolling(time.Millisecond).Should(gomega.BeNumerically(">", before+10_000_000))
 	do()
 	must(t, <-committed)
 }
@@ -296,15 +296,15 @@ func semiSyncIsSwitchedOnlyWhereItDiffers(t *testing.T, p *pair) {
 		return p.b.Query(t, byFlavor(t, "SELECT THREAD_ID FROM performance_schema.replication_connection_status",
 			"SELECT MAX(ID) FROM information_schema.processlist WHERE COMMAND = 'Slave_IO'"))
 	}
-	p.Eventually(receiver).WithTimeout(patience).ShouldNot(gomega.BeEmpty()) // it was just restarted
+	p.Eventually(receiver).WithTimeout(waitTimeout).ShouldNot(gomega.BeEmpty()) // it was just restarted
 	before := receiver()
 	must(t, p.b.SQL.SetSemiSync(t.Context(), false, true, 0))
 	if now := receiver(); now != before {
 		t.Errorf("the receiver was restarted needlessly: %s, then %s", before, now)
 	}
 	must(t, p.b.SQL.SetSemiSync(t.Context(), false, false, 0))
-	p.Eventually(receiver).WithTimeout(patience).ShouldNot(gomega.Equal(before))
-	p.Eventually(func() int { return read(t, p.a).SemiSync.Clients }).WithTimeout(patience).Should(gomega.BeZero())
+	p.Eventually(receiver).WithTimeout(waitTimeout).ShouldNot(gomega.Equal(before))
+	p.Eventually(func() int { return read(t, p.a).SemiSync.Clients }).WithTimeout(waitTimeout).Should(gomega.BeZero())
 	most := byFlavor(t, 3, 1)
 	for want := 1; want <= most; want++ {
 		must(t, p.a.SQL.SetSemiSync(t.Context(), true, false, want))
@@ -319,7 +319,7 @@ func semiSyncIsSwitchedOnlyWhereItDiffers(t *testing.T, p *pair) {
 	}
 }
 
-func whatSemiSyncGoesByReachesAServerThatRuns(t *testing.T, p *pair) {
+func semiSyncSettingsReachRunningServer(t *testing.T, p *pair) {
 	ctx := t.Context()
 	p.b.Exec(t, "SET GLOBAL sync_relay_log = 10000", "SET GLOBAL sync_binlog = 100")
 	if s := read(t, p.b).SemiSync; !s.RelayLogUnsynced || !s.CommitsUnsynced {
@@ -360,13 +360,13 @@ func whatSemiSyncGoesByReachesAServerThatRuns(t *testing.T, p *pair) {
 			select {
 			case err := <-ended:
 				must(t, err)
-			case <-time.After(patience):
+			case <-time.After(waitTimeout):
 				t.Fatal("a commit still waits")
 			}
 		}
 	}
 	go commit()
-	p.Eventually(acks).WithTimeout(patience).Should(gomega.Equal(mysql.Acknowledgements{Waiting: before.Waiting + 1, Done: before.Done}))
+	p.Eventually(acks).WithTimeout(waitTimeout).Should(gomega.Equal(mysql.Acknowledgements{Waiting: before.Waiting + 1, Done: before.Done}))
 	must(t, p.a.SQL.TuneSemiSync(ctx, 500*time.Millisecond, true))
 	go commit()
 	// The first commit keeps its original timeout of an hour, and the second queues behind it. The manager must release
@@ -387,7 +387,7 @@ func whatSemiSyncGoesByReachesAServerThatRuns(t *testing.T, p *pair) {
 	p.caughtUp(t, p.a, p.b)
 }
 
-func theRoleMovesByHand(t *testing.T, p *pair) {
+func manualSwitchover(t *testing.T, p *pair) {
 	ctx := t.Context()
 	p.semiSync(t)
 	p.a.Exec(t, "INSERT INTO app.t (v) VALUES (1)")
@@ -404,10 +404,10 @@ func theRoleMovesByHand(t *testing.T, p *pair) {
 	t.Run("a replica can connect where clients are refused", func(t *testing.T) {
 		must(t, p.b.SQL.StopReplicaIO(ctx))
 		must(t, p.b.SQL.StartReplica(ctx))
-		p.Eventually(func() bool { return read(t, p.b).Replication.Connected }).WithTimeout(patience).Should(gomega.BeTrue())
+		p.Eventually(func() bool { return read(t, p.b).Replication.Connected }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	})
 	handoff := read(t, p.a).Executed
-	p.Eventually(func() bool { return read(t, p.b).Executed.Contains(handoff) }).WithTimeout(patience).Should(gomega.BeTrue())
+	p.Eventually(func() bool { return read(t, p.b).Executed.Contains(handoff) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 	must(t, timed(t, "StopReplicaIO", func() error { return p.b.SQL.StopReplicaIO(ctx) }))
 	must(t, timed(t, "StopReplica", func() error { return p.b.SQL.StopReplica(ctx) }))
 	must(t, timed(t, "ResetReplicaAll", func() error { return p.b.SQL.ResetReplicaAll(ctx) }))

@@ -11,7 +11,7 @@ import (
 )
 
 // After the switchover, a follows b.
-func aCleanStopWaitsForNobody(t *testing.T, p *pair) {
+func cleanStopDoesNotWait(t *testing.T, p *pair) {
 	stop := func(s *mysqltest.Server) {
 		t.Helper()
 		idle := s.DB(t)
@@ -29,14 +29,14 @@ func aCleanStopWaitsForNobody(t *testing.T, p *pair) {
 	connected := func() bool { return read(t, p.a).Replication.Connected }
 	must(t, p.b.SQL.Demote(t.Context(), demoteNow))
 	stop(p.b)
-	p.Eventually(connected).WithTimeout(patience).Should(gomega.BeTrue(), "the replica comes back by itself")
+	p.Eventually(connected).WithTimeout(waitTimeout).Should(gomega.BeTrue(), "the replica comes back by itself")
 	stop(p.a)
 	must(t, p.a.SQL.StartReplica(t.Context()))
-	p.Eventually(connected).WithTimeout(patience).Should(gomega.BeTrue())
+	p.Eventually(connected).WithTimeout(waitTimeout).Should(gomega.BeTrue())
 }
 
 // mysqld would wait 2 s for any session, and 8 s more for a replica that reads the binary log or is about to.
-func aStopLeavesNobodyConnected(t *testing.T, p *pair) {
+func prepareStopKillsAllSessions(t *testing.T, p *pair) {
 	s, ctx := p.a, t.Context()
 	// Use the control account, whose sessions are not killed. Connect first, because a new connection may be dropped
 	// while others are being killed.
@@ -58,7 +58,7 @@ func aStopLeavesNobodyConnected(t *testing.T, p *pair) {
 		err = look.QueryRowContext(ctx, `SELECT COALESCE(GROUP_CONCAT(user, ' ', command), '') FROM information_schema.processlist
 			WHERE id <> CONNECTION_ID() AND command <> 'Daemon' AND user NOT IN ('system user', 'event_scheduler', 'unauthenticated user', ?)`, mysqltest.Accounts.Replication.User).Scan(&left)
 		return left, err
-	}).WithTimeout(patience).Should(gomega.BeEmpty())
+	}).WithTimeout(waitTimeout).Should(gomega.BeEmpty())
 	_, err = look.ExecContext(ctx, s.SQL.Dialect().Writes.AdmitClients)
 	must(t, err)
 	must(t, s.SQL.WaitReady(ctx))

@@ -17,7 +17,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestTheAgeOfTheLastSignOfLife(t *testing.T) {
+func TestReplicationHeartbeatAge(t *testing.T) {
 	start := time.Now()
 	for _, c := range []struct {
 		name   string
@@ -37,7 +37,7 @@ func TestTheAgeOfTheLastSignOfLife(t *testing.T) {
 	}
 }
 
-func TestASilentSourceAgesEvenWhenTheClockIsSetBack(t *testing.T) {
+func TestHeartbeatAgeGrowsWhenClockIsSetBack(t *testing.T) {
 	start := time.Now()
 	var a mysql.Age
 	at := func(after time.Duration, micros, mark string) int64 {
@@ -58,7 +58,7 @@ func TestASilentSourceAgesEvenWhenTheClockIsSetBack(t *testing.T) {
 	}
 }
 
-func TestAnAgeThatIsNoNumberIsAnError(t *testing.T) {
+func TestNonNumericAgeIsAnError(t *testing.T) {
 	if _, err := new(mysql.Age).Of("", "", time.Now()); err == nil {
 		t.Error("no error")
 	}
@@ -114,7 +114,7 @@ func TestAFactThatCannotBeReadIsAnError(t *testing.T) {
 	}
 }
 
-func TestAThreadThatDoesNotSayWhetherItRunsIsAnError(t *testing.T) {
+func TestUnknownThreadStateIsAnError(t *testing.T) {
 	for text, want := range map[string]bool{"Yes": true, "Connecting": true, "No": false} {
 		if got, err := mysql.Runs(text); err != nil || got != want {
 			t.Errorf("%s: %t, %v", text, got, err)
@@ -127,7 +127,7 @@ func TestAThreadThatDoesNotSayWhetherItRunsIsAnError(t *testing.T) {
 	}
 }
 
-func TestSemiSyncIsReadFromWhatTheServerHas(t *testing.T) {
+func TestSemiSyncIsParsedFromAvailableVariables(t *testing.T) {
 	server, err := flavor.Detect("9.7.4")
 	if err != nil {
 		t.Fatal(err)
@@ -150,7 +150,7 @@ func TestSemiSyncIsReadFromWhatTheServerHas(t *testing.T) {
 	}
 }
 
-func TestAServerThatIsNotThereIsAnErrorInTime(t *testing.T) {
+func TestMissingServerFailsWithinTimeout(t *testing.T) {
 	s := mysql.Open(mysql.Options{Socket: filepath.Join(t.TempDir(), "no.sock"), User: "x"})
 	defer s.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -164,7 +164,7 @@ func TestAServerThatIsNotThereIsAnErrorInTime(t *testing.T) {
 	}
 }
 
-func TestAPasswordThatCannotBeReadIsSaid(t *testing.T) {
+func TestUnreadablePasswordIsReported(t *testing.T) {
 	s := mysql.Open(mysql.Options{Socket: filepath.Join(t.TempDir(), "no.sock"), User: "x", Password: func() (string, error) {
 		return "", errors.New("no such secret")
 	}})

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
-func TestAServerThatLacksAPluginOfSemiSyncIsReadAndSetAllTheSame(t *testing.T) {
+func TestSemiSyncIsReadAndSetWithMissingPlugin(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "semi-sync plugins")
 	t.Parallel()
 	g, s := gomega.NewWithT(t), mysqltest.Start(t, "a", mysqltest.Options{})

@@ -14,7 +14,7 @@ import (
 const beforeStopTime = 5 * time.Second
 
 // keep restarts the server until ctx ends.
-func (s *Supervisor) keep(ctx context.Context, k *keeper) {
+func (s *Supervisor) keep(ctx context.Context, k *supervision) {
 	defer close(k.done)
 	first := wait.Backoff{Duration: s.o.FirstBackoff, Factor: 2, Cap: s.o.MaxBackoff, Steps: math.MaxInt}
 	backoff := first
@@ -36,7 +36,7 @@ func (s *Supervisor) keep(ctx context.Context, k *keeper) {
 		}
 	}
 	s.update(func(st *State) {
-		s.keeper = nil
+		s.supervision = nil
 		st.Server = protocol.ServerDown
 	})
 }
@@ -61,7 +61,7 @@ func (s *Supervisor) mayRun(ctx context.Context) bool {
 }
 
 // runOnce runs one server until it exits. It returns how long the server ran and whether to restart it at once.
-func (s *Supervisor) runOnce(ctx context.Context, k *keeper) (ran time.Duration, again bool) {
+func (s *Supervisor) runOnce(ctx context.Context, k *supervision) (ran time.Duration, again bool) {
 	s.update(func(st *State) { st.Server = protocol.ServerStarting })
 	p, err := s.startProcess(ctx)
 	if err != nil {
@@ -86,7 +86,7 @@ func (s *Supervisor) runOnce(ctx context.Context, k *keeper) (ran time.Duration,
 		s.stopProcess(k.stopBy, p)
 	case <-held:
 		by, cancel := context.WithTimeout(context.Background(), s.endWithin())
-		go s.hurry(by, cancel)
+		go s.limitStopAfterRelease(by, cancel)
 		s.stopProcess(by, p)
 		cancel()
 	case within := <-s.restart:
@@ -121,8 +121,8 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-// hurry cuts a clean shutdown short ReleasedWithin after Release, whose caller wants the server running again.
-func (s *Supervisor) hurry(by context.Context, end context.CancelFunc) {
+// limitStopAfterRelease cuts a clean shutdown short ReleasedWithin after Release, whose caller wants the server running again.
+func (s *Supervisor) limitStopAfterRelease(by context.Context, end context.CancelFunc) {
 	if _, err := s.Await(by, func(st State) bool { return !st.Held }); err != nil {
 		return
 	}

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/mysqld"
 )
 
-func TestLogLinesAreTakenApart(t *testing.T) {
+func TestParseLogLine(t *testing.T) {
 	for line, want := range map[string]mysqld.LogLine{
 		"2026-01-02T03:04:05.678901Z 0 [ERROR] [MY-010095] [Server] Failed to access [it]": {
 			Level: "Error", Code: "MY-010095", Subsystem: "Server", Message: "Failed to access [it]"},
@@ -38,7 +38,7 @@ func FuzzAnyLineIsALogLine(f *testing.F) {
 	})
 }
 
-func TestTheLastErrorIsTheOneThatSaysWhy(t *testing.T) {
+func TestLastErrorIsTheCause(t *testing.T) {
 	var logged []string
 	s := mysqld.NewServerLog(funcr.New(func(_, args string) { logged = append(logged, args) }, funcr.Options{}))
 	s.Take("2026-01-02T03:04:05.678901Z 0 [ERROR] [MY-000067] [Server] unknown variable 'x=1'.")
@@ -57,7 +57,7 @@ func TestTheLastErrorIsTheOneThatSaysWhy(t *testing.T) {
 }
 
 // One invalid value of a plugin's option makes the server also report the plugin's other options as unknown.
-func TestTheFirstErrorOfAServerIsWhyItDoesNotStart(t *testing.T) {
+func TestFirstErrorExplainsFailedStart(t *testing.T) {
 	s := mysqld.NewServerLog(logr.Discard())
 	s.Take("2026-12-09T21:57:03.000000Z 0 [ERROR] [MY-013129] [Server] of the server before")
 	s.Begin()

@@ -24,7 +24,7 @@ func TestTheExitCodeOfAProcessIsKnown(t *testing.T) {
 }
 
 // A busy machine delays some runs, and for a while perhaps nearly all.
-func TestTheEndOfAKilledProcessIsNoticedWithinMilliseconds(t *testing.T) {
+func TestKilledProcessIsReapedWithinMilliseconds(t *testing.T) {
 	quick := 0
 	for n, until := 0, time.Now().Add(time.Minute); time.Now().Before(until); n++ {
 		if n%20 == 0 {
@@ -53,7 +53,7 @@ func TestTheEndOfAKilledProcessIsNoticedWithinMilliseconds(t *testing.T) {
 	t.Error("no batch of 20 had 4 exits noticed within 50 ms")
 }
 
-func TestAProcessThatObeysIsStoppedCleanly(t *testing.T) {
+func TestProcessStopsCleanlyOnSIGTERM(t *testing.T) {
 	p, out := startProcess(t, "serve")
 	out.next(t)
 	exit, err := p.Stop(t.Context())
@@ -62,7 +62,7 @@ func TestAProcessThatObeysIsStoppedCleanly(t *testing.T) {
 	}
 }
 
-func TestAProcessThatDoesNotObeyIsKilledAtTheDeadline(t *testing.T) {
+func TestProcessIgnoringSIGTERMIsKilledAtDeadline(t *testing.T) {
 	p, out := startProcess(t, "stubborn")
 	out.next(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
@@ -121,7 +121,7 @@ func zombies(t *testing.T) []string {
 	return out
 }
 
-func TestKillEndsTheWholeGroup(t *testing.T) {
+func TestKillKillsProcessGroup(t *testing.T) {
 	g := gomega.NewWithT(t)
 	before := reaper().Orphans()
 	p, out := startProcess(t, "family")
@@ -132,7 +132,7 @@ func TestKillEndsTheWholeGroup(t *testing.T) {
 	g.Eventually(reaper().Orphans).WithTimeout(10 * time.Second).Should(gomega.BeNumerically(">", before))
 }
 
-func TestASignalToAProcessThatIsGoneIsNoErrorAndGoesNowhere(t *testing.T) {
+func TestSignalToExitedProcessIsANoOp(t *testing.T) {
 	p, _ := startProcess(t, "exit:0")
 	<-p.Gone()
 	if err := errors.Join(p.Signal(syscall.SIGTERM), p.Kill()); err != nil {
@@ -154,7 +154,7 @@ func TestAProgramThatIsMissingIsAnError(t *testing.T) {
 	}
 }
 
-func TestTheLastLineArrivesEvenWithoutItsEnd(t *testing.T) {
+func TestLastLineWithoutNewlineIsDelivered(t *testing.T) {
 	p, out := startProcess(t, "print:one\ntwo")
 	if _, err := p.Wait(t.Context()); err != nil {
 		t.Fatal(err)
@@ -174,7 +174,7 @@ func TestAnOverlongLineIsCutAndTheNextOneArrives(t *testing.T) {
 	}
 }
 
-func TestOutputThatSomebodyElseHoldsOpenDelaysTheEndOnlyALittle(t *testing.T) {
+func TestInheritedPipeDelaysWaitOnlyBriefly(t *testing.T) {
 	// The child inherits the pipe and exits much later than its parent.
 	p, _ := startProcess(t, "orphan")
 	began := time.Now()
@@ -186,7 +186,7 @@ func TestOutputThatSomebodyElseHoldsOpenDelaysTheEndOnlyALittle(t *testing.T) {
 	}
 }
 
-func TestManyProcessesEndAndNoneIsLost(t *testing.T) {
+func TestManyExitsAreAllReaped(t *testing.T) {
 	var list []*mysqld.Process
 	for range 30 {
 		p, _ := startProcess(t, "exit:3")

@@ -76,12 +76,12 @@ type Supervisor struct {
 	o   SupervisorOptions
 	log *ServerLog
 
-	mu         sync.Mutex
-	state      State
-	startError string // see State.LastError
-	changed    chan struct{}
-	process    *Process
-	keeper     *keeper
+	mu          sync.Mutex
+	state       State
+	startError  string // see State.LastError
+	changed     chan struct{}
+	process     *Process
+	supervision *supervision
 	// hold is closed while the server is held. holdWithin is how long its shutdown may take.
 	hold       chan struct{}
 	holdWithin time.Duration
@@ -89,8 +89,8 @@ type Supervisor struct {
 	restart chan time.Duration
 }
 
-// keeper is the state of one run from Start to Stop.
-type keeper struct {
+// supervision is the state of one run from Start to Stop.
+type supervision struct {
 	cancel context.CancelFunc
 	done   chan struct{}
 	// stopBy is the shutdown's deadline. Stop sets it before it calls cancel.
@@ -124,12 +124,12 @@ func setDefault(d *time.Duration, to time.Duration) {
 func (s *Supervisor) Start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.keeper != nil {
+	if s.supervision != nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	k := &keeper{cancel: cancel, done: make(chan struct{})}
-	s.keeper = k
+	k := &supervision{cancel: cancel, done: make(chan struct{})}
+	s.supervision = k
 	go s.keep(ctx, k)
 }
 
@@ -137,7 +137,7 @@ func (s *Supervisor) Start() {
 // left, or with an error if the process is stuck in the kernel. It does nothing if the Supervisor is not started.
 func (s *Supervisor) Stop(ctx context.Context) error {
 	s.mu.Lock()
-	k := s.keeper
+	k := s.supervision
 	if k == nil {
 		s.mu.Unlock()
 		return nil

@@ -78,7 +78,7 @@ func TestADeadServerIsReportedAtOnceAndStartedAgain(t *testing.T) {
 	}
 }
 
-func TestAServerThatKeepsEndingIsStartedWithGrowingPauses(t *testing.T) {
+func TestCrashLoopBacksOff(t *testing.T) {
 	s, starts := supervise(t, mysqld.SupervisorOptions{FirstBackoff: 50 * time.Millisecond, MaxBackoff: 200 * time.Millisecond}, "exit:0")
 	began := time.Now()
 	st := await(t, s, func(st mysqld.State) bool { return st.InARow == 5 })
@@ -92,7 +92,7 @@ func TestAServerThatKeepsEndingIsStartedWithGrowingPauses(t *testing.T) {
 }
 
 // Each change of the state wakes the operator.
-func TestAServerThatKeepsEndingWakesTheOperatorSomeTimesAMinute(t *testing.T) {
+func TestCrashLoopRarelyWakesOperator(t *testing.T) {
 	never := func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
 	s, _ := supervise(t, mysqld.SupervisorOptions{FirstBackoff: 20 * time.Millisecond, MaxBackoff: 20 * time.Millisecond, Ready: never}, "exit:1")
 	const ends = 10
@@ -108,7 +108,7 @@ func TestAServerThatKeepsEndingWakesTheOperatorSomeTimesAMinute(t *testing.T) {
 	}
 }
 
-func TestThePausesBeginAnewAfterASteadyRun(t *testing.T) {
+func TestBackoffResetsAfterSteadyRun(t *testing.T) {
 	s, _ := supervise(t, mysqld.SupervisorOptions{FirstBackoff: 10 * time.Millisecond, MaxBackoff: time.Hour, SteadyAfter: 100 * time.Millisecond},
 		"exit:1", "exit:1", "exit-after:150ms", "serve")
 	st := await(t, s, func(st mysqld.State) bool { return running(st) && st.Restarts == 3 })
@@ -117,7 +117,7 @@ func TestThePausesBeginAnewAfterASteadyRun(t *testing.T) {
 	}
 }
 
-func TestAServerThatAsksForARestartGetsItAtOnceAndUncounted(t *testing.T) {
+func TestRequestedRestartIsImmediateAndUncounted(t *testing.T) {
 	ready := make(chan struct{})
 	o := mysqld.SupervisorOptions{FirstBackoff: time.Hour, Ready: func(context.Context) error {
 		select {
@@ -135,7 +135,7 @@ func TestAServerThatAsksForARestartGetsItAtOnceAndUncounted(t *testing.T) {
 	}
 }
 
-func TestAServerThatEndsWithTheRestartCodeBeforeItEverAnsweredIsNotRestartedHot(t *testing.T) {
+func TestRestartCodeBeforeReadyBacksOff(t *testing.T) {
 	never := func(ctx context.Context) error {
 		<-ctx.Done()
 		return ctx.Err()
@@ -147,7 +147,7 @@ func TestAServerThatEndsWithTheRestartCodeBeforeItEverAnsweredIsNotRestartedHot(
 	}
 }
 
-func TestStopEndsTheServerAndTheKeeping(t *testing.T) {
+func TestStopStopsServerAndSupervision(t *testing.T) {
 	s, starts := supervise(t, mysqld.SupervisorOptions{FirstBackoff: time.Millisecond}, "serve")
 	pid := await(t, s, running).Pid
 	if err := s.Stop(t.Context()); err != nil {
@@ -193,7 +193,7 @@ func listening(t *testing.T, part string, starts *atomic.Int32) mysqld.Superviso
 	}
 }
 
-func TestAStubbornServerIsKilledWhenTheTimeToStopIsOver(t *testing.T) {
+func TestServerIsKilledAtStopDeadline(t *testing.T) {
 	s, _ := supervise(t, stubborn(t))
 	await(t, s, running)
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
@@ -219,7 +219,7 @@ func TestASecondStopMayBeMoreUrgent(t *testing.T) {
 	}
 }
 
-func TestStopDuringAPauseReturnsAtOnce(t *testing.T) {
+func TestStopDuringBackoffReturnsAtOnce(t *testing.T) {
 	s, _ := supervise(t, mysqld.SupervisorOptions{FirstBackoff: time.Hour}, "exit:1")
 	await(t, s, func(st mysqld.State) bool { return st.Restarts == 1 })
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
@@ -260,7 +260,7 @@ func TestAServerThatCannotBeStartedIsReported(t *testing.T) {
 }
 
 // A server that was killed while running, or stopped on purpose, does not count as a failed start, whatever it logged.
-func TestOnlyAServerThatNeverAnsweredFailedToStart(t *testing.T) {
+func TestOnlyNeverReadyServerCountsAsFailedStart(t *testing.T) {
 	answers := atomic.Bool{}
 	ready := func(ctx context.Context) error {
 		if answers.Load() {
@@ -293,7 +293,7 @@ func TestOnlyAServerThatNeverAnsweredFailedToStart(t *testing.T) {
 	await(t, s, running)
 }
 
-func TestTheServerIsToldItsParent(t *testing.T) {
+func TestServerGetsParentPID(t *testing.T) {
 	out := newLines()
 	c := mysqld.Managed(command("environment"))
 	c.Output = out.take
@@ -314,7 +314,7 @@ func TestTheLastErrorLineIsInTheState(t *testing.T) {
 	await(t, s, func(st mysqld.State) bool { return strings.HasSuffix(st.LastError, "error number 28") })
 }
 
-func TestAServerThatIsHeldEndsAndIsNotStartedBeforeItsRelease(t *testing.T) {
+func TestHeldServerStaysStoppedUntilRelease(t *testing.T) {
 	starts := &atomic.Int32{}
 	s, _ := supervise(t, listening(t, "serve", starts))
 	await(t, s, running)
@@ -332,7 +332,7 @@ func TestAServerThatIsHeldEndsAndIsNotStartedBeforeItsRelease(t *testing.T) {
 	s.Release() // changes nothing
 }
 
-func TestAServerThatDoesNotEndInTimeIsKilledByItsHold(t *testing.T) {
+func TestHoldKillsServerAtDeadline(t *testing.T) {
 	for _, within := range []time.Duration{0, 50 * time.Millisecond} {
 		s, _ := supervise(t, stubborn(t))
 		await(t, s, running)
@@ -344,7 +344,7 @@ func TestAServerThatDoesNotEndInTimeIsKilledByItsHold(t *testing.T) {
 	}
 }
 
-func TestAHoldWithoutTimeEndsAStopThatTakesTooLong(t *testing.T) {
+func TestZeroHoldAbortsSlowShutdown(t *testing.T) {
 	s, _ := supervise(t, stubborn(t))
 	await(t, s, running)
 	s.Hold(time.Hour)
@@ -356,7 +356,7 @@ func TestAHoldWithoutTimeEndsAStopThatTakesTooLong(t *testing.T) {
 }
 
 // mysqld has been seen not to exit within five minutes of a SIGTERM that came right after replication was started.
-func TestAServerThatIsReleasedWhileItEndsIsNotWaitedForForLong(t *testing.T) {
+func TestReleaseShortensShutdown(t *testing.T) {
 	o := stubborn(t)
 	o.ReleasedWithin = 50 * time.Millisecond
 	s, _ := supervise(t, o)
@@ -370,7 +370,7 @@ func TestAServerThatIsReleasedWhileItEndsIsNotWaitedForForLong(t *testing.T) {
 }
 
 // With no time it gets no SIGTERM: a clean shutdown would report success for commits that no replica has acknowledged.
-func TestAHoldWithoutTimeKillsAtOnce(t *testing.T) {
+func TestZeroHoldKillsAtOnce(t *testing.T) {
 	s, _ := supervise(t, listening(t, "serve", &atomic.Int32{}))
 	await(t, s, running)
 	s.Hold(0)
@@ -381,7 +381,7 @@ func TestAHoldWithoutTimeKillsAtOnce(t *testing.T) {
 }
 
 // The process may be stuck in the kernel, as when its disk hangs.
-func TestThatAServerWasKilledIsKnownBeforeItHasEnded(t *testing.T) {
+func TestKilledIsReportedBeforeExit(t *testing.T) {
 	for name, kill := range map[string]func(*mysqld.Supervisor){
 		"by a kill": (*mysqld.Supervisor).Kill, "by a hold": func(s *mysqld.Supervisor) { s.Hold(0) },
 	} {
@@ -430,7 +430,7 @@ func TestAServerThatIsHeldBeforeItsStartIsNotStarted(t *testing.T) {
 	}
 }
 
-func TestAHoldEndsThePauseBetweenTwoStarts(t *testing.T) {
+func TestHoldInterruptsBackoff(t *testing.T) {
 	s, _ := supervise(t, mysqld.SupervisorOptions{FirstBackoff: time.Hour}, "exit:1", "serve")
 	await(t, s, func(st mysqld.State) bool { return st.Restarts == 1 })
 	s.Hold(time.Second)

@@ -27,7 +27,7 @@ func read(t *testing.T, path string) []byte {
 	return text
 }
 
-func TestTheSameCertificatesGiveTheSameTextInWhateverOrder(t *testing.T) {
+func TestEncodeIgnoresOrder(t *testing.T) {
 	var all []*x509.Certificate
 	for range 3 {
 		list, err := pki.Parse(read(t, mysqltest.NewPKI(t).CA))
@@ -50,7 +50,7 @@ func TestTheSameCertificatesGiveTheSameTextInWhateverOrder(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoCertificateIsAnError(t *testing.T) {
+func TestTextWithoutCertificateIsAnError(t *testing.T) {
 	p := mysqltest.NewPKI(t)
 	pair := p.Issue(t, "c1-1")
 	for name, text := range map[string][]byte{
@@ -88,7 +88,7 @@ func TestAnIdentityNamesTheKeyThatIsWrong(t *testing.T) {
 	}
 }
 
-func TestACertificateIsGoodAtOnceWhereTheDateIsBehindThatOfItsMaker(t *testing.T) {
+func TestNewCertificateIsValidDespiteClockSkew(t *testing.T) {
 	authority := pkitest.New(t, "authority")
 	leaf := pkitest.Leaf{CommonName: "c1-1", IPs: []net.IP{net.IPv4(127, 0, 0, 1)}, NotBefore: time.Now().Add(50 * time.Minute)}
 	server, err := authority.Issue(t, leaf).Client()

@@ -5,8 +5,8 @@ import (
 	"errors"
 )
 
-// errUnsaid is returned for a report that omits the read-only fields.
-var errUnsaid = errors.New("the report does not state whether the server is read-only")
+// errReadOnlyMissing is returned for a report that omits the read-only fields.
+var errReadOnlyMissing = errors.New("the report does not state whether the server is read-only")
 
 // ParseReport parses an instance's report. A report without readOnly or superReadOnly is an error, because their zero
 // values describe a writable server.
@@ -27,7 +27,7 @@ func ParseReport(raw []byte) (*Report, error) {
 		return &r, nil
 	}
 	if m.ReadOnly == nil || m.SuperReadOnly == nil {
-		return nil, errUnsaid
+		return nil, errReadOnlyMissing
 	}
 	m.MySQL.ReadOnly, m.MySQL.SuperReadOnly = *m.ReadOnly, *m.SuperReadOnly
 	r.MySQL = &m.MySQL

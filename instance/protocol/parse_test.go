@@ -8,12 +8,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestAReportThatDoesNotSayWhetherItsServerIsReadOnlyIsRefused(t *testing.T) {
+func TestReportWithoutReadOnlyFieldsIsRejected(t *testing.T) {
 	for _, text := range []string{
 		`{}`, `{"serverUUID": "u"}`, `{"readOnly": true}`, `{"superReadOnly": true}`,
 		`{"readOnly": null, "superReadOnly": true}`, `{"readOnly": true, "superReadOnly": null}`,
 	} {
-		if r, err := ParseReport([]byte(`{"mysql": ` + text + `}`)); !errors.Is(err, errUnsaid) || r != nil {
+		if r, err := ParseReport([]byte(`{"mysql": ` + text + `}`)); !errors.Is(err, errReadOnlyMissing) || r != nil {
 			t.Errorf("%s: %+v, %v", text, r, err)
 		}
 	}
@@ -24,7 +24,7 @@ func TestAReportThatDoesNotSayWhetherItsServerIsReadOnlyIsRefused(t *testing.T) 
 	}
 }
 
-func TestAReportIsReadAsItWasWritten(t *testing.T) {
+func TestReportRoundTrip(t *testing.T) {
 	for name, want := range map[string]*Report{
 		"no server": {Instance: "c-1", Server: Server{State: ServerDown}},
 		"a primary": {Instance: "c-1", MySQL: &MySQL{ServerUUID: "u", SemiSync: SemiSync{SourceEnabled: true, WaitFor: 2}}},

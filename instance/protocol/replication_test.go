@@ -3,7 +3,7 @@ package protocol
 import "testing"
 
 // Otherwise every attempt would rewrite a status that shows the message.
-func TestWhyAReplicaHasNoConnectionIsSaidWithoutTheNumberOfAttempts(t *testing.T) {
+func TestConnectionErrorOmitsAttemptCount(t *testing.T) {
 	for name, tc := range map[string]struct {
 		r    *Replication
 		want string
@@ -22,7 +22,7 @@ func TestWhyAReplicaHasNoConnectionIsSaidWithoutTheNumberOfAttempts(t *testing.T
 	}
 }
 
-func TestASourceThatHasPurgedWhatAReplicaNeedsIsToldFromOtherFaults(t *testing.T) {
+func TestPurgedSourceIsDistinguishedFromOtherFaults(t *testing.T) {
 	// The messages of MySQL 9.7 and 8.0.
 	const (
 		now    = "Got fatal error 1236 from source when reading data from binary log: 'Cannot replicate because the source purged required binary logs. Replicate the missing transactions from elsewhere, or provision a new replica from backup.'"

@@ -3,7 +3,7 @@ package protocol
 import "testing"
 
 // A new primary's first heartbeat write is due before its replicas have connected.
-func TestAcknowledgementsAreMissedOnlyWhenTheyDoNotComeForLong(t *testing.T) {
+func TestAcksAreMissingOnlyAfterLongWait(t *testing.T) {
 	for _, tc := range []struct {
 		name             string
 		clients, waiting int

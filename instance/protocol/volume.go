@@ -31,10 +31,10 @@ const (
 )
 
 // A volume with less than fullBelow bytes free is full: commits wait for disk space for the binary log. It stays full
-// until roomAgain bytes are free, so that a volume shared with other writers does not flap.
+// until freeAgainAbove bytes are free, so that a volume shared with other writers does not flap.
 const (
-	fullBelow = 1 << 20
-	roomAgain = 16 << 20
+	fullBelow      = 1 << 20
+	freeAgainAbove = 16 << 20
 )
 
 // A disk counts as failed after several consecutive errors, or after sporadic errors over a longer time. It recovers
@@ -55,7 +55,7 @@ func JudgeVolumes(now, before []Volume) []Volume {
 	for i := range now {
 		v, old := &now[i], was[now[i].Name]
 		unread := v.Error != "" && v.SizeBytes == 0
-		v.Full = !unread && (v.AvailableBytes < fullBelow || old.Full && v.AvailableBytes < roomAgain)
+		v.Full = !unread && (v.AvailableBytes < fullBelow || old.Full && v.AvailableBytes < freeAgainAbove)
 		if v.Error != "" {
 			v.strikes = min(old.strikes+strike, strikesUp)
 		} else {

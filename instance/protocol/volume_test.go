@@ -6,13 +6,13 @@ import (
 	"testing"
 )
 
-func TestAVolumeIsFullUntilThereIsRoomToSpare(t *testing.T) {
+func TestVolumeStaysFullUntilEnoughSpaceIsFree(t *testing.T) {
 	var before []Volume
 	for n, step := range []struct {
 		available uint64
 		full      bool
 	}{
-		{500 << 20, false}, {fullBelow, false}, {fullBelow - 1, true}, {fullBelow, true}, {roomAgain - 1, true}, {roomAgain, false},
+		{500 << 20, false}, {fullBelow, false}, {fullBelow - 1, true}, {fullBelow, true}, {freeAgainAbove - 1, true}, {freeAgainAbove, false},
 		{fullBelow, false}, {0, true},
 	} {
 		before = JudgeVolumes([]Volume{{Name: VolumeData, SizeBytes: 1 << 30, AvailableBytes: step.available}}, before)
@@ -46,7 +46,7 @@ func TestADiskFailsAfterSomeErrorsAndRecoversAfterManyWrites(t *testing.T) {
 	}
 }
 
-func TestAVolumeThatCannotBeWrittenIsTrouble(t *testing.T) {
+func TestUnwritableVolumeIsReported(t *testing.T) {
 	for _, tc := range []struct {
 		list []Volume
 		want string
@@ -68,7 +68,7 @@ func TestAVolumeThatCannotBeWrittenIsTrouble(t *testing.T) {
 }
 
 // Otherwise every write of the server would change the report and wake the operator.
-func TestCoarseVolumesChangeOnlyWithWhetherThereIsRoom(t *testing.T) {
+func TestCoarseVolumesIgnoreUsage(t *testing.T) {
 	at := func(available uint64, full bool) []Volume {
 		return CoarseVolumes([]Volume{{Name: VolumeData, SizeBytes: 1 << 30, AvailableBytes: available, Full: full}})
 	}

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-func TestAPrimaryWaitsForNoFewerReplicasThanEachCommitIsSaidToHave(t *testing.T) {
+func TestPrimaryNeverWaitsForFewerAcksThanPublished(t *testing.T) {
 	said := role.Intent{Known: true, CurrentPrimary: "a", Generation: 3, AckCount: 2}
 	for name, tc := range map[string]struct {
 		instance string

@@ -7,7 +7,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-func TestOnlyTheAwaitedTargetOfASwitchoverDisconnectsClientsThatBlockItsApplier(t *testing.T) {
+func TestOnlySwitchoverTargetKillsSessionsBlockingItsApplier(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"awaited and blocked", healthyReplica, func(s *scenario) {
 			s.i.Awaited, s.f.ApplierLocked = true, true
@@ -18,7 +18,7 @@ func TestOnlyTheAwaitedTargetOfASwitchoverDisconnectsClientsThatBlockItsApplier(
 	})
 }
 
-func TestAServerThatPurgesItsRelayLogAppliesItBeforeItFollowsANewPrimary(t *testing.T) {
+func TestRelayLogIsAppliedBeforeSourceChangePurgesIt(t *testing.T) {
 	backlog := func(s *scenario) {
 		newPrimary(s)
 		s.f.PurgesRelayLog = true

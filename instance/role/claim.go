@@ -2,8 +2,8 @@ package role
 
 import "time"
 
-// claimNeeds is how long the lease must still be valid when a claim is sent.
-const claimNeeds = time.Second
+// minLeaseForClaim is how long the lease must still be valid when a claim is sent.
+const minLeaseForClaim = time.Second
 
 // Claimable returns why a decided claim must no longer be written, or "" if it may be. decided is the intent that the
 // decision used, now is the Cluster as just read, and left is the lease's remaining validity.
@@ -20,7 +20,7 @@ func Claimable(instance string, decided, now Intent, d Decision, left time.Durat
 		return "this instance is fenced"
 	case now.pending() == nil:
 		return "the transition is not for the next generation"
-	case left < claimNeeds:
+	case left < minLeaseForClaim:
 		return "the primary lease is not valid long enough"
 	}
 	return ""

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-func TestAClaimIsWrittenOnlyToTheClusterThatItWasDecidedFor(t *testing.T) {
+func TestClaimIsDroppedIfClusterChanged(t *testing.T) {
 	decided := role.Intent{Known: true, CurrentPrimary: "a", Generation: 3, Transition: &role.Transition{Attempt: "x", From: "a", To: "b", Generation: 4}}
 	d := role.Decision{Step: role.Step{Kind: role.Claim, Attempt: "x"}}
 	for name, tc := range map[string]struct {

@@ -9,9 +9,9 @@ import (
 // Decide returns the next step.
 func Decide(f Facts, i Intent) Decision {
 	if !i.Known || !f.Lease.Known {
-		return unaware(f)
+		return decideBeforeFirstRead(f)
 	}
-	if d, speaks := guard(f, i); speaks {
+	if d, applies := guard(f, i); applies {
 		return d
 	}
 	switch {
@@ -41,8 +41,8 @@ func Decide(f Facts, i Intent) Decision {
 	}
 }
 
-// unaware decides for an instance that has not read the Cluster or the Lease since its manager started.
-func unaware(f Facts) Decision {
+// decideBeforeFirstRead decides for an instance that has not read the Cluster or the Lease since its manager started.
+func decideBeforeFirstRead(f Facts) Decision {
 	if f.MySQL.Writable() {
 		return do(None, Demote, "writable before the Cluster was read")
 	}
@@ -94,7 +94,7 @@ func standBy(f Facts, why string) Decision {
 	}
 	// Received transactions must be applied, whichever instance becomes the primary.
 	if r := f.MySQL.Replication; r != nil && (r.SQLErrno == 0 || f.RetryDue) && !f.MySQL.Unapplied().IsEmpty() {
-		if d, due := committing(f); due {
+		if d, due := disableSemiSyncSource(f); due {
 			return d
 		}
 		if !r.SQLRunning {

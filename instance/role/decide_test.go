@@ -6,7 +6,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-func TestNobodyWritesWhoMayNot(t *testing.T) {
+func TestUnauthorizedWritableServerIsDemoted(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"a healthy primary is left alone", healthyPrimary, nil, role.Rest, nil},
 		{"a writable server that does not know the Cluster is demoted", healthyPrimary, func(s *scenario) { s.i = role.Intent{} }, role.Demote, nil},
@@ -25,7 +25,7 @@ func TestNobodyWritesWhoMayNot(t *testing.T) {
 	})
 }
 
-func TestTheLeaseIsGivenBackByThoseWhoDoNotNeedIt(t *testing.T) {
+func TestUnneededLeaseIsReleased(t *testing.T) {
 	holding := func(s *scenario) { s.f.Lease = role.LeaseFacts{Known: true, Holder: "b/1", Mine: true, InForce: true} }
 	runCases(t, []ruleCase{
 		{"by a replica that is not to be primary", healthyReplica, holding, role.ReleaseLease, func(t *testing.T, _ *scenario, d role.Decision) {
@@ -84,7 +84,7 @@ func TestThePrimaryStepsDownInOrder(t *testing.T) {
 	})
 }
 
-func TestBystandersKeepWhatTheyHaveWhileThePrimaryChanges(t *testing.T) {
+func TestReplicasKeepRelayLogDuringTransition(t *testing.T) {
 	pending := func(s *scenario) {
 		s.i.Transition = &role.Transition{Attempt: "x1", Kind: role.Failover, From: "a", To: "c", Generation: 4}
 	}

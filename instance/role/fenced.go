@@ -35,7 +35,7 @@ func fenced(f Facts, i Intent) Decision {
 		if f.Peers == nil {
 			return do(Replica, AskPeers, "checking whether a replica has all transactions")
 		}
-		if !somebodyHolds(f.Peers, f.MySQL.Executed) {
+		if !anyPeerHolds(f.Peers, f.MySQL.Executed) {
 			return wait(Replica, "fenced: waiting until a replica has all transactions")
 		}
 	}
@@ -54,8 +54,8 @@ func handOver(f Facts, i Intent, why string) Decision {
 	return d
 }
 
-// somebodyHolds reports whether a peer without errant transactions holds all of executed, or there are no peers.
-func somebodyHolds(p *Peers, executed gtid.Set) bool {
+// anyPeerHolds reports whether a peer without errant transactions holds all of executed, or there are no peers.
+func anyPeerHolds(p *Peers, executed gtid.Set) bool {
 	for _, a := range p.Answers {
 		if a.Errant.IsEmpty() && a.Held.Contains(executed) {
 			return true

@@ -15,15 +15,15 @@ func fence(s *scenario) *scenario {
 	return s
 }
 
-// gaveBack is a fenced primary that has become read-only and released the lease.
-func gaveBack(t testing.TB) *scenario {
+// fencedAndReleased is a fenced primary that has become read-only and released the lease.
+func fencedAndReleased(t testing.TB) *scenario {
 	s := fencedPrimary(t)
 	s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly = true, true
 	s.f.Lease = role.LeaseFacts{Known: true}
 	return s
 }
 
-func TestAFencedPrimaryGivesEverythingBackAndThenStopsItsServer(t *testing.T) {
+func TestFencedPrimaryReleasesLeaseThenStops(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"nobody writes", fencedPrimary, nil, role.Demote, nil},
 		{"then it releases the lease with its executed set", fencedPrimary, func(s *scenario) { s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly = true, true }, role.ReleaseLease, func(t *testing.T, s *scenario, d role.Decision) {
@@ -39,21 +39,21 @@ func TestAFencedPrimaryGivesEverythingBackAndThenStopsItsServer(t *testing.T) {
 				t.Errorf("handoff for %q", d.Step.Attempt)
 			}
 		}},
-		{"then it looks for a replica that holds everything", gaveBack, func(s *scenario) { s.f.Peers = nil }, role.AskPeers, nil},
-		{"and waits for one", gaveBack, func(s *scenario) {
+		{"then it looks for a replica that holds everything", fencedAndReleased, func(s *scenario) { s.f.Peers = nil }, role.AskPeers, nil},
+		{"and waits for one", fencedAndReleased, func(s *scenario) {
 			s.f.Peers = &role.Peers{Answers: []role.Peer{{Instance: "a", Held: s.set(uuidA + ":1-2")}}, Silent: []string{"c"}}
 		}, role.Wait, nil},
-		{"and for one that can take over", gaveBack, func(s *scenario) {
+		{"and for one that can take over", fencedAndReleased, func(s *scenario) {
 			s.f.Peers = &role.Peers{Answers: []role.Peer{{Instance: "a", Held: s.f.MySQL.Executed, Errant: s.set(uuidA + ":999")}}}
 		}, role.Wait, nil},
-		{"and waits while no peer answers", gaveBack, func(s *scenario) { s.f.Peers = &role.Peers{Silent: []string{"a", "c"}} }, role.Wait, nil},
-		{"but not for ever", gaveBack, func(s *scenario) {
+		{"and waits while no peer answers", fencedAndReleased, func(s *scenario) { s.f.Peers = &role.Peers{Silent: []string{"a", "c"}} }, role.Wait, nil},
+		{"but not for ever", fencedAndReleased, func(s *scenario) {
 			s.f.HandoverOverdue, s.f.Peers = true, &role.Peers{Silent: []string{"a", "c"}}
 		}, role.StopServer, nil},
-		{"it stops when one has it all", gaveBack, func(s *scenario) {
+		{"it stops when one has it all", fencedAndReleased, func(s *scenario) {
 			s.f.Peers = &role.Peers{Answers: []role.Peer{{Instance: "a", Held: s.f.MySQL.Executed}}, Silent: []string{"c"}}
 		}, role.StopServer, nil},
-		{"it does not wait if it is the only instance", gaveBack, func(s *scenario) { s.f.Peers = &role.Peers{} }, role.StopServer, nil},
+		{"it does not wait if it is the only instance", fencedAndReleased, func(s *scenario) { s.f.Peers = &role.Peers{} }, role.StopServer, nil},
 	})
 }
 

@@ -37,7 +37,7 @@ func replicate(f Facts, i Intent, attached bool) Decision {
 		return keepReplica(f, i)
 	}
 	if i.Diverged {
-		return stayOut(f, i)
+		return detachDiverged(f, i)
 	}
 	if i.Leaving {
 		return leave(f)
@@ -82,10 +82,10 @@ func awaitRetry(f Facts, i Intent) (Decision, bool) {
 
 // keepReplica is the steady state of a replica.
 func keepReplica(f Facts, i Intent) Decision {
-	if d, due := acknowledging(f, i); due {
+	if d, due := enableAcks(f, i); due {
 		return d
 	}
-	if d, due := committing(f); due {
+	if d, due := disableSemiSyncSource(f); due {
 		return d
 	}
 	switch {
@@ -122,9 +122,9 @@ func notLoaded(side string) string {
 	return fmt.Sprintf("the plugin semisync_%s is not loaded; delete the Pod to restart mysqld with it", side)
 }
 
-// tuning applies the semi-sync settings to a running server before either side is enabled. That includes settings that
+// tuneSemiSync applies the semi-sync settings to a running server before either side is enabled. That includes settings that
 // were specified after the server started.
-func tuning(f Facts, i Intent, name string) (Decision, bool) {
+func tuneSemiSync(f Facts, i Intent, name string) (Decision, bool) {
 	s := f.MySQL.SemiSync
 	timeout := i.AckTimeoutMillis != 0 && s.TimeoutMillis != i.AckTimeoutMillis && !s.SourceMissing
 	if f.SemiSync && (timeout || s.CommitsUnsynced || s.RelayLogUnsynced && !i.RelayLogChosen) {
@@ -133,10 +133,10 @@ func tuning(f Facts, i Intent, name string) (Decision, bool) {
 	return Decision{}, false
 }
 
-// acknowledging enables the replica side of semi-sync. Without the plugin the instance still replicates, because a
+// enableAcks enables the replica side of semi-sync. Without the plugin the instance still replicates, because a
 // replica that does not acknowledge is better than none.
-func acknowledging(f Facts, i Intent) (Decision, bool) {
-	if d, due := tuning(f, i, Replica); due {
+func enableAcks(f Facts, i Intent) (Decision, bool) {
+	if d, due := tuneSemiSync(f, i, Replica); due {
 		return d, true
 	}
 	if s := f.MySQL.SemiSync; f.SemiSync && !s.ReplicaEnabled && !s.ReplicaMissing {
@@ -145,9 +145,9 @@ func acknowledging(f Facts, i Intent) (Decision, bool) {
 	return Decision{}, false
 }
 
-// committing disables the semi-sync source on a former primary, where it would make the applier wait for
+// disableSemiSyncSource disables the semi-sync source on a former primary, where it would make the applier wait for
 // acknowledgements. The server takes a second to do this, so the receiver starts acknowledging first.
-func committing(f Facts) (Decision, bool) {
+func disableSemiSyncSource(f Facts) (Decision, bool) {
 	if f.MySQL.SemiSync.SourceEnabled {
 		return do(Replica, ReplicaSemiSync, "disabling the semi-sync source on this replica"), true
 	}
@@ -165,13 +165,13 @@ func leaveSource(f Facts) (Decision, bool) {
 	case r.SQLRunning && r.SQLErrno == 0 && f.PurgesRelayLog:
 		return applyBacklog(f), true
 	case r.SQLRunning && r.SQLErrno == 0:
-		return committing(f)
+		return disableSemiSyncSource(f)
 	case r.IORunning:
 		return do(Replica, StopReceiver, "stopping replication from "+protocol.HostInstance(r.SourceHost)), true
 	case r.SQLErrno != 0 && !f.RetryDue:
 		return wait(Replica, fmt.Sprintf("the applier stopped with error %d before it applied all transactions of the former primary: %s", r.SQLErrno, r.SQLError)), true
 	}
-	if d, due := committing(f); due {
+	if d, due := disableSemiSyncSource(f); due {
 		return d, true
 	}
 	return do(Replica, StartApplier, "applying the relay log from "+protocol.HostInstance(r.SourceHost)), true
@@ -185,7 +185,7 @@ func applyBacklog(f Facts) Decision {
 	if r.IORunning {
 		return do(Replica, StopReceiver, "stopping replication from "+former)
 	}
-	if d, due := committing(f); due {
+	if d, due := disableSemiSyncSource(f); due {
 		return d
 	}
 	why := fmt.Sprintf("applying the last %s from %s before following the new primary, because changing the source deletes the relay log",
@@ -214,7 +214,7 @@ func attach(f Facts, i Intent, attached bool) Decision {
 		// A former primary that returns may send transactions that no other instance has.
 		return do(Replica, StopReceiver, "stopping replication from "+protocol.HostInstance(m.Replication.SourceHost))
 	case !answered && m.Replication != nil && !m.Replication.SQLRunning && (m.Replication.SQLErrno == 0 || f.RetryDue) && !m.Unapplied().IsEmpty():
-		if d, due := committing(f); due {
+		if d, due := disableSemiSyncSource(f); due {
 			return d
 		}
 		return do(Replica, StartApplier, "applying the relay log while the primary is unreachable")
@@ -232,7 +232,7 @@ func attach(f Facts, i Intent, attached bool) Decision {
 		return do(Replica, StartReplica, "replicating from "+i.CurrentPrimary)
 	}
 	// Enable acknowledgements first, or the receiver would have to start twice.
-	if d, due := acknowledging(f, i); due {
+	if d, due := enableAcks(f, i); due {
 		return d
 	}
 	d := do(Replica, Follow, "replicating from "+i.CurrentPrimary)
@@ -241,8 +241,8 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	return d
 }
 
-// stayOut keeps a diverged instance out of replication and leaves its data untouched.
-func stayOut(f Facts, i Intent) Decision {
+// detachDiverged keeps a diverged instance out of replication and leaves its data untouched.
+func detachDiverged(f Facts, i Intent) Decision {
 	if r := f.MySQL.Replication; r != nil && (r.IORunning || r.SQLRunning) {
 		return do(Replica, StopReplica, "diverged from the primary")
 	}

@@ -97,7 +97,7 @@ func TestAReplicaFollowsThePrimary(t *testing.T) {
 	})
 }
 
-func TestAReplicaLeavesTheFormerPrimaryWithAllThatItSent(t *testing.T) {
+func TestReplicaKeepsFormerPrimarysTransactions(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"without waiting for an applier that runs", healthyReplica, func(s *scenario) {
 			newPrimary(s)
@@ -156,7 +156,7 @@ func TestAReplicaLeavesTheFormerPrimaryWithAllThatItSent(t *testing.T) {
 	})
 }
 
-func TestABrokenChannelIsTriedAgainAfterAPause(t *testing.T) {
+func TestBrokenChannelIsRetriedAfterDelay(t *testing.T) {
 	broken := func(s *scenario) {
 		newPrimary(s)
 		s.f.MySQL.Replication.SourceHost = "c.ns.svc"
@@ -171,7 +171,7 @@ func TestABrokenChannelIsTriedAgainAfterAPause(t *testing.T) {
 	})
 }
 
-func TestAReceiverWhoseSourceHasPurgedWhatItNeedsIsNotStartedInVain(t *testing.T) {
+func TestReceiverIsNotRestartedAfterSourcePurge(t *testing.T) {
 	purged := func(s *scenario) {
 		s.f.MySQL.Replication.IORunning, s.f.MySQL.Replication.Connected = false, false
 		s.f.MySQL.Replication.IOErrno, s.f.MySQL.Replication.IOError = 13114, "Got fatal error 1236 from source: 'the source purged required binary logs'"
@@ -195,7 +195,7 @@ func TestAReceiverWhoseSourceHasPurgedWhatItNeedsIsNotStartedInVain(t *testing.T
 	})
 }
 
-func TestWhoHoldsMoreThanThePrimaryStaysOut(t *testing.T) {
+func TestDivergedReplicaIsNotAttached(t *testing.T) {
 	errant := func(t *testing.T, _ *scenario, d role.Decision) {
 		if d.Errant.IsEmpty() {
 			t.Error("the errant transactions are not named")
@@ -236,7 +236,7 @@ func TestWhoHoldsMoreThanThePrimaryStaysOut(t *testing.T) {
 	})
 }
 
-func TestWhoLostItsOwnTransactionsIsGivenThemBack(t *testing.T) {
+func TestReplicaRefetchesItsOwnLostTransactions(t *testing.T) {
 	runCases(t, []ruleCase{{"it follows", healthyReplica, func(s *scenario) {
 		newPrimary(s)
 		s.f.MySQL.Executed = s.set(uuidA + ":1-100," + uuidB + ":1-7")
@@ -244,7 +244,7 @@ func TestWhoLostItsOwnTransactionsIsGivenThemBack(t *testing.T) {
 	}, role.Follow, nil}})
 }
 
-func TestAnInstanceThatIsRemovedReceivesNothingMore(t *testing.T) {
+func TestRemovedInstanceStopsReceiving(t *testing.T) {
 	leaving := func(change func(*scenario)) func(*scenario) {
 		return func(s *scenario) {
 			s.i.Leaving = true

@@ -139,7 +139,7 @@ func applyAll(f Facts) (Decision, bool) {
 	if rest.IsEmpty() {
 		return Decision{}, false
 	}
-	if d, due := committing(f); due {
+	if d, due := disableSemiSyncSource(f); due {
 		return d, true
 	}
 	if late := f.MySQL.Replication.DelaySeconds; late > 0 && !f.PurgesRelayLog {

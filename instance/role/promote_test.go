@@ -14,7 +14,7 @@ func refused(t *testing.T, _ *scenario, d role.Decision) {
 	}
 }
 
-func TestThePromotionGoesInOrder(t *testing.T) {
+func TestPromotionStepOrder(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"a lease that is free is taken", promotable, func(s *scenario) { s.f.Lease = role.LeaseFacts{Known: true} }, role.AcquireLease, nil},
 		{"a lease that has expired is taken", promotable, func(s *scenario) { s.f.Lease = role.LeaseFacts{Known: true, Holder: "a/1", Expired: true} }, role.AcquireLease, nil},
@@ -68,7 +68,7 @@ func TestTargetMustStillHoldWhatItWasElectedWith(t *testing.T) {
 	})
 }
 
-func TestAPromotionIsRefusedAndTheLeaseGivenBack(t *testing.T) {
+func TestRefusedPromotionReleasesLease(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"when another holds more", promotable, func(s *scenario) { s.f.Peers.Answers[0].Held = s.set(uuidA + ":1-101") }, role.ReleaseLease, refused},
 		{"when another holds more that has diverged", promotable, func(s *scenario) {

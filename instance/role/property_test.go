@@ -215,8 +215,8 @@ func readOnly(f role.Facts) bool {
 
 func comparedSinceLease(f role.Facts) bool { return f.Peers != nil && f.Peers.SinceLease }
 
-// promises maps each kind of step to the preconditions that its facts must meet.
-var promises = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) string{
+// preconditions maps each kind of step to the preconditions that its facts must meet.
+var preconditions = map[role.StepKind]func(role.Facts, role.Intent, role.Decision) string{
 	role.OpenWrites: func(f role.Facts, i role.Intent, _ role.Decision) string {
 		switch {
 		case !i.Known || !i.Live:
@@ -454,7 +454,7 @@ func compared(f role.Facts, i role.Intent) string {
 	return "the primary did not answer"
 }
 
-func TestEveryStepKeepsItsPromiseWhateverTheFacts(t *testing.T) {
+func TestEveryStepMeetsItsPreconditions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f, i := anyFacts(t), anyIntent(t)
 		d := role.Decide(f, i)
@@ -464,7 +464,7 @@ func TestEveryStepKeepsItsPromiseWhateverTheFacts(t *testing.T) {
 		if d.Role != role.Primary && d.Role != role.Replica && d.Role != role.None && d.Role != role.Leaving {
 			t.Fatalf("role %q", d.Role)
 		}
-		keepsItsPromise(t, f, i, d)
+		checkPreconditions(t, f, i, d)
 	})
 }
 
@@ -481,20 +481,20 @@ func TestAWritableServerIsEitherThePrimaryWithTheLeaseOrDemoted(t *testing.T) {
 		if may && !vain && d.Step.Kind == role.Demote {
 			t.Fatalf("the primary is demoted: %s", d.Why)
 		}
-		if !may && d.Step.Kind != role.Demote && !target(f, i) && !servesOn(f, i, d) {
+		if !may && d.Step.Kind != role.Demote && !target(f, i) && !servingTimeLeft(f, i, d) {
 			t.Fatalf("%q (%s) while writable", d.Step.Kind, d.Why)
 		}
 	})
 }
 
-// servesOn reports whether a primary keeps serving briefly before its handoff, with a lease that outlasts the delay.
-func servesOn(f role.Facts, i role.Intent, d role.Decision) bool {
+// servingTimeLeft reports whether a primary keeps serving briefly before its handoff, with a lease that outlasts the delay.
+func servingTimeLeft(f role.Facts, i role.Intent, d role.Decision) bool {
 	t := pending(i)
 	return t != nil && t.Kind == role.Switchover && i.CurrentPrimary == f.Instance && holds(f) && !i.Fenced && !f.StepDownDue &&
 		d.Step.Kind == role.Wait && d.Again > 0 && f.TransitionKnown+d.Again <= pace.ServeOn && d.Again < f.Lease.Left
 }
 
-func TestNoQuestionIsAskedTwiceOfTheSameFacts(t *testing.T) {
+func TestQueriesAreNotRepeatedForSameFacts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f, i := anyFacts(t), anyIntent(t)
 		asked := map[role.StepKind]bool{}

@@ -99,7 +99,7 @@ func replaying(f Facts) (Decision, bool) {
 	if r := f.MySQL.Replication; r == nil || !r.Replaying {
 		return Decision{}, false
 	}
-	if d, due := committing(f); due {
+	if d, due := disableSemiSyncSource(f); due {
 		return d, true
 	}
 	return wait(Replica, "applying "+transactions(f.MySQL.Unapplied())+" from the relay log before replication restarts"), true

@@ -42,10 +42,10 @@ func resume(f Facts, i Intent) Decision {
 	if d, due := reassert(f); due {
 		return d
 	}
-	if d, due := followsNobody(f); due {
+	if d, due := stopReplicating(f); due {
 		return d
 	}
-	if d, due := tuning(f, i, Replica); due {
+	if d, due := tuneSemiSync(f, i, Replica); due {
 		return d
 	}
 	if s := m.SemiSync; f.SemiSync && (!s.SourceEnabled || s.ReplicaEnabled || s.WaitFor != i.AckCount) {
@@ -59,8 +59,8 @@ func resume(f Facts, i Intent) Decision {
 	return do(Replica, OpenWrites, "making the server writable")
 }
 
-// followsNobody stops replication on a primary that is about to become writable.
-func followsNobody(f Facts) (Decision, bool) {
+// stopReplicating stops replication on a primary that is about to become writable.
+func stopReplicating(f Facts) (Decision, bool) {
 	r := f.MySQL.Replication
 	if r == nil {
 		return Decision{}, false
@@ -128,10 +128,10 @@ func reassert(f Facts) (Decision, bool) {
 
 // keepPrimary is the steady state of a writable primary.
 func keepPrimary(f Facts, i Intent) Decision {
-	if d, due := tuning(f, i, Primary); due {
+	if d, due := tuneSemiSync(f, i, Primary); due {
 		return d
 	}
-	if d, due := beginToWait(f, i); due {
+	if d, due := enableSourceWhenReady(f, i); due {
 		return d
 	}
 	s := f.MySQL.SemiSync
@@ -146,7 +146,7 @@ func keepPrimary(f Facts, i Intent) Decision {
 		return do(Primary, AdmitClients, "admitting clients")
 	}
 	if !f.SemiSync && s.SourceEnabled {
-		return stopWaiting(i) // after everything that clients wait for, because it needs the API server
+		return disableSourceWhenConfirmed(i) // after everything that clients wait for, because it needs the API server
 	}
 	if replicationLeftOver(f) && s.CanAcknowledge() {
 		// This can take a minute, during which the operator could not lower the acknowledgement count.
@@ -165,10 +165,10 @@ func replicationLeftOver(f Facts) bool {
 	return r != nil && !r.IORunning && f.MySQL.Unapplied().IsEmpty() && siblings(f.Instance, protocol.HostInstance(r.SourceHost))
 }
 
-// beginToWait enables the semi-sync source on a writable primary. The first time, it waits until enough replicas have
+// enableSourceWhenReady enables the semi-sync source on a writable primary. The first time, it waits until enough replicas have
 // received what the primary had recently executed. A fresh clone may need to receive hours of binary log before it
 // acknowledges anything.
-func beginToWait(f Facts, i Intent) (Decision, bool) {
+func enableSourceWhenReady(f Facts, i Intent) (Decision, bool) {
 	s := f.MySQL.SemiSync
 	switch {
 	case !f.SemiSync || s.SourceEnabled || s.SourceMissing || s.Clients < i.AcksBeginWith:
@@ -183,9 +183,9 @@ func beginToWait(f Facts, i Intent) (Decision, bool) {
 	return do(Primary, SourceSemiSync, "enabling the semi-sync source"), true
 }
 
-// stopWaiting disables the semi-sync source, but only on a live intent. A watch may be stale, and semi-sync may have
+// disableSourceWhenConfirmed disables the semi-sync source, but only on a live intent. A watch may be stale, and semi-sync may have
 // been requested again.
-func stopWaiting(i Intent) Decision {
+func disableSourceWhenConfirmed(i Intent) Decision {
 	if !i.Live {
 		return do(Primary, Confirm, "rereading the Cluster before disabling semi-sync")
 	}

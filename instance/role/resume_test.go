@@ -15,7 +15,7 @@ func resumeRefused(t *testing.T, _ *scenario, d role.Decision) {
 	}
 }
 
-func TestAPrimaryThatSomebodyElseClosedIsOpenedWithCare(t *testing.T) {
+func TestExternalReadOnlyIsRevertedOnlyWhenSafe(t *testing.T) {
 	closed := func(change func(*scenario)) func(*scenario) {
 		return func(s *scenario) {
 			s.f.Closed = &role.Closed{}
@@ -51,7 +51,7 @@ func TestAServerWithoutAWatchdogIsNotWritable(t *testing.T) {
 	})
 }
 
-func TestWhoHasVouchedWaitsForTheEndOfItsPromise(t *testing.T) {
+func TestConfirmingPeerWaitsForPromiseToExpire(t *testing.T) {
 	promised := func(s *scenario) {
 		s.f.Lease = role.LeaseFacts{Known: true, Holder: "a/1", Expired: true, PromisedTo: "a/1"}
 	}
@@ -61,7 +61,7 @@ func TestWhoHasVouchedWaitsForTheEndOfItsPromise(t *testing.T) {
 	})
 }
 
-func TestThePrimaryOpensInOrder(t *testing.T) {
+func TestResumeStepOrder(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"without the lease it is taken", promoted, func(s *scenario) { s.f.Lease = role.LeaseFacts{Known: true} }, role.AcquireLease, nil},
 		{"with another's lease it waits", promoted, func(s *scenario) { s.f.Lease = role.LeaseFacts{Known: true, Holder: "c/1"} }, role.Wait, nil},
@@ -102,13 +102,13 @@ func TestThePrimaryOpensInOrder(t *testing.T) {
 		{"then the API server is asked once more", promoted, func(s *scenario) { s.i.Live = false }, role.Confirm, nil},
 		{"then it becomes writable", promoted, nil, role.OpenWrites, nil},
 		{"and admits clients", healthyPrimary, func(s *scenario) { s.f.MySQL.Offline = true }, role.AdmitClients, nil},
-		{"commits without an acker wait", healthyPrimary, nobodyAcknowledges, role.Rest, nil},
+		{"commits without an acker wait", healthyPrimary, noAckers, role.Rest, nil},
 		{"until the operator asks to release them", healthyPrimary, func(s *scenario) {
-			nobodyAcknowledges(s)
+			noAckers(s)
 			s.f.LetGo = true
 		}, role.Demote, nil},
 		{"which does nothing if none waits", healthyPrimary, func(s *scenario) {
-			nobodyAcknowledges(s)
+			noAckers(s)
 			s.f.LetGo, s.f.MySQL.SemiSync.Waiting = true, 0
 		}, role.Rest, nil},
 		{"also with semi-sync", promoted, semiSync, role.OpenWrites, nil},
@@ -122,7 +122,7 @@ func TestThePrimaryOpensInOrder(t *testing.T) {
 	})
 }
 
-func TestAPrimaryThatLostSomethingDoesNotOpen(t *testing.T) {
+func TestPrimaryWithLostTransactionsStaysReadOnly(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"of what it had when it was promoted", promoted, func(s *scenario) { s.f.MySQL.Executed = s.set(uuidA + ":1-99") }, role.ReleaseLease, resumeRefused},
 		{"of its own transactions, which a replica has", promoted, func(s *scenario) {
@@ -167,8 +167,8 @@ func semiSync(s *scenario) {
 	s.f.MySQL.SemiSync = protocol.SemiSync{SourceEnabled: true, WaitFor: 2}
 }
 
-// nobodyAcknowledges makes three commits wait with no replica connected.
-func nobodyAcknowledges(s *scenario) {
+// noAckers makes three commits wait with no replica connected.
+func noAckers(s *scenario) {
 	semiSync(s)
 	s.f.MySQL.SemiSync.SourceActive, s.f.MySQL.SemiSync.Clients, s.f.MySQL.SemiSync.Waiting = true, 0, 3
 }

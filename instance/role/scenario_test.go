@@ -126,7 +126,7 @@ func runCases(t *testing.T, cases []ruleCase) {
 			if d.Why == "" {
 				t.Error("the decision does not say why")
 			}
-			keepsItsPromise(t, s.f, s.i, d)
+			checkPreconditions(t, s.f, s.i, d)
 			if c.check != nil {
 				c.check(t, s, d)
 			}
@@ -134,9 +134,9 @@ func runCases(t *testing.T, cases []ruleCase) {
 	}
 }
 
-func keepsItsPromise(t rapid.TB, f role.Facts, i role.Intent, d role.Decision) {
+func checkPreconditions(t rapid.TB, f role.Facts, i role.Intent, d role.Decision) {
 	t.Helper()
-	if promise := promises[d.Step.Kind]; promise != nil {
+	if promise := preconditions[d.Step.Kind]; promise != nil {
 		if broken := promise(f, i, d); broken != "" {
 			t.Fatalf("%q (%s) although %s", d.Step.Kind, d.Why, broken)
 		}

@@ -19,7 +19,7 @@ func says(plugin string) func(*testing.T, *scenario, role.Decision) {
 }
 
 // A single-instance Cluster without semi-sync grows to three with semi-sync. Its first server is not restarted.
-func TestSemiSyncIsSwitchedOnInServersThatRun(t *testing.T) {
+func TestSemiSyncIsEnabledOnRunningServers(t *testing.T) {
 	on := func(s *scenario) { s.f.SemiSync = true }
 	runCases(t, []ruleCase{
 		{"the primary waits for acknowledgements from now on", healthyPrimary, on, role.SourceSemiSync, nil},
@@ -58,7 +58,7 @@ func TestSemiSyncIsSwitchedOnInServersThatRun(t *testing.T) {
 }
 
 // Semi-sync settings may be specified after the servers have started. They take effect before either side is enabled.
-func TestWhatSemiSyncGoesByReachesServersThatRun(t *testing.T) {
+func TestSemiSyncSettingsReachRunningServers(t *testing.T) {
 	longer := func(s *scenario) {
 		s.f.SemiSync, s.i.AckTimeoutMillis, s.f.MySQL.SemiSync.TimeoutMillis = true, 1000, 3_600_000
 	}
@@ -104,7 +104,7 @@ func TestWhatSemiSyncGoesByReachesServersThatRun(t *testing.T) {
 }
 
 // An applier with a partial transaction from the dead primary takes a minute to stop, which blocks all other steps.
-func TestWhatIsLeftOfReplicationHoldsNoCommitUp(t *testing.T) {
+func TestLeftoverReplicationDoesNotBlockCommits(t *testing.T) {
 	leftOver := func(clients int, asked bool) func(*scenario) {
 		return func(s *scenario) {
 			s.f.SemiSync, s.i.Live = asked, true
@@ -119,7 +119,7 @@ func TestWhatIsLeftOfReplicationHoldsNoCommitUp(t *testing.T) {
 	})
 }
 
-func TestAPluginThatIsNotLoadedIsSaidAndNotWaitedFor(t *testing.T) {
+func TestMissingPluginIsReportedWithoutWaiting(t *testing.T) {
 	without := func(s *scenario) {
 		s.f.SemiSync = true
 		s.f.MySQL.SemiSync = protocol.SemiSync{SourceMissing: true, ReplicaMissing: true}

@@ -9,7 +9,7 @@ import (
 
 // stepDown gives the primary role to the transition's target: read-only first, then the handoff.
 func stepDown(f Facts, i Intent, t *Transition) Decision {
-	if left := servesOn(f, i, t); left > 0 {
+	if left := servingTimeLeft(f, i, t); left > 0 {
 		d := wait(Primary, "serving existing clients while new connections are routed away, then stepping down for "+t.successor())
 		d.Again = left
 		return d
@@ -27,9 +27,9 @@ func stepDown(f Facts, i Intent, t *Transition) Decision {
 	return standBy(f, fmt.Sprintf("stepped down; waiting for %s to become the primary", t.successor()))
 }
 
-// servesOn returns how much longer an outgoing primary keeps serving its connected clients; see pace.ServeOn. It is 0
+// servingTimeLeft returns how much longer an outgoing primary keeps serving its connected clients; see pace.ServeOn. It is 0
 // if the delay would not help, or if something is waiting for the step-down.
-func servesOn(f Facts, i Intent, t *Transition) time.Duration {
+func servingTimeLeft(f Facts, i Intent, t *Transition) time.Duration {
 	left := pace.ServeOn - f.TransitionKnown
 	switch {
 	case t.Kind != Switchover || t.Unserved:

@@ -16,14 +16,14 @@ func servingOn(t testing.TB) *scenario {
 	return s
 }
 
-func TestAPrimaryServesItsClientsUntilNewOnesAreLedAway(t *testing.T) {
+func TestPrimaryServesClientsWhileRoutesChange(t *testing.T) {
 	d := role.Decide(servingOn(t).f, servingOn(t).i)
 	if d.Step.Kind != role.Wait || d.Role != role.Primary || d.Again != pace.ServeOn*3/4 {
 		t.Errorf("%q as %s, again after %s: %s", d.Step.Kind, d.Role, d.Again, d.Why)
 	}
 }
 
-func TestAPrimaryStepsDownAtOnceWhereNobodyGainsByWaiting(t *testing.T) {
+func TestPrimaryStepsDownAtOnceIfDelayIsUseless(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"the moment is over", servingOn, func(s *scenario) { s.f.TransitionKnown = pace.ServeOn }, role.Demote, nil},
 		{"it has long been over", servingOn, func(s *scenario) { s.f.TransitionKnown = time.Hour }, role.Demote, nil},
@@ -45,6 +45,6 @@ func TestAPrimaryStepsDownAtOnceWhereNobodyGainsByWaiting(t *testing.T) {
 	})
 }
 
-func TestASwitchoverThatIsCancelledInTimeLeavesThePrimaryAsItIs(t *testing.T) {
+func TestEarlyCancelledSwitchoverLeavesPrimaryWritable(t *testing.T) {
 	runCases(t, []ruleCase{{"cancelled", servingOn, func(s *scenario) { s.i.Transition = nil }, role.Rest, nil}})
 }

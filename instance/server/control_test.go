@@ -154,7 +154,7 @@ func (c *control) do(client *http.Client, method, path, body string) (int, []byt
 	return response.StatusCode, out.Bytes()
 }
 
-func TestWhoMayDoWhat(t *testing.T) {
+func TestControlAPIAuthorization(t *testing.T) {
 	c := newControl(t)
 	cases := []struct {
 		subject     string
@@ -183,7 +183,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 	}
 }
 
-func TestAnInstanceAsksForItselfOnly(t *testing.T) {
+func TestInstanceMayRequestConfirmationOnlyForItself(t *testing.T) {
 	c := newControl(t)
 	const question = `{"instance":"c-2","holder":"c-2/u","generation":7}`
 	for _, w := range []struct {
@@ -214,7 +214,7 @@ func TestAnInstanceAsksForItselfOnly(t *testing.T) {
 	}
 }
 
-func TestAStrangersCertificateIsRefusedByTLS(t *testing.T) {
+func TestForeignCertificateIsRejectedByTLS(t *testing.T) {
 	c := newControl(t)
 	stranger := &control{t: t, pki: mysqltest.NewPKI(t)}
 	for name, certificates := range map[string][]tls.Certificate{"none": nil, "of another CA": {stranger.pair("cnmsql-control")}} {
@@ -232,7 +232,7 @@ func TestAStrangersCertificateIsRefusedByTLS(t *testing.T) {
 	}
 }
 
-func TestEachStatusIsReadAnew(t *testing.T) {
+func TestEachStatusRequestRereadsFacts(t *testing.T) {
 	c := newControl(t)
 	client := c.as("c-2")
 	for want := range uint64(3) {
@@ -244,7 +244,7 @@ func TestEachStatusIsReadAnew(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongIsSaidInAProblem(t *testing.T) {
+func TestErrorsAreReturnedAsProblems(t *testing.T) {
 	c := newControl(t)
 	client := c.as("cnmsql-control")
 	cases := []struct {
@@ -320,7 +320,7 @@ func TestAWatchStreamsLinesAsTheyCome(t *testing.T) {
 	c.awaitEnded()
 }
 
-func TestTheEndOfTheManagerEndsItsWatches(t *testing.T) {
+func TestManagerShutdownEndsWatches(t *testing.T) {
 	c := newControl(t)
 	c.fake.lines <- []byte("{}\n")
 	lines := c.watching(t.Context())

@@ -51,7 +51,7 @@ func get(t *testing.T, h http.Handler, path string) net.Conn {
 	return conn
 }
 
-func TestAClientThatStopsReadingIsGivenUp(t *testing.T) {
+func TestClientThatStopsReadingTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		written := make(chan error, 1)
 		get(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

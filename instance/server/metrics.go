@@ -19,7 +19,7 @@ func Metrics(present Present, further ...prometheus.Collector) http.Handler {
 		collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		Reported(present),
-		formerNames{present},
+		legacyNames{present},
 	)
 	registry.MustRegister(further...)
 	mux := http.NewServeMux()
@@ -33,24 +33,24 @@ func Metrics(present Present, further ...prometheus.Collector) http.Handler {
 func Reported(present Present) prometheus.Collector { return instance{present} }
 
 var (
-	up         = description("up", "1 when mysqld responds.")
-	writable   = description("writable", "1 when the server is writable.")
-	roleInfo   = description("role", "1 for the current role of this instance.", "role")
-	generation = description("generation", "The primary generation that this instance last saw.")
-	leaseHeld  = description("lease_held", "1 when this instance holds the primary lease and renews it in time.")
-	selfFenced = description("self_fenced", "1 when the manager made the server read-only because it could not renew the lease.")
-	fenced     = description("fenced", "1 while mysqld is kept stopped because the instance is fenced.")
-	making     = description("provisioning", "1 while the data directory is being initialized, cloned or restored.")
-	restarts   = description("server_restarts_total", "Unexpected exits of mysqld since the instance manager started.")
-	ioRunning  = description("replica_io_running", "1 when the receiver runs and is connected. Absent without replication.")
-	sqlRunning = description("replica_sql_running", "1 when the applier runs. Absent without replication.")
-	unapplied  = description("replica_unapplied_transactions", "Transactions received and not applied. Absent without replication.")
-	lag        = ofCluster("replication_lag_seconds", "Replication lag, measured by the heartbeat. Absent on the primary and while it is unknown.")
-	stampWait  = description("heartbeat_waiting_seconds", "How long the current heartbeat write has been waiting. Other commits wait as well. On MariaDB, how long semi-sync acknowledgements have been missing. Absent on replicas.")
-	stampFails = description("heartbeat_failing", "1 when the primary could not write its last heartbeat. Absent on replicas and on MariaDB.")
-	available  = description("volume_available_bytes", "Free space on the data or binary log volume.", "volume")
-	size       = description("volume_size_bytes", "Size of the data or binary log volume.", "volume")
-	configOld  = description("config_outdated", "1 when mysqld runs with an outdated configuration.")
+	up           = description("up", "1 when mysqld responds.")
+	writable     = description("writable", "1 when the server is writable.")
+	roleInfo     = description("role", "1 for the current role of this instance.", "role")
+	generation   = description("generation", "The primary generation that this instance last saw.")
+	leaseHeld    = description("lease_held", "1 when this instance holds the primary lease and renews it in time.")
+	selfFenced   = description("self_fenced", "1 when the manager made the server read-only because it could not renew the lease.")
+	fenced       = description("fenced", "1 while mysqld is kept stopped because the instance is fenced.")
+	provisioning = description("provisioning", "1 while the data directory is being initialized, cloned or restored.")
+	restarts     = description("server_restarts_total", "Unexpected exits of mysqld since the instance manager started.")
+	ioRunning    = description("replica_io_running", "1 when the receiver runs and is connected. Absent without replication.")
+	sqlRunning   = description("replica_sql_running", "1 when the applier runs. Absent without replication.")
+	unapplied    = description("replica_unapplied_transactions", "Transactions received and not applied. Absent without replication.")
+	lag          = ofCluster("replication_lag_seconds", "Replication lag, measured by the heartbeat. Absent on the primary and while it is unknown.")
+	stampWait    = description("heartbeat_waiting_seconds", "How long the current heartbeat write has been waiting. Other commits wait as well. On MariaDB, how long semi-sync acknowledgements have been missing. Absent on replicas.")
+	stampFails   = description("heartbeat_failing", "1 when the primary could not write its last heartbeat. Absent on replicas and on MariaDB.")
+	available    = description("volume_available_bytes", "Free space on the data or binary log volume.", "volume")
+	size         = description("volume_size_bytes", "Size of the data or binary log volume.", "volume")
+	configOld    = description("config_outdated", "1 when mysqld runs with an outdated configuration.")
 )
 
 var reasserts = ofCluster("primary_reasserts_total", "Times the primary was made writable again after an external change to read-only, since the instance manager started.")
@@ -70,7 +70,7 @@ type instance struct{ present Present }
 
 // Describe implements prometheus.Collector.
 func (instance) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{up, writable, roleInfo, generation, leaseHeld, selfFenced, fenced, making, restarts, ioRunning, sqlRunning, unapplied, lag, stampWait, stampFails, available, size, configOld, reasserts, memberState, memberMajority, memberBacklog} {
+	for _, d := range []*prometheus.Desc{up, writable, roleInfo, generation, leaseHeld, selfFenced, fenced, provisioning, restarts, ioRunning, sqlRunning, unapplied, lag, stampWait, stampFails, available, size, configOld, reasserts, memberState, memberMajority, memberBacklog} {
 		ch <- d
 	}
 }
@@ -90,7 +90,7 @@ func (c instance) Collect(ch chan<- prometheus.Metric) {
 	gauge(leaseHeld, number(r.Lease.Held))
 	gauge(selfFenced, number(r.Lease.Fenced))
 	gauge(fenced, number(r.Server.State == protocol.ServerFenced))
-	gauge(making, number(r.Provision.Busy()))
+	gauge(provisioning, number(r.Provision.Busy()))
 	for _, v := range r.Volumes {
 		gauge(available, float64(v.AvailableBytes), v.Name)
 		gauge(size, float64(v.SizeBytes), v.Name)

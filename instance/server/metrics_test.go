@@ -24,7 +24,7 @@ func scraped(t *testing.T, r protocol.Report, further ...prometheus.Collector) s
 	return w.Body.String()
 }
 
-func TestMetricsSayWhatTheReportSays(t *testing.T) {
+func TestMetricsMatchReport(t *testing.T) {
 	r := replica()
 	set, err := gtid.Parse("aaaaaaaa-0000-0000-0000-000000000001:1-7")
 	if err != nil {
@@ -63,14 +63,14 @@ func TestMetricsOfMariaDB(t *testing.T) {
 	}
 }
 
-func TestAnInstanceThatIsBeingMadeSaysSo(t *testing.T) {
+func TestProvisioningIsInMetrics(t *testing.T) {
 	r := protocol.Report{Server: protocol.Server{State: protocol.ServerProvisioning}, Provision: &protocol.Provision{Step: protocol.StepCloning}}
 	if body := scraped(t, r); !strings.Contains(body, "\ncnmsql_instance_provisioning 1\n") || !strings.Contains(body, "\ncnmsql_instance_up 0\n") {
 		t.Error(body)
 	}
 }
 
-func TestAnInstanceThatHasFencedItselfSaysSo(t *testing.T) {
+func TestSelfFencingIsInMetrics(t *testing.T) {
 	r := replica()
 	r.Lease.Fenced = true
 	if body := scraped(t, r); !strings.Contains(body, "\ncnmsql_instance_self_fenced 1\n") || !strings.Contains(body, "\ncnmsql_instance_fenced 0\n") {
@@ -79,7 +79,7 @@ func TestAnInstanceThatHasFencedItselfSaysSo(t *testing.T) {
 }
 
 // Dashboards use these names.
-func TestAReplicaIsShownUnderItsFormerNamesToo(t *testing.T) {
+func TestReplicaMetricsAlsoHaveLegacyNames(t *testing.T) {
 	for _, c := range []struct {
 		change func(*protocol.Replication)
 		want   []string
@@ -118,7 +118,7 @@ func (broken) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-func TestACollectorThatFailsTakesNothingFromTheOthers(t *testing.T) {
+func TestFailingCollectorDoesNotAffectOthers(t *testing.T) {
 	if body := scraped(t, replica(), broken{}); !strings.Contains(body, "\ncnmsql_instance_up 1\n") {
 		t.Error(body)
 	}

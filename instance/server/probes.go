@@ -38,10 +38,10 @@ type Probes struct {
 // Handler serves /livez, /startupz and /readyz.
 func (p *Probes) Handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { say(w, p.Alive()) })
-	mux.HandleFunc("GET /startupz", func(w http.ResponseWriter, _ *http.Request) { say(w, p.Started()) })
+	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { writeProbeResult(w, p.Alive()) })
+	mux.HandleFunc("GET /startupz", func(w http.ResponseWriter, _ *http.Request) { writeProbeResult(w, p.Started()) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		say(w, p.ready())
+		writeProbeResult(w, p.ready())
 	})
 	return mux
 }
@@ -100,7 +100,7 @@ func state(r protocol.Report) string {
 	return text
 }
 
-func say(w http.ResponseWriter, why string) {
+func writeProbeResult(w http.ResponseWriter, why string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	if why == "" {
 		_, _ = io.WriteString(w, "ok\n")

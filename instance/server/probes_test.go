@@ -32,7 +32,7 @@ func primary() protocol.Report {
 	return r
 }
 
-func TestReadinessSaysWhyNot(t *testing.T) {
+func TestReadinessReasons(t *testing.T) {
 	cases := []struct {
 		name  string
 		start func() protocol.Report
@@ -86,7 +86,7 @@ func behind(d time.Duration) func(*protocol.Report) {
 	return func(r *protocol.Report) { r.Heartbeat = &protocol.Heartbeat{LagMillis: new(d.Milliseconds())} }
 }
 
-func TestABoundOfTheLagHoldsReplicasBack(t *testing.T) {
+func TestLaggingReplicaIsNotReady(t *testing.T) {
 	const bound = 30 * time.Second
 	for _, c := range []struct {
 		name  string
@@ -128,7 +128,7 @@ func probing(p *present, fenced *time.Duration) func(path string) (int, string) 
 	}
 }
 
-func TestLivenessDependsOnNothingButAFenceThatLasts(t *testing.T) {
+func TestLivenessFailsOnlyAfterLongSelfFencing(t *testing.T) {
 	fenced := -time.Millisecond
 	p := &present{}
 	ask := probing(p, &fenced)
@@ -156,7 +156,7 @@ func TestLivenessDependsOnNothingButAFenceThatLasts(t *testing.T) {
 	}
 }
 
-func TestTheServerHasStartedOnceItAnswered(t *testing.T) {
+func TestStartupProbePassesOnceServerResponds(t *testing.T) {
 	fenced := -time.Millisecond
 	p := &present{report: protocol.Report{Server: protocol.Server{State: protocol.ServerStarting}}}
 	ask := probing(p, &fenced)
@@ -188,7 +188,7 @@ func TestAFencedInstanceHasStartedIsAliveAndNotReady(t *testing.T) {
 	}
 }
 
-func TestTheMakingOfDataIsNoStartThatTakesTooLong(t *testing.T) {
+func TestStartupProbePassesDuringProvisioning(t *testing.T) {
 	fenced := -time.Millisecond
 	for step, want := range map[string]int{
 		protocol.StepWaiting: 503, "ForeignData": 503, protocol.StepFenced: 200, protocol.StepInitialising: 200, protocol.StepCloning: 200, protocol.StepRestarting: 200,

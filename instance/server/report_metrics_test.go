@@ -47,7 +47,7 @@ func TestVolumesAreInTheMetricsAlsoWithoutAServer(t *testing.T) {
 }
 
 // An unknown value is omitted, not exported as zero.
-func TestTheHeartbeatIsInTheMetricsOfWhomItConcerns(t *testing.T) {
+func TestHeartbeatMetricsDependOnRole(t *testing.T) {
 	behind := replica()
 	behind.Heartbeat = &protocol.Heartbeat{LagMillis: new(int64(1500))}
 	unknown := replica()

@@ -55,7 +55,7 @@ func TestAnImageWithoutAUsableServerFails(t *testing.T) {
 	}
 }
 
-func TestARealServerJudgesTheConfiguration(t *testing.T) {
+func TestRealServerValidatesConfiguration(t *testing.T) {
 	root := mysqltest.Root(t)
 	server := func(args ...string) mysqld.Command { return mysqltest.MysqldWith(root, args...) }
 	for parameter, want := range map[string]string{"max_connections": "", "no_such_variable": "no_such_variable", "server_id": "server_id"} {

@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	// beatCheck is how often the manager checks the watchdog's heartbeat. After deafAfter consecutive checks without
+	// beatCheck is how often the manager checks the watchdog's heartbeat. After stalledAfter consecutive checks without
 	// one, the watchdog counts as stalled. The limit counts checks and not time, because a manager that stalled itself
 	// has observed nothing.
-	beatCheck = 250 * time.Millisecond
-	deafAfter = 8
+	beatCheck    = 250 * time.Millisecond
+	stalledAfter = 8
 	// restartPause is the delay between a watchdog's exit and the start of the next.
 	restartPause = 100 * time.Millisecond
 	// trustAfter is the number of consecutive checks without a watchdog after which the server must not be writable.
@@ -99,7 +99,7 @@ func (g *Guard) once(ctx context.Context) error {
 			g.o.Log.Error(err, "stopping the watchdog")
 		}
 	}()
-	for deaf := 0; deaf < deafAfter; {
+	for missed := 0; missed < stalledAfter; {
 		select {
 		case <-ctx.Done():
 			return nil
@@ -109,13 +109,13 @@ func (g *Guard) once(ctx context.Context) error {
 		case <-time.After(beatCheck):
 		}
 		if now := g.beats(); now != before {
-			before, deaf = now, 0
+			before, missed = now, 0
 			g.alive.Store(true)
 			g.missing.Store(0)
 			continue
 		}
-		deaf++
-		if !g.alive.Load() || deaf >= deafAfter/2 {
+		missed++
+		if !g.alive.Load() || missed >= stalledAfter/2 {
 			g.missing.Add(1)
 		}
 	}

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// lookEvery is the longest interval between checks. A deadline that moves earlier may be noticed this late.
-	lookEvery = 500 * time.Millisecond
+	// checkEvery is the longest interval between checks. A deadline that moves earlier may be noticed this late.
+	checkEvery = 500 * time.Millisecond
 	// killRetry is the delay before a killed server is checked again.
 	killRetry = 20 * time.Millisecond
 )
@@ -31,7 +31,7 @@ func Run(b *Board, out io.Writer) error {
 		if err != nil {
 			return err
 		}
-		next := now + lookEvery
+		next := now + checkEvery
 		at, armed := b.Deadline()
 		switch {
 		case armed && now < at:
@@ -43,7 +43,7 @@ func Run(b *Board, out io.Writer) error {
 			}
 			err := kill(pid, start) // before logging, which may block without a reader
 			if at != shot.deadline {
-				say(out, now-at, err)
+				logKill(out, now-at, err)
 			}
 			shot.deadline, shot.pid = at, pid
 			next = now + killRetry
@@ -52,7 +52,7 @@ func Run(b *Board, out io.Writer) error {
 	}
 }
 
-func say(out io.Writer, late time.Duration, err error) {
+func logKill(out io.Writer, late time.Duration, err error) {
 	text := "killed mysqld: the instance manager did not extend the self-fencing deadline, which passed " + late.String() + " ago"
 	if err != nil {
 		text = "cannot kill mysqld: " + err.Error()

@@ -22,8 +22,8 @@ import (
 // role is the environment variable that makes the test binary act as a manager, a server or a watchdog.
 const role = "CNMSQL_WATCHDOG_TEST"
 
-// patience is the default timeout. It is generous because the machine may be busy.
-const patience = 30 * time.Second
+// timeout is the default timeout. It is generous because the machine may be busy.
+const timeout = 30 * time.Second
 
 func TestMain(m *testing.M) {
 	var err error
@@ -161,7 +161,7 @@ func await(t *testing.T, what string, so func() bool) time.Duration {
 	t.Helper()
 	started := time.Now()
 	for !so() {
-		if time.Since(started) > patience {
+		if time.Since(started) > timeout {
 			t.Fatalf("not so: %s", what)
 		}
 		time.Sleep(time.Millisecond)
@@ -185,7 +185,7 @@ func (f *family) lives() {
 }
 
 // A busy machine delays some of the runs, but not all.
-func TestAManagerThatStandsStillLosesItsServer(t *testing.T) {
+func TestStalledManagersServerIsKilled(t *testing.T) {
 	t.Parallel()
 	for range 5 {
 		f := newFamily(t)
@@ -196,14 +196,14 @@ func TestAManagerThatStandsStillLosesItsServer(t *testing.T) {
 		if took < life/2 {
 			t.Fatal("that is too early")
 		}
-		if took < life+2*lookEvery {
+		if took < life+2*checkEvery {
 			return
 		}
 	}
 	t.Error("it takes longer each time")
 }
 
-func TestAServerThatIsStoppedIsKilledAsWell(t *testing.T) {
+func TestStoppedServerIsKilled(t *testing.T) {
 	t.Parallel()
 	f := newFamily(t)
 	f.signal(f.server, syscall.SIGSTOP)
@@ -211,7 +211,7 @@ func TestAServerThatIsStoppedIsKilledAsWell(t *testing.T) {
 	f.serverEnds()
 }
 
-func TestAWatchdogThatStandsStillOrEndsIsReplaced(t *testing.T) {
+func TestStalledOrExitedWatchdogIsReplaced(t *testing.T) {
 	t.Parallel()
 	for name, s := range map[string]syscall.Signal{"stands still": syscall.SIGSTOP, "ends": syscall.SIGKILL} {
 		t.Run(name, func(t *testing.T) {
@@ -232,7 +232,7 @@ func TestAWatchdogThatStandsStillOrEndsIsReplaced(t *testing.T) {
 }
 
 // While all processes are stopped, none can act. The first to resume must act at once.
-func TestWhenAllStoodStillTheWatchdogActsAsSoonAsItWakes(t *testing.T) {
+func TestWatchdogActsOnResumeAfterSuspend(t *testing.T) {
 	for range 5 {
 		f := newFamily(t)
 		watchdog := f.watchdog()
@@ -253,7 +253,7 @@ func TestWhenAllStoodStillTheWatchdogActsAsSoonAsItWakes(t *testing.T) {
 	t.Error("it takes longer each time")
 }
 
-func TestAServerAndAWatchdogEndWithTheirManager(t *testing.T) {
+func TestServerAndWatchdogDieWithManager(t *testing.T) {
 	t.Parallel()
 	f := newFamily(t)
 	watchdog := f.watchdog()
@@ -287,14 +287,14 @@ func start(t *testing.T, r *mysqld.Reaper) *mysqld.Process {
 	return p
 }
 
-// looks waits for n more checks by the watchdog.
-func looks(t *testing.T, b *Board, n int64) {
+// awaitChecks waits for n more checks by the watchdog.
+func awaitChecks(t *testing.T, b *Board, n int64) {
 	t.Helper()
 	from := b.beats()
 	await(t, "the watchdog checks", func() bool { return b.beats() >= from+n })
 }
 
-func TestOnlyTheServerThatRanWhenTheDeadlinePassedIsKilled(t *testing.T) {
+func TestLaterServerIsNotKilled(t *testing.T) {
 	b, reaper := alone(t)
 	first := start(t, reaper)
 	b.SetServer(first.Pid())
@@ -302,7 +302,7 @@ func TestOnlyTheServerThatRanWhenTheDeadlinePassedIsKilled(t *testing.T) {
 	await(t, "the first is killed", func() bool { return !alive(first.Pid()) })
 	second := start(t, reaper)
 	b.SetServer(second.Pid())
-	looks(t, b, 5)
+	awaitChecks(t, b, 5)
 	if !alive(second.Pid()) {
 		t.Fatal("the server that was started after the deadline was killed for it")
 	}
@@ -310,18 +310,18 @@ func TestOnlyTheServerThatRanWhenTheDeadlinePassedIsKilled(t *testing.T) {
 	await(t, "the second is killed", func() bool { return !alive(second.Pid()) })
 }
 
-func TestAStrangerWithTheServersProcessIDIsLeftAlone(t *testing.T) {
+func TestReusedProcessIDIsNotKilled(t *testing.T) {
 	b, reaper := alone(t)
 	p := start(t, reaper)
 	b.SetServer(p.Pid())
 	b.w.start.Add(-1) // the intended server had started earlier
 	b.Arm(1)
-	looks(t, b, 5)
+	awaitChecks(t, b, 5)
 	if !alive(p.Pid()) {
 		t.Fatal("an unrelated process was killed")
 	}
 	b.SetServer(0)
-	looks(t, b, 5)
+	awaitChecks(t, b, 5)
 	if !alive(p.Pid()) {
 		t.Fatal("killed although there is no server")
 	}
@@ -333,13 +333,13 @@ func TestWithoutADeadlineNothingIsKilled(t *testing.T) {
 	b.SetServer(p.Pid())
 	b.Arm(1 << 62)
 	b.Disarm()
-	looks(t, b, 3)
+	awaitChecks(t, b, 3)
 	if _, armed := b.Deadline(); armed || !alive(p.Pid()) {
 		t.Error("killed")
 	}
 }
 
-func TestWithoutAWatchdogNothingIsOpenedAndSoonNothingStaysOpen(t *testing.T) {
+func TestMissingWatchdogForbidsWrites(t *testing.T) {
 	reaper := mysqld.NewReaper(logr.Discard())
 	t.Cleanup(reaper.Close)
 	g, err := NewGuard(Options{Reaper: reaper, Command: func() mysqld.Command { return mysqld.Command{Args: []string{"/bin/false"}} }, Log: logr.Discard()})

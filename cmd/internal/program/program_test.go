@@ -7,7 +7,7 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-func TestALogHasWhatItsLevelIsAbout(t *testing.T) {
+func TestLoggerFiltersByLevel(t *testing.T) {
 	for level, want := range map[zapcore.Level]string{zapcore.ErrorLevel: "E", zapcore.InfoLevel: "EI", zapcore.DebugLevel: "EID"} {
 		var out strings.Builder
 		log := Logger(level, &out)

@@ -58,7 +58,7 @@ func TestBytesThatComeWithTheAnswerAreNotLost(t *testing.T) {
 	}
 }
 
-func TestARefusalSaysWhy(t *testing.T) {
+func TestRefusalIncludesReason(t *testing.T) {
 	lab := fakeLab(t, func(_ string, c net.Conn) {
 		io.WriteString(c, "HTTP/1.1 502 Bad Gateway\r\nContent-Length: 13\r\n\r\nno route to x")
 	})

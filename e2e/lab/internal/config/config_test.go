@@ -58,7 +58,7 @@ func TestFilesNameTheNodeTheyAreFor(t *testing.T) {
 	}
 }
 
-func TestTheKubeletWaitsAsLongAsAskedOrAsKubernetesDoes(t *testing.T) {
+func TestRestartDelayDefaultsAndOverrides(t *testing.T) {
 	for delay, want := range map[time.Duration]string{0: "5m0s", 10 * time.Second: "10s"} {
 		fs, err := Files(Places{State: "/s", Bin: "/b", RestartDelay: delay}, 1)
 		if err != nil {
@@ -70,7 +70,7 @@ func TestTheKubeletWaitsAsLongAsAskedOrAsKubernetesDoes(t *testing.T) {
 	}
 }
 
-func TestTheProxyChangesRulesAsOftenAsAskedOrAsKubernetesDoes(t *testing.T) {
+func TestProxySyncDefaultsAndOverrides(t *testing.T) {
 	for sync, want := range map[time.Duration]string{0: "1s", 100 * time.Millisecond: "100ms"} {
 		fs, err := Files(Places{State: "/s", Bin: "/b", ProxySync: sync}, 1)
 		if err != nil {

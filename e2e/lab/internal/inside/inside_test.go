@@ -117,7 +117,7 @@ func TestStatusNamesEveryNode(t *testing.T) {
 	}
 }
 
-func TestDialToNowhereSaysSo(t *testing.T) {
+func TestDialToUnknownTargetFails(t *testing.T) {
 	c := &root{nodes: []*machine{{node: 1}}}
 	for query, want := range map[string]string{
 		"name=nonsense": "nonsense", "name=10.0.0.1:1&from=n1": "n1 is not running", "name=10.0.0.1:1&from=n2": "n2 is not running", "name=10.0.0.1:1&from=x": "x",

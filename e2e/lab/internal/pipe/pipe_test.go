@@ -26,7 +26,7 @@ func pair(t *testing.T) (here, there *net.TCPConn) {
 	return c.(*net.TCPConn), s.(*net.TCPConn)
 }
 
-func TestOneDirectionMayEndBeforeTheOther(t *testing.T) {
+func TestHalfCloseIsPropagated(t *testing.T) {
 	client, a := pair(t)
 	b, server := pair(t)
 	done := make(chan struct{})

@@ -36,7 +36,7 @@ func certificate(t *testing.T, b []byte) *x509.Certificate {
 	return c
 }
 
-func TestEveryCertificateIsSignedByTheLabsAuthorityAndMatchesItsKey(t *testing.T) {
+func TestCertificatesAreSignedByLabCAAndMatchKeys(t *testing.T) {
 	fs := files(t)
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(fs["pki/ca.crt"])

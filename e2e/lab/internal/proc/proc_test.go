@@ -45,7 +45,7 @@ func TestIdentityIsReadBackFromItsFile(t *testing.T) {
 	}
 }
 
-func TestAMissingFileIsNobody(t *testing.T) {
+func TestMissingFileIsNoIdentity(t *testing.T) {
 	id, err := ReadIdentity(filepath.Join(t.TempDir(), "none"))
 	if err != nil || id.Alive() {
 		t.Errorf("got %v, %v", id, err)
@@ -60,7 +60,7 @@ func TestInitAndGarbageAreRefused(t *testing.T) {
 	}
 }
 
-func TestAnotherProcessWithTheSameNumberIsLeftAlone(t *testing.T) {
+func TestReusedPIDIsLeftAlone(t *testing.T) {
 	id, err := Identify(os.Getpid())
 	if err != nil {
 		t.Fatal(err)
