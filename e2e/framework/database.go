@@ -143,8 +143,8 @@ func (d *Database) OpenSeeing(host string) (db *sql.DB, shown func() tls.Connect
 	c.User, c.Passwd, c.DBName = d.user, d.password, d.name
 	c.Net, c.Addr = "tcp", full+":3306"
 	c.RejectReadOnly = d.RejectReadOnly
-	patience := cmp.Or(d.Patience, 5*time.Second)
-	c.Timeout, c.ReadTimeout, c.WriteTimeout = time.Second, patience, patience
+	timeout := cmp.Or(d.Patience, 5*time.Second)
+	c.Timeout, c.ReadTimeout, c.WriteTimeout = time.Second, timeout, timeout
 	var last atomic.Pointer[tls.ConnectionState]
 	// #nosec G402 -- VerifyConnection verifies, but see PlainDatabase
 	c.TLS = &tls.Config{InsecureSkipVerify: true, ServerName: full, MinVersion: tls.VersionTLS12, VerifyConnection: func(s tls.ConnectionState) error {

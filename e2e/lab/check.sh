@@ -1,12 +1,12 @@
 #!/bin/bash
-# check.sh [cluster|nodes|leftovers]... proves the lab by use; without an
+# check.sh [cluster|nodes|leftovers]... tests the lab by using it; without an
 # argument, all three in this order. Each line says PASS or FAIL.
 #
 #   cluster    brings a lab of one node up, adds two, and uses what pods use
 #   nodes      cuts, heals, kills and starts nodes of that lab
 #   leftovers  up and down with one node, then a crash: nothing stays
 #
-# It takes about five minutes, leftovers alone half a one, and needs the machine's one lab for itself.
+# It takes about five minutes (leftovers alone, half a minute), and needs exclusive use of the lab.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 passed=0 failed=0 tmp=$(mktemp -d)
@@ -41,7 +41,7 @@ field() { k get "$1" -o "jsonpath=$2"; }
 ready_endpoints() { k get endpointslice -l "kubernetes.io/service-name=$1" -o 'jsonpath={.items[*].endpoints[*].conditions.ready}' | tr ' ' '\n' | grep -c true; }
 node_of() { field "pod/$1" '{.spec.nodeName}'; }
 
-webhook_has_authority() { has . field mutatingwebhookconfiguration/webhook '{.webhooks[0].clientConfig.caBundle}'; }
+webhook_has_ca() { has . field mutatingwebhookconfiguration/webhook '{.webhooks[0].clientConfig.caBundle}'; }
 mutated() {
   k delete configmap mutated --ignore-not-found
   k create -f - <<<'{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"mutated","labels":{"mutate":"yes"}},"data":{"a":"b"}}' &&
@@ -70,7 +70,7 @@ cluster() {
   ok "up with one node" ./lab up
   ok "up with three nodes adds two" has '3 nodes Ready' ./lab up --nodes 3
   ok "up with fewer changes nothing" has 'nodes: 3$' ./lab up --nodes 2
-  ok "what else a lab was started with stays" has 'only nodes can be added' bash -c './lab up --volumes 100 2>&1 || true'
+  ok "other flags of a running lab cannot change" has 'only nodes can be added' bash -c './lab up --volumes 100 2>&1 || true'
   ok "a client of this machine uses the kubeconfig" plain_client
   k apply -f check/app.yaml >/dev/null
   ok "Deployment with probes is ready" k rollout status deployment web --timeout=90s
@@ -100,7 +100,7 @@ cluster() {
   k exec "$p" -- /testapp get http://127.0.0.1:8080/unlive
   ok "a container that is not live is restarted" within 20 is 1 field "pod/$p" '{.status.containerStatuses[0].restartCount}'
   ok "cert-manager issues the webhook's certificate" k wait --for=condition=Ready certificate/webhook --timeout=30s
-  ok "cert-manager injects its authority" within 20 webhook_has_authority
+  ok "cert-manager injects its CA" within 20 webhook_has_ca
   ok "webhook is ready" k wait --for=condition=Ready pod/webhook --timeout=60s
   ok "webhook is called through its Service" within 10 mutated
 }
@@ -126,7 +126,7 @@ nodes() {
   ok "status says so" has partitioned ./lab status
   ok "heal $n" ./lab heal "$n"
   ok "$n is Ready" within 60 is True condition "node/$n" Ready
-  ok "its pod is made anew and Ready" within 90 is 3 ready_endpoints db
+  ok "its pod is recreated and Ready" within 90 is 3 ready_endpoints db
   k exec db-1 -- /testapp write /data/g kept
   ok "kill $n" ./lab kill "$n"
   ok "a killed node cannot be killed again" has 'not running' bash -c "./lab kill $n 2>&1 || true"
@@ -152,7 +152,7 @@ namespaces() { ps -e -o stat= -o pidns= -o netns= | awk '$1 !~ /^[ZX]/ { print "
 # One that was there before may have gone: it was not this lab's.
 as_before() { diff "$tmp/before" <(trace) && not grep -vxF -f "$tmp/namespaces" <(namespaces); }
 nothing_left() { within 10 as_before; }
-crash() { # the end of the root is the end of all, a moment later
+crash() { # killing the root kills everything a moment later
   kill -9 "$(cut -d' ' -f1 "$dir/root.pid")" && within 10 not ./lab status 2>/dev/null
 }
 

@@ -117,7 +117,7 @@ func certificatesChangeUnderWrites(t *testing.T) {
 	e := environment(t)
 	key := create(t, e, newCluster("certified", 2))
 	ready(t, e, key)
-	t.Run("the authority", func(t *testing.T) { caIsReplacedUnnoticed(t, e, key) })
+	t.Run("the CA", func(t *testing.T) { caIsReplacedUnnoticed(t, e, key) })
 	t.Run("the user's own", func(t *testing.T) { userProvidedCertificates(t, e, key) })
 }
 

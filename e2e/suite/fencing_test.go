@@ -141,13 +141,13 @@ func aFencedPrimaryFailsOverAndKeepsItsPod(t *testing.T, e *framework.Environmen
 	old := before.CurrentPrimary
 	kept := pod(t, e, key, old)
 	g := NewWithT(t)
-	givenBack, err := e.WatchLease(t.Context(), c)
+	wasReleased, err := e.WatchLease(t.Context(), c)
 	must(t, err)
 	gap := whileWriting(t, e, key, func() {
 		plugin(t, e, key, "fence", "on", key.Name, old, "--wait")
 		_, err := e.AwaitPrimary(t.Context(), key, old, readyWithin)
 		must(t, err)
-		if !givenBack() {
+		if !wasReleased() {
 			t.Error("the lease was not released: it had to expire")
 		}
 		g.Eventually(func() bool { return halted(t, e, key, old) }, readyWithin, "200ms").Should(BeTrue(), "the server of %s has stopped", old)

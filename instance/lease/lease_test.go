@@ -177,13 +177,13 @@ func TestAServerIsWatchedWhileItMayBeWritable(t *testing.T) {
 	}{
 		{"held", s, 113 * second},
 		{"renewed", s.Renewed(105 * second), 118 * second},
-		{"vouched for", s.Agreed(108 * second), 121 * second},
+		{"confirmed by peers", s.Agreed(108 * second), 121 * second},
 		{"being fenced", fenced, 113 * second},
 		{"fenced", fenced.Harmless(), 0},
 		{"renewed after the fence", fenced.Harmless().Renewed(115 * second), 128 * second},
 		{"lost", s.Displaced(), 113 * second},
 		{"being fenced after the loss", s.Displaced().FenceBegun(101 * second), 104 * second},
-		{"given back", s.Releasing(), 0},
+		{"released", s.Releasing(), 0},
 		{"never held", New(mine, DefaultTimes()), 0},
 	} {
 		if at, armed := c.s.KillBy(); at != c.want || armed != (c.want > 0) {
@@ -296,7 +296,7 @@ func TestVouchingLastsWhileHolderMayRelyOnIt(t *testing.T) {
 		{"just started: what it promised before is not known", seen, 116 * second},
 		{"it has not seen the Lease", New(mine, DefaultTimes()), 116 * second},
 		{"the lease was renewed since", seen.Observe(110*second, held("2", theirs)), 116 * second},
-		{"it vouched", vouch(seen, 200*second), 216 * second},
+		{"it confirmed the lease", vouch(seen, 200*second), 216 * second},
 		{"again", vouch(vouch(seen, 200*second), 205*second), 221 * second},
 		{"it confirmed the lease, and the holder released it", vouch(seen, 200*second).Observe(201*second, held("2", "")), 116 * second},
 	} {
@@ -317,7 +317,7 @@ func TestRoundIsUnanimousOnlyIfAllPeersConfirm(t *testing.T) {
 		newer           bool
 		ask             []string
 	}{
-		{"all vouch", all, nil, []Answer{yes("c-2"), yes("c-3")}, true, false, nil},
+		{"all confirm", all, nil, []Answer{yes("c-2"), yes("c-3")}, true, false, nil},
 		{"no peer has answered yet", all, nil, nil, false, false, []string{"c-2", "c-3"}},
 		{"one is unreachable", all, nil, []Answer{yes("c-2")}, false, false, []string{"c-3"}},
 		{"one refuses", all, nil, []Answer{yes("c-2"), {From: "c-3", Why: "x"}}, false, false, nil},

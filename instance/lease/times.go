@@ -57,7 +57,7 @@ func (t Times) Check() error {
 		{2*t.Renew <= t.Fence, "one lost renewal is no reason to fence"},
 		{t.Fence < t.Kill && t.Kill < t.TTL, "a server is fenced, then killed, then the lease expires"},
 		{t.Kill < t.Promise, "a promise outlasts what it was given for"},
-		{t.Promise < t.Word, "nobody counts as stopped before the promise has ended"},
+		{t.Promise < t.Word, "no holder counts as stopped before the promise has ended"},
 		{t.Renew < t.VouchFrom && t.VouchFrom+t.VouchCall < t.Fence, "a round of questions fits before the fence"},
 		{t.VouchEvery+t.VouchCall < t.Fence, "the next round fits before the fence"},
 		{t.RenewRetry > 0 && t.VouchRetry > 0 && t.LostKill > 0, "a pause is longer than nothing"},

@@ -132,7 +132,7 @@ func (w *walk) faults() {
 		n.paused = w.now + w.between(0, 25*time.Second)
 		w.say(n, "stalls for %s", n.paused-w.now)
 	case 3:
-		w.say(n, "starts anew")
+		w.say(n, "restarts")
 		n.restart()
 	case 4:
 		for _, m := range w.nodes {

@@ -25,7 +25,7 @@ func fencedAndReleased(t testing.TB) *scenario {
 
 func TestFencedPrimaryReleasesLeaseThenStops(t *testing.T) {
 	runCases(t, []ruleCase{
-		{"nobody writes", fencedPrimary, nil, role.Demote, nil},
+		{"it becomes read-only first", fencedPrimary, nil, role.Demote, nil},
 		{"then it releases the lease with its executed set", fencedPrimary, func(s *scenario) { s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly = true, true }, role.ReleaseLease, func(t *testing.T, s *scenario, d role.Decision) {
 			if d.Step.Executed == nil || !d.Step.Executed.Equal(s.f.MySQL.Executed) || d.Step.Attempt != "" {
 				t.Errorf("handoff %+v", d.Step)

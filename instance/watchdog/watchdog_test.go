@@ -213,7 +213,7 @@ func TestStoppedServerIsKilled(t *testing.T) {
 
 func TestStalledOrExitedWatchdogIsReplaced(t *testing.T) {
 	t.Parallel()
-	for name, s := range map[string]syscall.Signal{"stands still": syscall.SIGSTOP, "ends": syscall.SIGKILL} {
+	for name, s := range map[string]syscall.Signal{"stalls": syscall.SIGSTOP, "exits": syscall.SIGKILL} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := newFamily(t)

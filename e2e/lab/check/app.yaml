@@ -1,4 +1,4 @@
-# What check.sh proves the lab with.
+# The workloads with which check.sh tests the lab.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: web}
@@ -65,7 +65,7 @@ spec:
   - {name: c, image: "lab.local/busybox:1", imagePullPolicy: Never, command: [sleep, "100000"]}
 ---
 # The webhook's serving certificate comes from cert-manager, and so does the
-# authority that the apiserver checks it against.
+# CA that the apiserver checks it against.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata: {name: self}

@@ -32,7 +32,7 @@ func CutRules(from Side) (string, error) {
 		in = "ip saddr " + all + " ip saddr != " + ControlPlaneIP
 		out = "ip daddr " + all + " ip daddr != " + ControlPlaneIP
 	default:
-		return "", fmt.Errorf("a node is cut off from %s or %s, not from %q", FromAPI, FromPeers, from)
+		return "", fmt.Errorf("a node can be partitioned from %s or %s, not from %q", FromAPI, FromPeers, from)
 	}
 	return strings.Join([]string{
 		"add table " + CutTable,

@@ -17,7 +17,7 @@ clusterDNS: ["@DNSIP@"]
 clusterDomain: @DNSDOMAIN@
 resolvConf: @NODEDIR@/resolv.conf
 healthzBindAddress: 127.0.0.1
-# How full the disk is, is not ours to judge.
+# The lab does not react to how full the disk is.
 imageGCHighThresholdPercent: 100
 evictionHard: {nodefs.available: "0%", nodefs.inodesFree: "0%", imagefs.available: "0%", imagefs.inodesFree: "0%"}
 # A lost node is noticed in seconds: see --node-monitor-grace-period.
