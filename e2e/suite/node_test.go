@@ -177,7 +177,7 @@ func maintenance(t *testing.T, e *framework.Environment, key client.ObjectKey, i
 	window(`{"inProgress":true}`)
 	eventually(evict, readyWithin, "200ms").Should(Succeed())
 	if st := status(t, e, key).Status; !strings.Contains(st.PhaseReason, "node maintenance is in progress") {
-		t.Errorf("no event reports it: %s", st.PhaseReason)
+		t.Errorf("the status does not report it: %s", st.PhaseReason)
 	}
 	window("null")
 	eventually(evict, readyWithin, "200ms").Should(MatchError(apierrors.IsTooManyRequests, "refused by the budget"))

@@ -90,7 +90,7 @@ func divergedReplicaIsRecloned(t *testing.T, e *framework.Environment, key clien
 	}
 }
 
-// Unreadable data does not repair itself. The status reports it once, and the primary is never what is reinitialized.
+// Unreadable data does not repair itself. The status reports it once, and reinit refuses the primary.
 func damagedReplicaIsRecloned(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	name, primary := replica(t, e, key), status(t, e, key).Status.CurrentPrimary
 	volume := claimUID(t, e, key, name)

@@ -92,7 +92,7 @@ func withRequiredDurabilityCommitsWaitForAll(t *testing.T, e *framework.Environm
 			}
 		})
 		if gap < 3*time.Second {
-			t.Errorf("while %s was fenced, writes stalled for %s", group, gap)
+			t.Errorf("while %s was fenced, writes stalled for only %s", group, gap)
 		}
 	}
 	if now := status(t, e, key).Status; now.CurrentPrimaryGeneration != c.Status.CurrentPrimaryGeneration {

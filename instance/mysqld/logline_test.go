@@ -52,7 +52,7 @@ func TestLastErrorIsTheCause(t *testing.T) {
 		t.Fatalf("logged %q", logged)
 	}
 	if !strings.Contains(logged[1], `"error"=`) || strings.Contains(logged[2], `"error"=`) {
-		t.Errorf("neither a replication error nor the abort message must count as the last error: %q", logged)
+		t.Errorf("a replication error must be logged as an error, and the abort message must not: %q", logged)
 	}
 }
 

@@ -32,7 +32,7 @@ type Leaf struct {
 	// Hosts are the server names that it is valid for.
 	Hosts []string
 	IPs   []net.IP
-	// NotBefore and NotAfter bound its validity. They default to long ago and an hour from now.
+	// NotBefore and NotAfter bound its validity. They default to long ago and a day from now.
 	NotBefore, NotAfter time.Time
 	// Usages defaults to client and server authentication.
 	Usages []x509.ExtKeyUsage
