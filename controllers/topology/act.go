@@ -5,11 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -24,100 +22,39 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/facts"
+	"cnmsql.co/operator/controllers/topology/internal/execute"
 )
 
-// work is what came of the actions of one pass.
-type work struct {
-	// told are the events of what was done.
-	told []core.Event
-	// refused is what the API server refused, by instance.
-	refused map[string]refusal
-	// failed are the instances for which something could not be done.
-	failed map[string]bool
-	// unlabelled reports whether a label could not be changed.
-	unlabelled bool
-	// err joins what failed otherwise.
-	err error
-}
-
-// postponed reports whether an action has to wait for a better pass: one before it, for the same instance, was not done; or
-// it gives the primary's label, and another label may still have to be taken away.
-func (w *work) postponed(a core.Action) bool {
-	return w.failed[a.Instance] || w.unlabelled && a.Kind == core.LabelPod && a.Role == api.RolePrimary
-}
-
-// fail notes an action that was not done.
-func (w *work) fail(a core.Action, err error, now time.Time) {
-	w.failed[a.Instance] = true
-	w.unlabelled = w.unlabelled || a.Kind == core.LabelPod
-	if f, ok := refused(a, err, now); ok {
-		w.refused[a.Instance] = f
-		return
-	}
-	w.err = errors.Join(w.err, fmt.Errorf("%s %s: %w", a.Kind, a.Instance, err))
-}
-
-// act carries out actions in order. What fails for one instance does not keep another from being helped. Its error
-// is that nothing more may be done in this pass. same is the proof that they still follow; nil when the API server has just
-// accepted a write to the very Cluster that was read.
-func (r *Reconciler) act(ctx context.Context, read *api.Cluster, actions []core.Action, same proof, w *work) error {
-	if len(actions) == 0 {
-		return nil
-	}
-	if same != nil {
-		if err := r.prove(ctx, read, same); err != nil {
-			return err
-		}
-	}
+// doAll runs actions concurrently, and returns an error or nil for each.
+func (r *Reconciler) doAll(ctx context.Context, read *api.Cluster, actions []core.Action) []error {
 	c := read.DeepCopy()
 	c.Default()
-	early := r.labelOthers(ctx, c, actions)
-	for n, a := range actions {
-		if w.postponed(a) {
-			continue
+	errs := make([]error, len(actions))
+	do := func(n int) {
+		err := r.do(ctx, c, actions[n])
+		if err != nil && ctx.Err() != nil {
+			err = fmt.Errorf("%w: %w", execute.ErrCancelled, err)
 		}
-		var err error
-		if n < len(early) {
-			err = early[n]
-		} else {
-			err = r.do(ctx, c, a)
-		}
-		switch {
-		case apierrors.IsConflict(err):
-			return fmt.Errorf("%s %s: %w: %w", a.Kind, a.Instance, errStale, err)
-		case errors.Is(err, errStale) || err != nil && ctx.Err() != nil:
-			return fmt.Errorf("%s %s: %w", a.Kind, a.Instance, err)
-		case errors.Is(err, errDoneBefore):
-		case err != nil:
-			w.fail(a, err, r.Now())
-		case a.Done != nil:
-			w.told = append(w.told, *a.Done)
-		}
+		errs[n] = err
 	}
-	return nil
-}
-
-// labelOthers does the first of some actions beside one another, as far as they are labels other than the primary's: they
-// concern different Pods, and clients wait for what comes after them. It returns what came of each.
-func (r *Reconciler) labelOthers(ctx context.Context, c *api.Cluster, actions []core.Action) []error {
-	n := slices.IndexFunc(actions, func(a core.Action) bool { return a.Kind != core.LabelPod || a.Role == api.RolePrimary })
-	if n < 0 {
-		n = len(actions)
+	if len(actions) == 1 {
+		// In this goroutine, controller-runtime recovers from a panic.
+		do(0)
+		return errs
 	}
-	results := make([]error, n)
 	var group sync.WaitGroup
-	for i := range results {
-		group.Go(func() { results[i] = r.do(ctx, c, actions[i]) })
+	for n := range actions {
+		group.Go(func() { do(n) })
 	}
 	group.Wait()
-	return results
+	return errs
 }
 
 func (r *Reconciler) do(ctx context.Context, c *api.Cluster, a core.Action) error {
 	switch a.Kind {
 	case core.CreateVolumes:
 		for _, claim := range objects.PVCs(c, a.Instance) {
-			if err := r.create(ctx, c, claim); err != nil && !errors.Is(err, errDoneBefore) {
+			if err := r.create(ctx, c, claim); err != nil && !errors.Is(err, execute.ErrAlreadyDone) {
 				return err
 			}
 		}
@@ -146,10 +83,7 @@ func (r *Reconciler) do(ctx context.Context, c *api.Cluster, a core.Action) erro
 	return fmt.Errorf("unknown action %q", a.Kind)
 }
 
-// errDoneBefore says that an action had nothing left to do: the cache does not show yet what an earlier pass did, and told of.
-var errDoneBefore = errors.New("already done")
-
-// create makes an object. One of its name that is there already is errDoneBefore if it is the Cluster's.
+// create makes an object. One of its name that is there already is execute.ErrAlreadyDone if it is the Cluster's.
 func (r *Reconciler) create(ctx context.Context, c *api.Cluster, o client.Object) error {
 	err := r.Client.Create(ctx, o, client.FieldOwner(Manager))
 	if !apierrors.IsAlreadyExists(err) {
@@ -163,7 +97,7 @@ func (r *Reconciler) create(ctx context.Context, c *api.Cluster, o client.Object
 	there.SetGroupVersionKind(gvk)
 	err = r.Live.Get(ctx, client.ObjectKeyFromObject(o), there)
 	if apierrors.IsNotFound(err) {
-		return errStale
+		return execute.ErrStale
 	}
 	if err != nil {
 		return fmt.Errorf("reading %s %s: %w", gvk.Kind, o.GetName(), err)
@@ -171,7 +105,7 @@ func (r *Reconciler) create(ctx context.Context, c *api.Cluster, o client.Object
 	if !objects.BelongsTo(there, c) {
 		return &apply.ForeignError{Kind: gvk.Kind, Name: o.GetName()}
 	}
-	return errDoneBefore
+	return execute.ErrAlreadyDone
 }
 
 // deletePod deletes the Pod that was meant. Another one of its name is left alone.
@@ -191,14 +125,14 @@ func (r *Reconciler) freeLease(ctx context.Context, c *api.Cluster, a core.Actio
 	lease := &coordinationv1.Lease{}
 	err := r.Live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: c.LeaseName()}, lease)
 	if apierrors.IsNotFound(err) {
-		return errStale
+		return execute.ErrStale
 	}
 	if err != nil {
 		return fmt.Errorf("reading Lease %s: %w", c.LeaseName(), err)
 	}
 	r.leases.saw(client.ObjectKeyFromObject(c), lease, r.Now())
 	if l := facts.LeaseOf(lease); l.Holder != api.LeaseHolder(a.Instance, a.PodUID) || l.Boot != a.Boot {
-		return errStale
+		return execute.ErrStale
 	}
 	lease.Spec.HolderIdentity, lease.Spec.RenewTime = nil, new(metav1.NowMicro())
 	// It is of the version that was read, or it is a conflict.
@@ -222,7 +156,7 @@ func (r *Reconciler) deleteUnbound(ctx context.Context, c *api.Cluster, a core.A
 	claim := &corev1.PersistentVolumeClaim{}
 	err := r.Live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: a.Volume}, claim)
 	if apierrors.IsNotFound(err) || err == nil && (string(claim.UID) != a.VolumeUID || !objects.BelongsTo(claim, c) || !facts.NeverBound(claim)) {
-		return errStale
+		return execute.ErrStale
 	}
 	if err != nil {
 		return fmt.Errorf("reading PVC %s: %w", a.Volume, err)
@@ -230,28 +164,12 @@ func (r *Reconciler) deleteUnbound(ctx context.Context, c *api.Cluster, a core.A
 	return client.IgnoreNotFound(r.Client.Delete(ctx, claim, client.Preconditions{UID: &claim.UID, ResourceVersion: &claim.ResourceVersion}))
 }
 
-// checkDeletions refuses to delete a claim that status.reinit does not name. Whatever a defect makes of the rules, no claim goes that
-// no stored order of a person names, but one that never had a volume: see deleteUnbound.
-func checkDeletions(d core.Decision) error {
-	for _, a := range d.First {
-		if a.Kind == core.DeleteVolume || a.Kind == core.DeleteUnbound {
-			return fmt.Errorf("refusing to %s %s before the status is written", a.Kind, a.Volume)
-		}
-	}
-	for _, a := range d.Actions {
-		if a.Kind == core.DeleteVolume && !d.Status.Discarding(a.Instance).Names(a.Volume, a.VolumeUID) {
-			return fmt.Errorf("refusing to %s %s: status.reinit does not list it", a.Kind, a.Volume)
-		}
-	}
-	return nil
-}
-
 // labelPod shows a role on the Pod that was meant.
 func (r *Reconciler) labelPod(ctx context.Context, c *api.Cluster, a core.Action) error {
 	pod := &corev1.Pod{}
 	err := r.Client.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: a.Instance}, pod)
 	if apierrors.IsNotFound(err) || err == nil && (string(pod.UID) != a.PodUID || objects.RoleGeneration(pod) != a.Seen) {
-		return errStale
+		return execute.ErrStale
 	}
 	if err != nil {
 		return err
@@ -267,7 +185,7 @@ func (r *Reconciler) labelPod(ctx context.Context, c *api.Cluster, a core.Action
 	}
 	err = r.Client.Patch(ctx, pod.DeepCopy(), patch, client.FieldOwner(Manager))
 	if apierrors.IsNotFound(err) || apierrors.IsInvalid(err) && r.changed(ctx, pod) {
-		return fmt.Errorf("%w: %w", errStale, err)
+		return fmt.Errorf("%w: %w", execute.ErrStale, err)
 	}
 	return err
 }
@@ -307,7 +225,7 @@ func (r *Reconciler) replaceAnnotation(ctx context.Context, c *api.Cluster, key 
 	there := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: c.Name}}
 	err = r.Client.Patch(ctx, there, patch, client.FieldOwner(Manager))
 	if apierrors.IsNotFound(err) || apierrors.IsInvalid(err) {
-		return fmt.Errorf("%w: %w", errStale, err)
+		return fmt.Errorf("%w: %w", execute.ErrStale, err)
 	}
 	return err
 }
@@ -371,9 +289,9 @@ func (r *Reconciler) onlyPrimary(ctx context.Context, c *api.Cluster, a core.Act
 		switch {
 		case pod.Name == a.Instance:
 		case pod.Labels[api.LabelRole] == api.RolePrimary:
-			return fmt.Errorf("%s still has the primary label: %w", pod.Name, errStale)
+			return fmt.Errorf("%s still has the primary label: %w", pod.Name, execute.ErrStale)
 		case metav1.IsControlledBy(pod, c) && objects.RoleGeneration(pod) < a.Generation:
-			return fmt.Errorf("%s could still get the primary label from an earlier generation: %w", pod.Name, errStale)
+			return fmt.Errorf("%s could still get the primary label from an earlier generation: %w", pod.Name, execute.ErrStale)
 		}
 	}
 	return nil

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -12,7 +13,52 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/internal/execute"
 )
+
+// carryOut commits a decision and runs its actions, in the order that package execute defines.
+func (r *Reconciler) carryOut(ctx context.Context, read *api.Cluster, d core.Decision) error {
+	var result execute.Result
+	execute.Run(r.requests(ctx, read, d), read, &d, func(end execute.Result) { result = end })
+	if result.FirstOnly {
+		r.log(ctx, read, d)
+	}
+	r.tell(read, result.Events)
+	var errs []error
+	byInstance := map[string]refusal{}
+	for _, f := range result.Failures {
+		if why, ok := refused(f.Action, f.Err, r.Now()); ok {
+			byInstance[f.Action.Instance] = why
+		} else {
+			errs = append(errs, fmt.Errorf("%s %s: %w", f.Action.Kind, f.Action.Instance, f.Err))
+		}
+	}
+	if result.Complete {
+		for _, text := range r.refusals.note(client.ObjectKeyFromObject(read), byInstance) {
+			ctrl.LoggerFrom(ctx).Info("the API server rejected a request", "why", text)
+		}
+	}
+	return errors.Join(append(errs, result.Err)...)
+}
+
+// requests connects package execute to the API server. Each request blocks, so execute.Run returns only when the pass
+// has ended.
+func (r *Reconciler) requests(ctx context.Context, read *api.Cluster, d core.Decision) execute.Requests {
+	return execute.Requests{
+		Get: func(then func(*api.Cluster, error)) { then(r.live(ctx, read)) },
+		Commit: func(then func(bool, error)) {
+			written, err := r.commit(ctx, read, d)
+			if err == nil {
+				measure(read, d, written)
+				if written || len(d.First)+len(d.Actions) > 0 {
+					r.log(ctx, read, d)
+				}
+			}
+			then(written, err)
+		},
+		Do: func(actions []core.Action, then func([]error)) { then(r.doAll(ctx, read, actions)) },
+	}
+}
 
 // commit writes what was decided into the status, if that is anything new. A conflict comes back as one.
 func (r *Reconciler) commit(ctx context.Context, read *api.Cluster, d core.Decision) (written bool, err error) {
@@ -28,24 +74,13 @@ func (r *Reconciler) commit(ctx context.Context, read *api.Cluster, d core.Decis
 	return written, nil
 }
 
-// proof is what has to be the same about a Cluster as it was read and as it is now, before anything is done.
-type proof func(read, live *api.Cluster) bool
-
-// unchanged is the proof that a Cluster is the very one that was read.
-func unchanged(read, live *api.Cluster) bool {
-	return live.UID == read.UID && live.ResourceVersion == read.ResourceVersion
-}
-
-// prove compares the Cluster that was read with the present one.
-func (r *Reconciler) prove(ctx context.Context, read *api.Cluster, same proof) error {
+// live reads the Cluster again, bypassing the cache.
+func (r *Reconciler) live(ctx context.Context, read *api.Cluster) (*api.Cluster, error) {
 	live := &api.Cluster{}
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(read), live); err != nil {
-		return fmt.Errorf("reading Cluster %s/%s again: %w", read.Namespace, read.Name, err)
+		return nil, fmt.Errorf("reading Cluster %s/%s again: %w", read.Namespace, read.Name, err)
 	}
-	if !same(read, live) {
-		return fmt.Errorf("the Cluster changed during the decision: %w", errStale)
-	}
-	return nil
+	return live, nil
 }
 
 // log says what was decided, once per decision that changed or does something. The record of transaction

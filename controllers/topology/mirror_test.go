@@ -13,6 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/internal/execute"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
@@ -134,7 +135,7 @@ func TestTheOperatorMirrorsAGroupIntoARealAPIServer(t *testing.T) {
 		}
 		first := request("first=c1-1")
 		second := request("second=c1-1")
-		if err := r.do(t.Context(), first, groupDecision(t, first, "1:2", "c1-1").Actions[0]); !errors.Is(err, errStale) {
+		if err := r.do(t.Context(), first, groupDecision(t, first, "1:2", "c1-1").Actions[0]); !errors.Is(err, execute.ErrStale) {
 			t.Errorf("removing a replaced request: %v", err)
 		}
 		pass(t, second, "1:2", "c1-1")

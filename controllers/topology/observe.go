@@ -17,6 +17,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/observer"
 	"cnmsql.co/operator/controllers/topology/facts"
+	"cnmsql.co/operator/controllers/topology/internal/execute"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -36,7 +37,7 @@ func (r *Reconciler) refresh(ctx context.Context, c *api.Cluster) (*answers, err
 		return nil, err
 	}
 	if !known && c.UsesLease() {
-		return nil, fmt.Errorf("the Lease is gone: %w", errStale)
+		return nil, fmt.Errorf("the Lease is gone: %w", execute.ErrStale)
 	}
 	at := r.Now()
 	return &answers{at: at, lease: lease, reports: r.Instances.Refresh(ctx, client.ObjectKeyFromObject(c))}, nil

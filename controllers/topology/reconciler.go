@@ -2,7 +2,6 @@ package topology
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -20,6 +19,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/internal/execute"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/pki"
 	"cnmsql.co/operator/instance/protocol"
@@ -27,9 +27,6 @@ import (
 
 // Manager is the field manager of everything that this package writes.
 const Manager = "cnmsql-topology"
-
-// errStale says that something was not as it was read; nothing more is done in this pass.
-var errStale = errors.New("the observed state is stale")
 
 // Instances is what this package needs of the instances' managers.
 type Instances interface {
@@ -116,68 +113,9 @@ func (r *Reconciler) decide(ctx context.Context, read *api.Cluster) (core.Decisi
 		return core.Decision{}, err
 	}
 	if d = r.Decide(seen); d.Refresh {
-		return core.Decision{}, fmt.Errorf("the Lease changed while the instances were queried, or the queries took too long: %w", errStale)
+		return core.Decision{}, fmt.Errorf("the Lease changed while the instances were queried, or the queries took too long: %w", execute.ErrStale)
 	}
 	return d, nil
-}
-
-// carryOut does what need not be committed, commits, then acts. The events of a decision that was committed are
-// told even when an action fails, because no later pass comes to it again.
-func (r *Reconciler) carryOut(ctx context.Context, read *api.Cluster, d core.Decision) error {
-	if err := checkDeletions(d); err != nil {
-		return err
-	}
-	w := &work{refused: map[string]refusal{}, failed: map[string]bool{}}
-	if err := r.act(ctx, read, d.First, core.SameCourse, w); errors.Is(err, errStale) {
-		return err
-	} else if err != nil {
-		w.err = err
-	}
-	if d.FirstOnly && len(w.failed) == 0 {
-		r.log(ctx, read, d)
-		return w.err
-	}
-	committed, err := r.commit(ctx, read, d)
-	if err != nil {
-		return errors.Join(w.err, err, r.recordAnyway(ctx, read, d, err, w))
-	}
-	measure(read, d, committed)
-	if committed || len(d.First)+len(d.Actions) > 0 {
-		r.log(ctx, read, d)
-	}
-	var same proof
-	if !committed {
-		same = unchanged
-	}
-	ended := r.act(ctx, read, d.Actions, same, w)
-	r.tell(read, w.told)
-	if committed || ended == nil && len(w.failed) == 0 {
-		r.tell(read, d.Events)
-	}
-	if ended == nil {
-		for _, text := range r.refusals.note(client.ObjectKeyFromObject(read), w.refused) {
-			ctrl.LoggerFrom(ctx).Info("the API server rejected a request", "why", text)
-		}
-	}
-	return errors.Join(w.err, ended)
-}
-
-// recordAnyway writes the second copy of the memory of the last failover when the first, in the status, could not be
-// written: it is there for that. A conflict means that it may not be true any more.
-func (r *Reconciler) recordAnyway(ctx context.Context, read *api.Cluster, d core.Decision, commit error, w *work) error {
-	if apierrors.IsConflict(commit) || errors.Is(commit, errStale) {
-		return nil
-	}
-	var records []core.Action
-	for _, a := range d.Actions {
-		if a.Kind == core.RecordFailover {
-			records = append(records, a)
-		}
-	}
-	if len(records) == 0 {
-		return nil
-	}
-	return r.act(ctx, read, records, unchanged, w)
 }
 
 // result says when to look again. A refusal is no error: it is shown, and what was refused is tried again in
@@ -186,7 +124,7 @@ func (r *Reconciler) result(ctx context.Context, read *api.Cluster, d core.Decis
 	switch {
 	case err == nil:
 		return ctrl.Result{RequeueAfter: sooner(d.Recheck, r.refusals.again(client.ObjectKeyFromObject(read), r.Now()))}, nil
-	case errors.Is(err, errStale) || apierrors.IsConflict(err):
+	case execute.Stale(err):
 		ctrl.LoggerFrom(ctx).V(1).Info("retrying", "why", err.Error())
 		return ctrl.Result{RequeueAfter: core.Soon}, nil
 	}

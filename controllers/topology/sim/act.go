@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -8,99 +9,96 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/internal/execute"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// carryOut does what need not be committed, commits, then acts.
+// errTimeout is a request to the API server that got no answer.
+var errTimeout = errors.New("the request timed out")
+
+// execution serves the requests of package execute for one decision.
+type execution struct {
+	o        *operator
+	read     *stored
+	decision *core.Decision
+	// live is the Cluster that the API server last returned, and committed is true once it has stored the status.
+	live      *stored
+	committed bool
+}
+
+// carryOut runs the shipped commit-before-act step, and schedules the next pass as the reconciler does.
 func (o *operator) carryOut(read *stored, d *core.Decision) {
 	o.acting = read
-	if len(d.First) == 0 {
-		o.commit(read, d)
-		return
+	e := &execution{o: o, read: read, decision: d}
+	if o.w.rules.actFirst {
+		early := *d
+		early.First, early.Actions = slices.Concat(d.First, d.Actions), nil
+		d = &early
 	}
-	o.prove(func(live *stored) bool { return core.SameCourse(read.c, live.c) }, func(ok bool) {
-		if !ok {
+	execute.Run(execute.Requests{Get: e.get, Commit: e.commit, Do: e.doAll}, read.c, d, func(r execute.Result) {
+		if !execute.Stale(r.Err) && (r.Err != nil || len(r.Failures) > 0) {
+			o.failed()
+			return
+		}
+		o.pause = 0
+		if r.Err != nil {
 			o.rest(core.Soon)
 			return
 		}
-		o.act(d.First, func(ok bool) {
-			switch {
-			case !ok:
-				o.rest(core.Soon)
-			case d.FirstOnly:
-				o.pause = 0
-				o.rest(d.Recheck)
-			default:
-				o.commit(read, d)
-			}
-		})
+		o.rest(d.Recheck)
 	})
 }
 
-// prove compares the Cluster that was read with the present one.
-func (o *operator) prove(same func(live *stored) bool, then func(bool)) {
-	w := o.w
+func (e *execution) get(then func(*api.Cluster, error)) {
 	var live *stored
-	w.call(o.p, w.net.operator, w.net.api, nil, operatorCall, func() bool { live = w.api.cluster; return true }, func(ok bool) {
-		then(ok && same(live))
+	e.o.call(func() bool { live = e.o.w.api.cluster; return true }, func(err error) {
+		if err != nil {
+			then(nil, err)
+			return
+		}
+		e.live = live
+		then(live.c, nil)
 	})
 }
 
-// commit writes what was decided into the status, if that is anything new, then acts.
-func (o *operator) commit(read *stored, d *core.Decision) {
-	act := func() {
-		if len(d.Actions) == 0 {
-			o.pause = 0
-			o.rest(d.Recheck)
-			return
-		}
-		o.w.decided(*d)
-		o.act(d.Actions, func(ok bool) {
-			if !ok {
-				o.failed()
-				return
-			}
-			o.pause = 0
-			o.rest(d.Recheck)
-		})
-	}
-	if same(&read.c.Status, &d.Status) {
-		if len(d.Actions) == 0 {
-			act()
-			return
-		}
-		o.prove(func(live *stored) bool { return live.version == read.version }, func(ok bool) {
-			if !ok {
-				o.rest(core.Soon)
-				return
-			}
-			act()
-		})
+// commit writes the decided status, if it has changed.
+func (e *execution) commit(then func(bool, error)) {
+	o, w, d := e.o, e.o.w, e.decision
+	if same(&e.read.c.Status, &d.Status) {
+		then(false, nil)
 		return
 	}
-	w := o.w
 	if w.tell != nil {
-		o.say("decides: %s (%s) %s %s", d.Rule, d.Status.PhaseReason, moved(&read.c.Status, &d.Status), actions(*d))
+		o.say("decides: %s (%s) %s %s", d.Rule, d.Status.PhaseReason, moved(&e.read.c.Status, &d.Status), actions(*d))
 	}
-	stored, looked := false, max(o.began, w.t-snapshot.AnswersHold)
-	w.call(o.p, w.net.operator, w.net.api, nil, operatorCall, func() bool {
-		from := read
+	looked := max(o.began, w.t-snapshot.AnswersHold)
+	o.call(func() bool {
+		from := e.read
 		if w.rules.CommitBlindly {
 			from = w.api.cluster
 		}
 		w.led.looked, w.led.writtenRisk = looked, d.Risk
-		_, stored = w.api.putCluster(from, &d.Status, "operator")
-		return true
-	}, func(ok bool) {
-		switch {
-		case !ok:
-			o.failed()
-		case !stored:
-			o.rest(core.Soon)
-		default:
-			act()
-		}
+		_, stored := w.api.putCluster(from, &d.Status, "operator")
+		return stored
+	}, func(err error) {
+		e.committed = err == nil
+		then(e.committed, err)
 	})
+}
+
+// doAll sends the requests of all actions at once, and waits for every answer.
+func (e *execution) doAll(actions []core.Action, then func([]error)) {
+	errs, left := make([]error, len(actions)), len(actions)
+	for n, a := range actions {
+		e.checkOrder(a)
+		e.checkAction(a)
+		e.o.do(a, func(err error) {
+			errs[n] = err
+			if left--; left == 0 {
+				then(errs)
+			}
+		})
+	}
 }
 
 // same tells that two statuses are one. The parts that reflection is slowest at are compared without it.
@@ -113,27 +111,12 @@ func same(a, b *api.ClusterStatus) bool {
 	return reflect.DeepEqual(a, &rest)
 }
 
-// act carries out actions in order, up to the first that fails.
-func (o *operator) act(list []core.Action, then func(bool)) {
-	if len(list) == 0 {
-		then(true)
-		return
-	}
-	o.do(list[0], func(ok bool) {
-		if !ok {
-			then(false)
-			return
-		}
-		o.act(list[1:], then)
-	})
-}
-
-func (o *operator) do(a core.Action, then func(bool)) {
+func (o *operator) do(a core.Action, then func(error)) {
 	w, i := o.w, ordinal(a.Instance)
 	call := func(serve func() bool) { o.call(serve, then) }
 	switch a.Kind {
 	case core.CreateVolumes:
-		then(true)
+		then(nil)
 	case core.CreatePod:
 		from := o.acting
 		call(func() bool { return w.createPod(i, from) })
@@ -152,24 +135,33 @@ func (o *operator) do(a core.Action, then func(bool)) {
 	case core.RewriteReinit:
 		call(func() bool { return w.api.clearAnnotation(api.AnnotationReinit, a.Value) })
 	case core.DeleteVolume, core.DeleteUnbound:
-		// Nobody asks for that here, and every claim has its volume, so that decided has ended the run.
-		then(false)
+		// No fault requests a re-clone and every PVC is bound, so checkAction has already ended the run.
+		then(execute.ErrCancelled)
 	default:
 		panic(fmt.Sprintf("the model has no action %q", a.Kind))
 	}
 }
 
-// call is one request to the API server; then hears whether it was served, and did what it was for.
-func (o *operator) call(serve func() bool, then func(bool)) {
-	good := false
-	o.w.call(o.p, o.w.net.operator, o.w.net.api, nil, operatorCall, func() bool { good = serve(); return true }, func(ok bool) { then(ok && good) })
+// call sends one request to the API server. serve returns false if a precondition fails.
+func (o *operator) call(serve func() bool, then func(error)) {
+	w, accepted := o.w, false
+	w.call(o.p, w.net.operator, w.net.api, nil, operatorCall, func() bool { accepted = serve(); return true }, func(answered bool) {
+		switch {
+		case !answered:
+			then(errTimeout)
+		case !accepted:
+			then(execute.ErrStale)
+		default:
+			then(nil)
+		}
+	})
 }
 
 // label shows a role on a Pod. The primary's is given when no other Pod carries it, or could still be given it.
-func (o *operator) label(a core.Action, then func(bool)) {
+func (o *operator) label(a core.Action, then func(error)) {
 	w, i := o.w, ordinal(a.Instance)
 	if pod := o.pods[i]; pod == nil || pod.uid != a.PodUID {
-		then(false)
+		then(execute.ErrStale)
 		return
 	}
 	label := func() {
@@ -184,15 +176,13 @@ func (o *operator) label(a core.Action, then func(bool)) {
 		label()
 		return
 	}
-	other := false
-	w.call(o.p, w.net.operator, w.net.api, nil, operatorCall, func() bool {
-		other = slices.ContainsFunc(w.api.pods[:], func(p *podObject) bool {
+	o.call(func() bool {
+		return !slices.ContainsFunc(w.api.pods[:], func(p *podObject) bool {
 			return p != nil && p.instance != i && (p.role == api.RolePrimary || p.generation < a.Generation)
 		})
-		return true
-	}, func(ok bool) {
-		if !ok || other {
-			then(false)
+	}, func(err error) {
+		if err != nil {
+			then(err)
 			return
 		}
 		label()

@@ -103,3 +103,21 @@ func (w *World) claims(f *role.Facts, t *role.Transition) {
 		}
 	}
 }
+
+// checkOrder checks that the API server has confirmed what an action relies on.
+//
+// C4: an action follows the commit of its decision, or a live read that shows the decided status in the version that
+// was read. Decision.First and the failover record rely only on the stored status, so a live read is enough for them.
+func (e *execution) checkOrder(a core.Action) {
+	d, confirmed := e.decision, e.committed
+	switch {
+	case confirmed || e.live == nil:
+	case slices.Contains(d.First, a):
+		confirmed = e.live == e.read || core.SameCourse(e.read.c, e.live.c)
+	default:
+		confirmed = e.live == e.read && (a.Kind == core.RecordFailover || same(&e.read.c.Status, &d.Status))
+	}
+	if !confirmed {
+		e.o.w.breach("C4", "the operator acts on a decision that the API server has not confirmed: %s", a)
+	}
+}

@@ -12,7 +12,7 @@ import (
 // Violation is an invariant that did not hold, and where.
 type Violation struct {
 	// Invariant is its name, I1 to I7, A1 for that of the archive, F1 and F2 for those of fencing, R1 to R4 for those
-	// of rollouts, or C1 to C3 for a contract.
+	// of rollouts, or C1 to C4 for a contract.
 	Invariant string
 	At        time.Duration
 	Text      string
@@ -229,18 +229,17 @@ func (w *World) removed(a, b *api.ClusterStatus) {
 	}
 }
 
-// decided looks at each decision whose actions follow.
+// checkAction checks an action before it is sent.
 //
-// I6: no volume is deleted, for nobody asks for that.
-// F2: the Pod of a fenced instance is left in place, unless a person has all Pods stopped.
-func (w *World) decided(d core.Decision) {
-	for _, a := range d.Actions {
-		if a.Kind == core.DeleteVolume || a.Kind == core.DeleteUnbound {
-			w.violate("I6", "the operator deletes the volume claim %s, and nobody asked for that: %s", a.Volume, a.Why)
-		}
-		if a.Kind == core.DeletePod && slices.Contains(d.Status.FencedInstances, a.Instance) && !w.api.cluster.c.Hibernated() {
-			w.violate("F2", "the operator deletes the Pod of %s, which is fenced: %s", a.Instance, a.Why)
-		}
+// I6: no PVC is deleted, because no fault requests that.
+// F2: the Pod of a fenced instance is not deleted, unless the user hibernates the Cluster.
+func (e *execution) checkAction(a core.Action) {
+	w := e.o.w
+	if a.Kind == core.DeleteVolume || a.Kind == core.DeleteUnbound {
+		w.violate("I6", "the operator deletes the PVC %s without a request: %s", a.Volume, a.Why)
+	}
+	if a.Kind == core.DeletePod && slices.Contains(e.decision.Status.FencedInstances, a.Instance) && !e.read.c.Hibernated() {
+		w.violate("F2", "the operator deletes the Pod of %s, which is fenced: %s", a.Instance, a.Why)
 	}
 }
 

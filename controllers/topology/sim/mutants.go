@@ -88,6 +88,7 @@ var sharedMutants = []Mutant{
 		{Kind: KillContainer, A: 1, At: 3200 * time.Millisecond},
 	}},
 	{Name: "a status is of the state that was read", change: func(r *Rules) { r.CommitBlindly = true }, Kinds: []FaultKind{SlowOperator, StaleOperator, KillServer, AskSwitchover, KillContainer, PauseOperator}},
+	{Name: "the status is committed before the actions", change: func(r *Rules) { r.actFirst = true }, Kinds: []FaultKind{KillServer}, contract: "C4"},
 	{Name: "the state is confirmed before writes open", change: neverConfirm, scene: backUnaware},
 	{Name: "a server that lost its tail does not resume", change: forgetOwn, Kinds: []FaultKind{TearDisk}},
 	{Name: "a server that lost what it was promoted with does not resume", change: forgetPromotion, config: Config{Instances: 2}, scene: promotedAndTorn},

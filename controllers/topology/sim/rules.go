@@ -64,6 +64,8 @@ type Rules struct {
 	MarkLate, UnmarkEarly bool
 	// PresentSpec builds every instance from the present spec, whatever the rollout lists.
 	PresentSpec bool
+	// actFirst runs all actions before the status is committed.
+	actFirst bool
 }
 
 // Shipped are the rules of the product.

@@ -123,7 +123,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 		return // some were left out
 	}
 	// A check that never speaks would let everything pass.
-	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "A1", "F1", "F2", "R1", "R2", "R3", "R4", "C1", "C2", "C3"} {
+	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "A1", "F1", "F2", "R1", "R2", "R3", "R4", "C1", "C2", "C3", "C4"} {
 		if !found[invariant] {
 			t.Errorf("no mutant violates %s", invariant)
 		}
@@ -175,7 +175,7 @@ func TestAnActionThatIsNotModelledFailsLoudly(t *testing.T) {
 		}
 	}()
 	w := newWorld(Config{Instances: 2}, rand.New(rand.NewPCG(1, 1)), &Sets{}, nil)
-	w.op.do(core.Action{Kind: "something new"}, func(bool) {})
+	w.op.do(core.Action{Kind: "something new"}, func(error) {})
 }
 
 // A single instance resumes after everything that does not take its data, with a lease that is renewed and with one that

@@ -1,6 +1,7 @@
 package groupsim
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -9,80 +10,93 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/internal/execute"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // apiTimeout is when a request to the API server is given up.
 const apiTimeout = 10 * time.Second
 
-// request calls the API server. The pass continues only if the request succeeds, and is retried otherwise.
-func (o *operator) request(serve func() bool, then func()) {
-	succeeded := false
-	o.w.call(o.p, &o.w.apiNode, apiTimeout, func() { succeeded = serve() }, func(answered bool) {
-		if answered && succeeded {
-			then()
+// errTimeout is a request to the API server that got no answer.
+var errTimeout = errors.New("the request timed out")
+
+// request calls the API server. serve returns false if a precondition fails.
+func (o *operator) request(serve func() bool, then func(error)) {
+	accepted := false
+	o.w.call(o.p, &o.w.apiNode, apiTimeout, func() { accepted = serve() }, func(answered bool) {
+		switch {
+		case !answered:
+			then(errTimeout)
+		case !accepted:
+			then(execute.ErrStale)
+		default:
+			then(nil)
+		}
+	})
+}
+
+// carryOut runs the shipped commit-before-act step. A pass that fails is retried soon.
+func (o *operator) carryOut(read *api.Cluster, d *core.Decision) {
+	execute.Run(execute.Requests{
+		Get:    o.get,
+		Commit: func(then func(bool, error)) { o.commit(read, d, then) },
+		Do:     func(actions []core.Action, then func([]error)) { o.doAll(read, actions, then) },
+	}, read, d, func(r execute.Result) {
+		if r.Err != nil || len(r.Failures) > 0 {
+			o.rest(core.Soon)
 			return
 		}
-		o.rest(core.Soon)
+		o.rest(d.Recheck)
 	})
 }
 
-// carryOut runs Decision.First, writes the status, and then acts, as the reconciler does.
-func (o *operator) carryOut(read *api.Cluster, d *core.Decision) {
-	if len(d.First) == 0 {
-		o.commit(read, d)
+func (o *operator) get(then func(*api.Cluster, error)) {
+	var live *api.Cluster
+	o.request(func() bool { live = o.w.api.cluster; return true }, func(err error) { then(live, err) })
+}
+
+// commit writes the decided status, if it has changed.
+func (o *operator) commit(read *api.Cluster, d *core.Decision, then func(bool, error)) {
+	if reflect.DeepEqual(&read.Status, &d.Status) {
+		then(false, nil)
 		return
 	}
-	o.request(func() bool { return core.SameCourse(read, o.w.api.cluster) }, func() {
-		o.act(read, d.First, func() {
-			if d.FirstOnly {
-				o.rest(d.Recheck)
-				return
-			}
-			o.commit(read, d)
-		})
-	})
-}
-
-func (o *operator) commit(read *api.Cluster, d *core.Decision) {
 	w := o.w
-	act := func() { o.act(read, d.Actions, func() { o.rest(d.Recheck) }) }
-	switch {
-	case !reflect.DeepEqual(&read.Status, &d.Status):
-		var written *api.Cluster
-		o.request(func() bool {
-			if !w.api.putStatus(read, &d.Status) {
-				return false
+	var written *api.Cluster
+	o.request(func() bool {
+		if !w.api.putStatus(read, &d.Status) {
+			return false
+		}
+		written = w.api.cluster
+		w.tellDecision(&read.Status, d)
+		return true
+	}, func(err error) {
+		// The reconciler reads from the API server until its cache shows its own write.
+		if err == nil && o.cluster == read {
+			o.cluster = written
+		}
+		then(err == nil, err)
+	})
+}
+
+// doAll sends the requests of all actions at once, and waits for every answer.
+func (o *operator) doAll(read *api.Cluster, actions []core.Action, then func([]error)) {
+	errs, left := make([]error, len(actions)), len(actions)
+	for n := range actions {
+		o.do(read, &actions[n], func(err error) {
+			errs[n] = err
+			if left--; left == 0 {
+				then(errs)
 			}
-			written = w.api.cluster
-			w.tellDecision(&read.Status, d)
-			return true
-		}, func() {
-			// The reconciler reads from the API server until its cache shows its own write.
-			if o.cluster == read {
-				o.cluster = written
-			}
-			act()
 		})
-	case len(d.Actions) > 0:
-		o.request(func() bool { return read == w.api.cluster }, act)
-	default:
-		act()
 	}
 }
 
-// act runs actions in order, up to the first that fails.
-func (o *operator) act(read *api.Cluster, actions []core.Action, then func()) {
-	if len(actions) == 0 {
-		then()
-		return
-	}
-	w, a := o.w, &actions[0]
-	do := func() {
-		o.request(func() bool { return w.do(read, a) }, func() { o.act(read, actions[1:], then) })
-	}
+func (o *operator) do(read *api.Cluster, a *core.Action, then func(error)) {
+	w := o.w
+	send := func() { o.request(func() bool { return w.do(read, a) }, then) }
 	if a.Kind != core.LabelPod || a.Role != api.RolePrimary {
-		do()
+		send()
 		return
 	}
 	// No other Pod may have the label, or still get it from a request of an earlier generation.
@@ -90,7 +104,13 @@ func (o *operator) act(read *api.Cluster, actions []core.Action, then func()) {
 		return !slices.ContainsFunc(w.instances, func(i *instance) bool {
 			return i.name != a.Instance && i.pod != nil && (i.pod.Role == api.RolePrimary || i.pod.RoleGeneration < a.Generation)
 		})
-	}, do)
+	}, func(err error) {
+		if err != nil {
+			then(err)
+			return
+		}
+		send()
+	})
 }
 
 // annotationOf is the annotation that each of these actions rewrites.
