@@ -73,7 +73,9 @@ func (a *apiServer) putStatus(read *api.Cluster, status *api.ClusterStatus) bool
 	return true
 }
 
-// brokenRule returns the CRD rule that refuses a change of the status; empty for none.
+// brokenRule returns the CRD rule that refuses a change of the status; empty for none. It restates the rules in Go,
+// because converting the Cluster and evaluating CEL on every write would slow the simulator down.
+// TestStatusRulesMatchCRD fails if the two disagree.
 func brokenRule(old, s *api.ClusterStatus) string {
 	was, is := groupStatus(old), groupStatus(s)
 	step := s.CurrentPrimaryGeneration - old.CurrentPrimaryGeneration
