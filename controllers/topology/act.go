@@ -83,7 +83,7 @@ func (r *Reconciler) do(ctx context.Context, c *api.Cluster, a core.Action) erro
 	return fmt.Errorf("unknown action %q", a.Kind)
 }
 
-// create makes an object. One of its name that is there already is execute.ErrAlreadyDone if it is the Cluster's.
+// create creates an object. If the Cluster already has one of that name, it returns execute.ErrAlreadyDone.
 func (r *Reconciler) create(ctx context.Context, c *api.Cluster, o client.Object) error {
 	err := r.Client.Create(ctx, o, client.FieldOwner(Manager))
 	if !apierrors.IsAlreadyExists(err) {
@@ -108,7 +108,7 @@ func (r *Reconciler) create(ctx context.Context, c *api.Cluster, o client.Object
 	return execute.ErrAlreadyDone
 }
 
-// deletePod deletes the Pod that was meant. Another one of its name is left alone.
+// deletePod deletes the Pod with the action's UID. Another Pod of the same name is left alone.
 func (r *Reconciler) deletePod(ctx context.Context, c *api.Cluster, a core.Action) error {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: a.Instance}}
 	uid := types.UID(a.PodUID)
@@ -119,8 +119,9 @@ func (r *Reconciler) deletePod(ctx context.Context, c *api.Cluster, a core.Actio
 	return client.IgnoreNotFound(r.Client.Delete(ctx, pod, options...))
 }
 
-// freeLease gives the primary Lease back for a manager that has ended. One that another has taken since is left alone. The API server itself
-// is asked: nothing else is done until this is, and a cache whose watch stands still would show the same old version each time.
+// freeLease releases the primary Lease for a manager that has exited, unless another manager has acquired it since. It
+// bypasses the cache: nothing else happens until the Lease is released, and a cache with a stalled watch would return
+// the same old version every time.
 func (r *Reconciler) freeLease(ctx context.Context, c *api.Cluster, a core.Action) error {
 	lease := &coordinationv1.Lease{}
 	err := r.Live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: c.LeaseName()}, lease)
@@ -135,7 +136,7 @@ func (r *Reconciler) freeLease(ctx context.Context, c *api.Cluster, a core.Actio
 		return execute.ErrStale
 	}
 	lease.Spec.HolderIdentity, lease.Spec.RenewTime = nil, new(metav1.NowMicro())
-	// It is of the version that was read, or it is a conflict.
+	// The update is conditional on the version that was read.
 	if err := r.Client.Update(ctx, lease, client.FieldOwner(Manager)); err != nil {
 		return fmt.Errorf("releasing Lease %s: %w", c.LeaseName(), err)
 	}
@@ -143,15 +144,15 @@ func (r *Reconciler) freeLease(ctx context.Context, c *api.Cluster, a core.Actio
 	return nil
 }
 
-// deleteVolume deletes the volume claim that was meant. Another one of its name is left alone.
+// deleteVolume deletes the PVC with the action's UID. Another PVC of the same name is left alone.
 func (r *Reconciler) deleteVolume(ctx context.Context, c *api.Cluster, a core.Action) error {
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: a.Volume}}
 	uid := types.UID(a.VolumeUID)
 	return client.IgnoreNotFound(r.Client.Delete(ctx, claim, client.Preconditions{UID: &uid}))
 }
 
-// deleteUnbound deletes the volume claim that was meant, if it never had a volume. The API server itself is asked, and deletes
-// no other version than the one that it showed: a claim that gets its volume meanwhile stays.
+// deleteUnbound deletes the PVC with the action's UID if it never had a volume. It bypasses the cache and deletes only
+// the version that it read, so a PVC that is bound meanwhile stays.
 func (r *Reconciler) deleteUnbound(ctx context.Context, c *api.Cluster, a core.Action) error {
 	claim := &corev1.PersistentVolumeClaim{}
 	err := r.Live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: a.Volume}, claim)
@@ -164,7 +165,7 @@ func (r *Reconciler) deleteUnbound(ctx context.Context, c *api.Cluster, a core.A
 	return client.IgnoreNotFound(r.Client.Delete(ctx, claim, client.Preconditions{UID: &claim.UID, ResourceVersion: &claim.ResourceVersion}))
 }
 
-// labelPod shows a role on the Pod that was meant.
+// labelPod sets the role labels of the Pod with the action's UID.
 func (r *Reconciler) labelPod(ctx context.Context, c *api.Cluster, a core.Action) error {
 	pod := &corev1.Pod{}
 	err := r.Client.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: a.Instance}, pod)
@@ -190,7 +191,7 @@ func (r *Reconciler) labelPod(ctx context.Context, c *api.Cluster, a core.Action
 	return err
 }
 
-// changed reports whether there is another Pod of this name now, or its role was written meanwhile.
+// changed reports whether the Pod has been replaced, or its role has been written, since it was read.
 func (r *Reconciler) changed(ctx context.Context, pod *corev1.Pod) bool {
 	live := &corev1.Pod{}
 	err := r.Live.Get(ctx, client.ObjectKeyFromObject(pod), live)
@@ -198,8 +199,8 @@ func (r *Reconciler) changed(ctx context.Context, pod *corev1.Pod) bool {
 	return err == nil && (live.UID != pod.UID || objects.RoleGeneration(live) != seen || seen < 0 && live.ResourceVersion != pod.ResourceVersion)
 }
 
-// recordFailover writes the second copy of the memory of the last failover: all of it in one patch, which fails on any
-// other Cluster of this name.
+// recordFailover writes the second copy of the last failover's record. It uses a single patch, which fails on another
+// Cluster of the same name.
 func (r *Reconciler) recordFailover(ctx context.Context, c *api.Cluster, a core.Action) error {
 	text, err := json.Marshal(map[string]any{"metadata": map[string]any{"uid": c.UID, "annotations": a.Record.Annotations()}})
 	if err != nil {
@@ -210,7 +211,7 @@ func (r *Reconciler) recordFailover(ctx context.Context, c *api.Cluster, a core.
 	return client.IgnoreNotFound(err)
 }
 
-// replaceAnnotation writes what is left of an annotation that was answered, or removes it. Another one, written meanwhile,
+// replaceAnnotation rewrites or removes a request annotation that has been handled. A value that was written meanwhile
 // stays.
 func (r *Reconciler) replaceAnnotation(ctx context.Context, c *api.Cluster, key string, a core.Action) error {
 	annotation := path("annotations", key)
@@ -230,13 +231,14 @@ func (r *Reconciler) replaceAnnotation(ctx context.Context, c *api.Cluster, key 
 	return err
 }
 
-// labels is the change of the labels alone, whatever else changes the Pod at the same time. It fails on any other Pod, and
-// on this one once its role was written by somebody else: a request may arrive long after its sender gave it up.
+// labels returns a patch of only the role labels, so other concurrent changes of the Pod do not conflict with it. The
+// patch fails on another Pod, and on this Pod once another request has written its role. That is needed because a
+// request may arrive long after its sender timed out.
 func labels(pod *corev1.Pod, a core.Action) (client.Patch, error) {
 	generation := path("annotations", api.AnnotationRoleGeneration)
 	patch := []operation{{"test", "/metadata/uid", a.PodUID}}
 	if a.Seen < 0 {
-		// One of before there was the annotation.
+		// The Pod predates the annotation.
 		patch = append(patch, operation{"test", "/metadata/resourceVersion", pod.ResourceVersion})
 		if pod.Annotations == nil {
 			patch = append(patch, operation{"add", "/metadata/annotations", map[string]string{}})
@@ -254,14 +256,14 @@ func labels(pod *corev1.Pod, a core.Action) (client.Patch, error) {
 	return jsonPatch(patch...)
 }
 
-// operation is one of a JSON Patch.
+// operation is one operation of a JSON Patch.
 type operation struct {
 	Op    string `json:"op"`
 	Path  string `json:"path"`
 	Value any    `json:"value,omitempty"`
 }
 
-// jsonPatch is carried out as a whole, or not at all when one of its tests fails.
+// jsonPatch returns a patch that applies atomically, and not at all if one of its tests fails.
 func jsonPatch(operations ...operation) (client.Patch, error) {
 	text, err := json.Marshal(operations)
 	if err != nil {
@@ -270,14 +272,13 @@ func jsonPatch(operations ...operation) (client.Patch, error) {
 	return client.RawPatch(types.JSONPatchType, text), nil
 }
 
-// path is where a label or an annotation is, as a JSON pointer.
+// path returns the JSON pointer to a label or an annotation.
 func path(kind, key string) string {
 	return "/metadata/" + kind + "/" + strings.ReplaceAll(key, "/", "~1")
 }
 
-// onlyPrimary asks the API server itself whether the primary's label may be given: the cache may not show yet what was
-// labelled a moment ago. Nobody else may carry it, and nobody else may be given it by a request of an earlier generation
-// that is still on its way.
+// onlyPrimary checks that the primary label may be added. No other Pod may have it, or still get it from an in-flight
+// request of an earlier generation. It bypasses the cache, which may not show a recent label change yet.
 func (r *Reconciler) onlyPrimary(ctx context.Context, c *api.Cluster, a core.Action) error {
 	pods := &corev1.PodList{}
 	err := r.Live.List(ctx, pods, client.InNamespace(c.Namespace), client.MatchingLabels{api.LabelCluster: c.Name})

@@ -16,8 +16,8 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-// budget keeps the disruption budget of the instances that there are, after everything else: what is wrong with it
-// keeps no instance from being looked after.
+// budget reconciles the PodDisruptionBudget of the existing instances. It runs last, so that a problem with the budget
+// does not block the actions for any instance.
 func (r *Reconciler) budget(ctx context.Context, read *api.Cluster, status *api.ClusterStatus) error {
 	if read.DeletionTimestamp != nil {
 		return nil
@@ -28,7 +28,7 @@ func (r *Reconciler) budget(ctx context.Context, read *api.Cluster, status *api.
 	if pdb := objects.PDB(c); pdb != nil {
 		_, err := apply.Apply(ctx, r.Client, Manager, c, pdb)
 		if taken, is := errors.AsType[*apply.ForeignError](err); is {
-			// It lasts until a person does something, and errors make everything else wait.
+			// This lasts until the user acts, and the backoff after an error would delay everything else.
 			ctrl.LoggerFrom(ctx).Info("cannot create the PodDisruptionBudget", "why", taken.Error())
 			return nil
 		}

@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
-// unlisted is a cache that has not heard of any Pod or volume claim yet.
+// unlisted is a cache that has no Pods or PVCs yet.
 type unlisted struct{ client.Client }
 
 func (u unlisted) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
@@ -36,7 +36,7 @@ func TestWhatWasJustMadeAndIsNotInTheCacheYetIsNoTrouble(t *testing.T) {
 		if wait := b.must().RequeueAfter; wait <= core.Soon {
 			t.Errorf("looked at again after %s", wait)
 		}
-		// The same are asked for again, and the status stays as it is.
+		// The same objects are requested again, and the status does not change.
 		b.wrote("create *v1.PersistentVolumeClaim c1-1", "create *v1.Pod c1-1")
 	}
 

@@ -60,7 +60,7 @@ func (r *Reconciler) requests(ctx context.Context, read *api.Cluster, d core.Dec
 	}
 }
 
-// commit writes what was decided into the status, if that is anything new. A conflict comes back as one.
+// commit writes the decided status if it has changed. A conflict is returned as a conflict error.
 func (r *Reconciler) commit(ctx context.Context, read *api.Cluster, d core.Decision) (written bool, err error) {
 	next := read.DeepCopy()
 	d.Status.DeepCopyInto(&next.Status)
@@ -83,8 +83,8 @@ func (r *Reconciler) live(ctx context.Context, read *api.Cluster) (*api.Cluster,
 	return live, nil
 }
 
-// log says what was decided, once per decision that changed or does something. The record of transaction
-// sets and of lags, which is kept anew now and then, is no decision.
+// log logs a decision that changes the status or has actions. A periodic update of only the recorded GTID sets and lags
+// is logged at debug level.
 func (r *Reconciler) log(ctx context.Context, read *api.Cluster, d core.Decision) {
 	level := 0
 	if len(d.First)+len(d.Actions) == 0 && onlyRecords(&read.Status, &d.Status) {

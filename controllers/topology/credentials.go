@@ -15,15 +15,15 @@ import (
 	"cnmsql.co/operator/instance/pki"
 )
 
-// versioned is a Cluster's client certificate as last read. It is remembered, so that its Secret is read only when it changed and
-// no cache needs to hold the content of Secrets.
+// versioned is a Cluster's client certificate as last read. Keeping it means that the Secret is read only when it
+// changes, and that no cache has to hold the content of Secrets.
 type versioned struct {
-	// resourceVersions are those of the Secrets that the credentials are from: the certificate's and the trusted authorities'.
+	// resourceVersions are the versions of the two source Secrets: the certificate and the trusted CAs.
 	resourceVersions [2]string
 	credentials      pki.Identity
 }
 
-// identity returns the client certificate for asking instances; false while there never was one.
+// identity returns the client certificate for querying instances; false if there has never been one.
 func (r *Reconciler) identity(ctx context.Context, c *api.Cluster) (pki.Identity, bool, error) {
 	key := client.ObjectKeyFromObject(c)
 	known, ok := r.credentials.Get(key)
@@ -54,13 +54,13 @@ func (r *Reconciler) identity(ctx context.Context, c *api.Cluster) (pki.Identity
 	if secrets[0] == nil {
 		return known.credentials, ok, nil
 	}
-	// Of a Secret that changed between the two reads, the next look sees that it is another version.
+	// If a Secret changed between the two reads, the next pass sees a new version and reads it again.
 	known = versioned{versions, objects.ControlIdentity(secrets[0], secrets[1])}
 	r.credentials.Put(key, known)
 	return known.credentials, true, nil
 }
 
-// secret is the metadata of a Secret in the Cluster's namespace; nil when there is none.
+// secret returns the metadata of a Secret in the Cluster's namespace; nil if it does not exist.
 func (r *Reconciler) secret(ctx context.Context, c *api.Cluster, name string) (*metav1.PartialObjectMetadata, error) {
 	m := scope.SecretMetadata()
 	err := r.Secrets.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: name}, m)

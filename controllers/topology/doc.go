@@ -1,24 +1,25 @@
-// Package topology makes and keeps a Cluster's instances and decides which of them is the primary. The rules are in
-// package core; this package looks, writes down what was decided, and acts.
+// Package topology creates and maintains a Cluster's instances and decides which of them is the primary. The rules are
+// in package core. This package observes, commits the decision and acts.
 //
 // One pass:
 //
-//	observe → core.Decide → (ask every instance anew → observe → core.Decide) → what need not be committed
+//	observe → core.Decide → (query every instance → observe → core.Decide) → early actions
 //	  → commit the status → act → events
 //
-// What holds:
-//   - Everything is read before anything is decided. An instance that does not answer is a fact; a read of the API
-//     server that fails ends the pass.
-//   - The status is written with the resourceVersion that was read. A conflict means that nothing was done, or
-//     no more than what rests on the status as it was read, and was proved to be.
-//   - Nothing is acted on by a Cluster from the cache alone: either the status was just written, or the object is
-//     looked at in the API server itself and must be the one that was read; for the labels that clients wait for, it
-//     may differ in what other reconcilers tell in the status.
-//   - A volume claim is deleted only when the status as it is stored names it by UID, in a person's order.
-//   - An action names the Pod it means by UID. The label of the primary is given only while the API server shows no
-//     other Pod with it.
-//   - What is remembered in memory (when a Lease was seen to change, the last reports) may be lost at any time: a
-//     new process only waits longer.
+// Package internal/execute defines the order after the decision, and the simulators run it too.
 //
-// It owns Pods, volume claims, role labels, and in the status all that no other reconciler owns.
+// Invariants:
+//   - Everything is read before anything is decided. An unreachable instance is an input. A failed read from the API
+//     server ends the pass.
+//   - The status is written with the resourceVersion that was read. After a conflict, at most the early actions have
+//     run. They rely only on the stored status, which a live read has confirmed.
+//   - No action relies on a cached Cluster alone. Either the status was just written, or a live read returns the version
+//     that was read. For the early actions, which clients wait for, the status fields of other reconcilers may differ.
+//   - A PVC that has had a volume is deleted only if the stored status lists its UID, at the user's request.
+//   - An action identifies its Pod by UID. The primary label is added only while the API server shows no other Pod
+//     with it.
+//   - In-memory state (when a Lease was seen to change, the last reports) may be lost at any time. A new process only
+//     waits longer.
+//
+// The reconciler owns Pods, PVCs, role labels, and every status field that no other reconciler owns.
 package topology

@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
-// deaf is a client to whose writes of a status the API server does not listen.
+// failingClient is a client whose status writes fail.
 type deaf struct {
 	client.Client
 	err error
@@ -76,7 +76,7 @@ func TestTheSecondCopyOfTheHistoryIsWrittenAlsoWhenTheFirstCannotBe(t *testing.T
 	if len(b.annotations()) != 3 {
 		t.Errorf("annotations %v", b.annotations())
 	}
-	// What was decided on a Cluster that has changed is not written anywhere.
+	// A decision from an outdated Cluster is not written anywhere.
 	b.r.Client = deaf{b.Server, apierrors.NewConflict(schema.GroupResource{Resource: "clusters"}, "c1", errors.New("changed"))}
 	b.must()
 	b.wrote()

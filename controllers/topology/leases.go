@@ -25,10 +25,10 @@ type leaseRecord struct {
 	changedAt time.Time
 }
 
-// same tells that nobody renewed, took or released the Lease in between.
+// same reports whether the Lease was neither renewed, acquired nor released between two records.
 func (l leaseRecord) same(m leaseRecord) bool { return l.Same(m.LeaseRecord) }
 
-// saw takes a Lease that was read or heard of now. One that is older than what was seen before is ignored.
+// saw records a Lease that was just read or delivered by a watch. A version older than the recorded one is ignored.
 func (l *leases) saw(cluster types.NamespacedName, lease *coordinationv1.Lease, now time.Time) leaseRecord {
 	next := leaseRecord{facts.LeaseOf(lease), now}
 	return l.seen.Update(cluster, func(before leaseRecord, ok bool) leaseRecord {
@@ -42,8 +42,8 @@ func (l *leases) saw(cluster types.NamespacedName, lease *coordinationv1.Lease, 
 	})
 }
 
-// earlier tells that version a of an object was written before b. Versions that cannot be compared are taken as news: that only makes a
-// Lease look younger.
+// earlier reports whether version a of an object was written before b. Versions that cannot be compared count as new,
+// which only makes a Lease look younger.
 func earlier(a, b string) bool {
 	order, err := resourceversion.CompareResourceVersion(a, b)
 	return err == nil && order < 0

@@ -40,7 +40,7 @@ var (
 	unacknowledged = perCluster("cnmsql_commits_unacknowledged", "1 while semi-sync is enabled but successful commits may exist on no replica.")
 )
 
-// measures are all of them: they are registered together, and forget a Cluster together.
+// measures lists all metrics, so that they are registered together and drop a Cluster together.
 var measures = []interface {
 	prometheus.Collector
 	DeletePartialMatch(prometheus.Labels) int
@@ -59,10 +59,11 @@ func perCluster(name, help string) *prometheus.GaugeVec {
 	return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, []string{"namespace", "cluster"})
 }
 
-// unplanned are the causes that nobody asked for.
+// unplanned are the causes of promotions that were not requested.
 var unplanned = []api.TransitionCause{api.CauseFailed, api.CauseUnreachable}
 
-// measure shows what was decided; committed reports whether it was also written, so that a promotion is counted once.
+// measure updates the metrics from a decision. committed is true if the status was written, so that a promotion is
+// counted once.
 func measure(c *api.Cluster, d core.Decision, committed bool) {
 	labels := prometheus.Labels{"namespace": c.Namespace, "cluster": c.Name}
 	ready := 0.0
@@ -82,7 +83,7 @@ func measure(c *api.Cluster, d core.Decision, committed bool) {
 	instancesAsked.With(labels).Set(asked)
 	instancesReady.With(labels).Set(float64(d.Status.ReadyInstances))
 	generationReached.With(labels).Set(float64(d.Status.CurrentPrimaryGeneration))
-	// There from the beginning: of a counter that begins with 1 nobody sees that it has grown.
+	// Export the counters at 0, because Prometheus sees no increase in a counter that first appears at 1.
 	for _, cause := range unplanned {
 		promotions.WithLabelValues(c.Namespace, c.Name, string(cause))
 	}
@@ -110,7 +111,7 @@ func measure(c *api.Cluster, d core.Decision, committed bool) {
 	}
 }
 
-// showTime shows a time, and nothing where there is none.
+// showTime sets a timestamp gauge, or removes it for the zero time.
 func showTime(g *prometheus.GaugeVec, labels prometheus.Labels, at time.Time) {
 	if at.IsZero() {
 		g.Delete(labels)
@@ -119,7 +120,7 @@ func showTime(g *prometheus.GaugeVec, labels prometheus.Labels, at time.Time) {
 	g.With(labels).Set(float64(at.Unix()))
 }
 
-// firstExpiration is zero where there is none.
+// firstExpiration returns the earliest expiry of the certificates; zero if there are none.
 func firstExpiration(s *api.CertificatesStatus) (first time.Time) {
 	if s == nil {
 		return first
@@ -132,7 +133,7 @@ func firstExpiration(s *api.CertificatesStatus) (first time.Time) {
 	return first
 }
 
-// unmeasure forgets a Cluster that is gone.
+// unmeasure removes the metrics of a deleted Cluster.
 func unmeasure(cluster types.NamespacedName) {
 	labels := prometheus.Labels{"namespace": cluster.Namespace, "cluster": cluster.Name}
 	for _, m := range measures {

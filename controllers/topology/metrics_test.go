@@ -14,7 +14,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
-// shown are the samples about a Cluster: name, its other label's value if it has one, and the value or the count.
+// shown returns a Cluster's samples. A key is the metric's name and the value of its extra label, if any. A histogram's
+// value is its count.
 func shown(t *testing.T, cluster string) map[string]float64 {
 	t.Helper()
 	families, err := metrics.Registry.Gather()

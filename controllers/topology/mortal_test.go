@@ -20,14 +20,14 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// mortal is an operator whose life ends at one of its writes: that and all later ones of its pass are not done.
+// mortal is an operator that crashes at one of its writes. That write and all later ones of the pass are lost.
 type mortal struct {
 	dies, writes int
 	dead         bool
-	// deleted are the UIDs of what was deleted, in order; grace is of the Pods.
+	// deleted lists the UIDs of the deleted objects, in order. grace is the Pods' grace period.
 	deleted []string
 	grace   *int64
-	// between is what happens after each pass; nil for nothing.
+	// between runs after each pass, unless it is nil.
 	between func()
 }
 
@@ -43,7 +43,7 @@ func (m *mortal) write(do func() error) error {
 	return do()
 }
 
-// live runs passes, each by an operator that knows nothing of those before if one of them has ended.
+// runPasses runs passes, each with a new operator that has no state from the earlier ones.
 func (b *bench) live(m *mortal, passes int) {
 	b.t.Helper()
 	inner, ok := b.Server.Client.(client.WithWatch)
@@ -97,10 +97,11 @@ func (b *bench) live(m *mortal, passes int) {
 	}
 }
 
-// uuids are of the servers of c1-1 and c1-2.
+// uuids are the server UUIDs of c1-1 and c1-2.
 var uuids = map[string]string{"c1-1": "3e11fa47-71ca-11e1-9e33-c80aa9429562", "c1-2": "4e11fa47-71ca-11e1-9e33-c80aa9429562"}
 
-// ofTwo is a Cluster of two that works, whose managers do what a change of primary asks of them, a step after each pass.
+// ofTwo returns a healthy Cluster of two instances. Its managers carry out a change of primary, one step after each
+// pass.
 func ofTwo(t *testing.T) *bench {
 	t.Helper()
 	c := aCluster()
@@ -116,7 +117,7 @@ func ofTwo(t *testing.T) *bench {
 	return b
 }
 
-// serve makes an instance the primary, and the other its replica, if that runs.
+// serve makes an instance the primary, and the other its replica.
 func (b *bench) serve(primary string, generation int64) {
 	executed, err := gtid.Parse(uuids["c1-1"] + ":1-9")
 	if err != nil {
@@ -148,7 +149,8 @@ func (b *bench) lease(change func(*coordinationv1.Lease)) *coordinationv1.Lease 
 	return l
 }
 
-// play is one step of the managers: the old primary gives the lease back, then the new one takes it and claims the role.
+// play runs one step of the managers: the old primary releases the lease, then the new one acquires it and claims the
+// role.
 func (b *bench) play() {
 	b.t.Helper()
 	c := b.cluster()
@@ -172,7 +174,7 @@ func (b *bench) play() {
 	b.serve(t.To, t.Generation)
 }
 
-// At no write of a change of primary does it matter whether the operator that began it goes on.
+// A change of primary completes even if the operator that began it crashes at any of its writes.
 func TestAChangeOfPrimaryIsFinishedAtWhicheverWriteTheOperatorEnds(t *testing.T) {
 	for name, begin := range map[string]func(*bench){
 		"a switchover": func(b *bench) {

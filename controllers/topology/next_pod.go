@@ -30,7 +30,7 @@ type nextPods struct {
 }
 
 // replacementsRefused checks the replacement of every instance that is to be restarted or re-cloned. The checks run
-// side by side under one timeout: they call other people's webhooks, and a failover may be waiting for this pass.
+// concurrently under one timeout: they call third-party webhooks, and a failover may be waiting for this pass.
 func (r *Reconciler) replacementsRefused(ctx context.Context, f *facts.Facts) map[string]string {
 	c, names := f.Cluster, f.AllReplaced()
 	if len(names) == 0 {

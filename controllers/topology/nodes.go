@@ -16,7 +16,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// cordoned lets through that a node was cordoned or uncordoned.
+// cordoned passes only the events in which a node is cordoned or uncordoned.
 var cordoned = predicate.Funcs{
 	CreateFunc: func(event.CreateEvent) bool { return false },
 	DeleteFunc: func(event.DeleteEvent) bool { return false },
@@ -27,7 +27,7 @@ var cordoned = predicate.Funcs{
 	},
 }
 
-// clustersOn are the Clusters with a Pod on a node.
+// clustersOn returns the Clusters with a Pod on a node.
 func (r *Reconciler) clustersOn(ctx context.Context, node client.Object) []reconcile.Request {
 	pods := &corev1.PodList{}
 	if err := r.Client.List(ctx, pods, client.HasLabels{api.LabelCluster}); err != nil {
@@ -46,7 +46,7 @@ func (r *Reconciler) clustersOn(ctx context.Context, node client.Object) []recon
 	return all
 }
 
-// isCordoned tells that no Pod may be placed any more on a node.
+// isCordoned reports whether a node is unschedulable.
 func (r *Reconciler) isCordoned(ctx context.Context, name string) (bool, error) {
 	if r.Nodes == nil {
 		return false, nil

@@ -22,15 +22,15 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// answers are what instances said when they were asked anew, after the Lease had been looked at.
+// answers are the reports from querying all instances, after a live read of the Lease.
 type answers struct {
-	at      time.Time // before the first was asked
+	at      time.Time // before the first query
 	lease   leaseRecord
 	reports map[string]*protocol.Report
 }
 
-// refresh looks at the Lease in the API server itself (a watch that stands still must not make a Lease look
-// expired), and then asks every instance.
+// refresh reads the Lease and then queries every instance. It bypasses the cache, because a stalled watch must not make
+// the Lease look expired.
 func (r *Reconciler) refresh(ctx context.Context, c *api.Cluster) (*answers, error) {
 	lease, known, err := r.lease(ctx, r.Live, c)
 	if err != nil {
@@ -43,8 +43,7 @@ func (r *Reconciler) refresh(ctx context.Context, c *api.Cluster) (*answers, err
 	return &answers{at: at, lease: lease, reports: r.Instances.Refresh(ctx, client.ObjectKeyFromObject(c))}, nil
 }
 
-// lease reads the primary Lease and says when it was seen to change; known is false when there is none that
-// belongs to the Cluster.
+// lease reads the primary Lease and returns when it was seen to change. known is false if the Cluster owns no Lease.
 func (r *Reconciler) lease(ctx context.Context, from client.Reader, c *api.Cluster) (l leaseRecord, known bool, err error) {
 	if !c.UsesLease() {
 		return leaseRecord{}, false, nil
@@ -60,7 +59,7 @@ func (r *Reconciler) lease(ctx context.Context, from client.Reader, c *api.Clust
 	return r.leases.saw(client.ObjectKeyFromObject(c), lease, r.Now()), true, nil
 }
 
-// observe reads everything that a rule may look at. asked is nil unless the instances were asked anew.
+// observe reads all inputs of the rules. asked is nil unless the instances were just queried.
 func (r *Reconciler) observe(ctx context.Context, read *api.Cluster, asked *answers) (snapshot.Snapshot, error) {
 	lease, known, err := r.lease(ctx, r.Client, read)
 	if err != nil {
@@ -98,7 +97,7 @@ func (r *Reconciler) surrendered(cluster types.NamespacedName, l snapshot.Lease)
 	return l.Holder != "" && by == observer.Holder{Identity: l.Holder, Boot: l.Boot}
 }
 
-// objects reads what the API server knows of a Cluster.
+// objects reads a Cluster's Kubernetes objects.
 func (r *Reconciler) objects(ctx context.Context, read *api.Cluster) (*facts.Facts, error) {
 	ours := []client.ListOption{client.InNamespace(read.Namespace), client.MatchingLabels{api.LabelCluster: read.Name}}
 	pods := &corev1.PodList{}
@@ -131,10 +130,12 @@ func (r *Reconciler) objects(ctx context.Context, read *api.Cluster) (*facts.Fac
 	return f, nil
 }
 
-// optionalTimeout is how long a pass waits for an answer that it can do without: a failover may have to wait for that.
+// optionalTimeout limits the wait for an answer that a pass can do without, because a failover may be waiting for the
+// pass.
 const optionalTimeout = time.Second
 
-// storageClasses are read from the API server itself: rarely, and few. They only tell why a volume does not come, so nil will do.
+// storageClasses lists the storage classes without a cache, since they are few and rarely needed. They only explain why
+// a PVC is not bound, so it returns nil on an error.
 func (r *Reconciler) storageClasses(ctx context.Context) *storagev1.StorageClassList {
 	ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
 	defer cancel()
@@ -148,8 +149,8 @@ func (r *Reconciler) storageClasses(ctx context.Context) *storagev1.StorageClass
 	return list
 }
 
-// hear is what an instance's manager says. Of an instance that was asked anew and did not answer in time,
-// what its stream said of the process still holds; what was read from its server does not.
+// hear returns what is known from an instance's manager. If the instance was queried and did not answer in time, the
+// process state from its stream still counts, but the facts read from mysqld do not.
 func (r *Reconciler) hear(cluster types.NamespacedName, pod *corev1.Pod, asked *answers) facts.Sight {
 	seen := r.Instances.Look(cluster, pod.Name)
 	s := facts.Sight{Report: seen.Report, Age: seen.Age, Asked: seen.Asked, Silence: seen.Silence, Unread: seen.Unread}
@@ -167,7 +168,7 @@ func (r *Reconciler) hear(cluster types.NamespacedName, pod *corev1.Pod, asked *
 	return s
 }
 
-// follow listens to the Pods that there are; false when there is no usable certificate for that.
+// follow keeps a report stream open to each existing Pod. It returns false if there is no usable client certificate.
 func (r *Reconciler) follow(ctx context.Context, c *api.Cluster, pods map[string]*corev1.Pod) (bool, error) {
 	certificate, ok, err := r.identity(ctx, c)
 	if err != nil || !ok {

@@ -54,7 +54,7 @@ func TestInstancesAreAllThatAnythingNames(t *testing.T) {
 	if i := s.Instances[1]; i.Pod == nil || !i.Pod.Ready || !i.Pod.Running || i.Pod.Outdated || !i.CertificateReady || len(i.MissingVolumes) != 1 {
 		t.Errorf("c1-2 %+v %+v", i, i.Pod)
 	}
-	if len(b.instances.followed) != 3 { // c1-rw included: it is ours by its owner
+	if len(b.instances.followed) != 3 { // includes c1-rw, which the Cluster owns
 		t.Errorf("followed %v", b.instances.followed)
 	}
 }
@@ -98,7 +98,7 @@ func TestBadSpecificationIsNamedByItsField(t *testing.T) {
 }
 
 func TestLeaseAgesFromWhenItsChangeWasSeen(t *testing.T) {
-	lease := aLease("c1-1/x") // renewed long ago by the clock on the wall
+	lease := aLease("c1-1/x") // renewed long ago by the wall clock
 	lease.ResourceVersion = "1"
 	b := newBench(t, aCluster(), lease)
 	b.clock = start.Add(24 * time.Hour)
@@ -153,7 +153,7 @@ func TestRenewalsAreNotedAndWakeNobody(t *testing.T) {
 	}
 }
 
-// The metric and the election go by it, and the number of acknowledgements may stay as it is.
+// The metric and the election depend on the lapse, which can end without a change of the acknowledgement count.
 func TestTheEndOfALapseWakesTheReconciler(t *testing.T) {
 	before := aCluster()
 	before.Status.SemiSync = &api.SemiSyncStatus{Effective: 1, Lapse: &api.SemiSyncLapse{Generation: 1}}
@@ -196,7 +196,7 @@ func TestOwnStatusWritesWakeNobody(t *testing.T) {
 	}
 }
 
-// unclassed is an API server that does not list storage classes.
+// unclassed is an API server that hangs when it lists storage classes.
 type unclassed struct{ client.Reader }
 
 func (u unclassed) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
@@ -207,7 +207,7 @@ func (u unclassed) List(ctx context.Context, list client.ObjectList, opts ...cli
 	return u.Reader.List(ctx, list, opts...)
 }
 
-// They only tell why a volume does not come. A failover waits for no such thing.
+// Storage classes only explain why a PVC is not bound. A failover must not wait for them.
 func TestAPassGoesOnWithoutTheStorageClasses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pending := objects.PVCs(aCluster(), "c1-2")[0]
@@ -222,7 +222,7 @@ func TestAPassGoesOnWithoutTheStorageClasses(t *testing.T) {
 	})
 }
 
-// What instances have executed changes with every commit. The API server hears of it twice a minute.
+// The executed GTID sets change with every commit, but are written to the status only twice a minute.
 func TestAWriteLoadIsRecordedEveryNowAndThen(t *testing.T) {
 	b := replicated(t)
 	b.change(func(c *api.Cluster) { c.Annotations = nil })

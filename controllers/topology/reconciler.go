@@ -28,7 +28,7 @@ import (
 // Manager is the field manager of everything that this package writes.
 const Manager = "cnmsql-topology"
 
-// Instances is what this package needs of the instances' managers.
+// Instances is this package's access to the instance managers.
 type Instances interface {
 	Follow(cluster types.NamespacedName, clusterUID string, c pki.Identity, targets []observer.Target) error
 	Forget(cluster types.NamespacedName)
@@ -38,7 +38,7 @@ type Instances interface {
 
 // Reconciler carries out what core decides.
 type Reconciler struct {
-	// Client reads from caches; Live reads from the API server itself; Secrets reads Secrets' metadata.
+	// Client reads from caches, Live bypasses them, and Secrets reads the metadata of Secrets.
 	Client  client.Client
 	Live    client.Reader
 	Secrets client.Reader
@@ -50,7 +50,7 @@ type Reconciler struct {
 	Objects   objects.Options
 	// Decide is core.Decide.
 	Decide func(snapshot.Snapshot) core.Decision
-	// Now is a clock with a monotonic reading, NewAttempt makes an id that was never used before.
+	// Now is a clock with a monotonic reading. NewAttempt returns a unique ID.
 	Now        func() time.Time
 	NewAttempt func() string
 
@@ -58,7 +58,7 @@ type Reconciler struct {
 	credentials memo.Map[versioned]
 	refusals    refusals
 	nextPods    memo.Map[nextPods]
-	// written are the versions of the Clusters that the last writes made.
+	// written is each Cluster's resourceVersion after this reconciler's last write.
 	written memo.Map[string]
 }
 
@@ -84,8 +84,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	return r.result(ctx, read, d, err)
 }
 
-// read returns the Cluster. Until the cache shows what was last written, it is from the API server itself: what would be decided by an
-// older one could not be written, and in the middle of a failover all instances would be asked for it.
+// read returns the Cluster. It bypasses the cache until the cache shows the last write. A decision from an older
+// version could not be committed, and during a failover it would query all instances in vain.
 func (r *Reconciler) read(ctx context.Context, cluster types.NamespacedName) (*api.Cluster, error) {
 	c := &api.Cluster{}
 	err := r.Client.Get(ctx, cluster, c)
@@ -95,7 +95,7 @@ func (r *Reconciler) read(ctx context.Context, cluster types.NamespacedName) (*a
 	return c, r.Live.Get(ctx, cluster, c)
 }
 
-// decide observes and decides; twice when the rules want every instance to be asked anew.
+// decide observes and decides. If the rules need fresh reports, it queries every instance and does both again.
 func (r *Reconciler) decide(ctx context.Context, read *api.Cluster) (core.Decision, error) {
 	seen, err := r.observe(ctx, read, nil)
 	if err != nil {
@@ -118,8 +118,8 @@ func (r *Reconciler) decide(ctx context.Context, read *api.Cluster) (core.Decisi
 	return d, nil
 }
 
-// result says when to look again. A refusal is no error: it is shown, and what was refused is tried again in
-// growing intervals that do not delay anything else.
+// result schedules the next pass. A refusal is not returned as an error. The status shows it, and the request is
+// retried at growing intervals that delay nothing else.
 func (r *Reconciler) result(ctx context.Context, read *api.Cluster, d core.Decision, err error) (ctrl.Result, error) {
 	switch {
 	case err == nil:
@@ -131,7 +131,7 @@ func (r *Reconciler) result(ctx context.Context, read *api.Cluster, d core.Decis
 	return ctrl.Result{}, err
 }
 
-// sooner is the shorter of two times after which to look again, where zero means never.
+// sooner returns the shorter of two requeue delays, where zero means never.
 func sooner(a, b time.Duration) time.Duration {
 	if a == 0 || b != 0 && b < a {
 		return b

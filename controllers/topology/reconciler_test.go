@@ -36,7 +36,7 @@ var (
 	start = time.Unix(1_700_000_000, 0)
 )
 
-// instances plays the observer.
+// instances is a fake observer.
 type instances struct {
 	followed  []observer.Target
 	reports   map[string]*protocol.Report
@@ -65,7 +65,7 @@ func (i *instances) Refresh(context.Context, types.NamespacedName) map[string]*p
 	return i.answers
 }
 
-// bench is a reconciler before an API server in memory.
+// bench is a reconciler with an in-memory API server.
 type bench struct {
 	*fakeapi.Server
 	t         *testing.T
@@ -73,7 +73,7 @@ type bench struct {
 	instances *instances
 	events    *events.FakeRecorder
 	clock     time.Time
-	// seen are the snapshots that were decided on; say is what is decided.
+	// seen lists the snapshots that were decided on. say returns the decision.
 	seen []snapshot.Snapshot
 	say  func(snapshot.Snapshot) core.Decision
 }
@@ -120,7 +120,7 @@ func newBench(t *testing.T, existing ...client.Object) *bench {
 	return b
 }
 
-// does scripts a decision: the status as it is with a new phase reason (none: unchanged), then actions.
+// does scripts a decision: the current status with a new phase reason (unchanged if empty), and these actions.
 func (b *bench) does(reason string, actions ...core.Action) {
 	b.say = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decision{Rule: "scripted", Actions: actions, Recheck: 7 * time.Second, Events: []core.Event{{Reason: "Told", Message: "it"}}}
@@ -182,7 +182,7 @@ func TestRulesMakeAClusterAndThenLeaveItAlone(t *testing.T) {
 	b.wrote("patch status *v1alpha1.Cluster c1", "create *v1.PersistentVolumeClaim c1-1")
 	b.must()
 	b.wrote("create *v1.Pod c1-1")
-	b.must() // the Pod is there now: the phase says so
+	b.must() // the Pod exists now, so the phase changes
 	b.wrote("patch status *v1alpha1.Cluster c1")
 	for range 3 {
 		if result := b.must(); result.RequeueAfter <= 0 {
@@ -222,7 +222,7 @@ func TestConflictMeansThatNothingIsDone(t *testing.T) {
 	}
 }
 
-// touchCluster changes the Cluster as somebody else does.
+// touchCluster changes the Cluster as another client would.
 func (b *bench) touchCluster() {
 	b.t.Helper()
 	live := &api.Cluster{}
@@ -250,7 +250,7 @@ func TestNothingIsDoneByAnOldCopyOfTheCluster(t *testing.T) {
 	b.wrote("delete *v1.Pod c1-1")
 }
 
-// lagging is a cache that still shows a Cluster as it was.
+// lagging is a cache that still returns an old version of the Cluster.
 type lagging struct {
 	client.Client
 	cluster *api.Cluster
@@ -328,7 +328,7 @@ func TestNoPrimarysLabelIsGivenAfterALabelThatCouldNotBeTaken(t *testing.T) {
 	create := core.Action{Kind: core.CreatePod, Instance: "c1-3"}
 	for name, failure := range map[string]error{"refused": forbidden("a policy"), "failed": errors.New("the network is down")} {
 		for _, first := range []bool{false, true} {
-			// No Pod shows the primary's label, so that nothing but the order protects.
+			// No Pod has the primary label, so only the order of the actions protects.
 			b := newBench(t, aCluster(), aPod("c1-1"), aPod("c1-2"))
 			b.Fail("c1-1", failure)
 			b.does("", take, give, create)
@@ -443,7 +443,7 @@ func TestThePrimarysLabelDoesNotWaitForTheStatus(t *testing.T) {
 	}
 	b.must()
 	b.wrote("patch *v1.Pod c1-1", "patch status *v1alpha1.Cluster c1")
-	// What keeps it from being given does not keep the status from being told.
+	// A failure to add the label does not prevent the status write.
 	b.say = func(s snapshot.Snapshot) core.Decision {
 		d := decide(s)
 		d.Status.PhaseReason = "newer"
@@ -460,12 +460,12 @@ func TestThePrimarysLabelDoesNotWaitForTheStatus(t *testing.T) {
 		t.Error("the events of what was committed are lost")
 	}
 	b.Fail("c1-1", nil)
-	// Not by an old copy of the Cluster, though.
+	// An outdated copy of the Cluster does not add the label.
 	scripted := b.say
 	b.say = func(s snapshot.Snapshot) core.Decision { b.touchCluster(); return scripted(s) }
 	b.must()
 	b.wrote()
-	// What another reconciler tells meanwhile takes nothing from it. The status has to be decided on again.
+	// Another reconciler's concurrent status write does not block the label, but the status must be decided again.
 	b.say = func(s snapshot.Snapshot) core.Decision {
 		live := &api.Cluster{}
 		if err := b.Live.Get(b.t.Context(), shop, live); err != nil {
@@ -498,7 +498,7 @@ func TestPrimarysLabelIsNotGivenWhileAnotherPodHasIt(t *testing.T) {
 }
 
 func TestPrimarysLabelIsNotGivenWhileAnEarlierRequestMayGiveItToAnotherPod(t *testing.T) {
-	foreign := aPod("c1-9") // of somebody else, with our label
+	foreign := aPod("c1-9") // a foreign Pod with the Cluster's label
 	foreign.OwnerReferences, foreign.Annotations = nil, nil
 	b := newBench(t, aCluster(), aPod("c1-1"), aPod("c1-2"), foreign)
 	b.does("", core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true, Generation: 2})

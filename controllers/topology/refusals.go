@@ -18,30 +18,30 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
-// refusalShown is how long something is refused before it is shown: what others are only about to make (the
-// ServiceAccount of a new Cluster, an object of an earlier one that is still on its way out) passes by itself.
+// refusalShown is how long a refusal must last before the status shows it. Shorter ones resolve themselves: a new
+// Cluster's ServiceAccount is about to be created, or an object of an earlier Cluster is still being deleted.
 const refusalShown = 5 * time.Second
 
-// refusal is what the API server said instead of doing something for an instance.
+// refusal is the API server's rejection of a request for an instance.
 type refusal struct {
-	// text is for people, with what to do; reason is a condition's.
+	// text is the message with its remedy, and reason is the condition's reason.
 	text, reason string
-	// since is when the unbroken row of refusals for this instance began, last when the last of it came.
+	// since and last are the times of the first and the latest of this instance's consecutive refusals.
 	since, last time.Time
-	// ripe tells that the last one is the first to be shown.
+	// newlyShown is true if the latest refusal is the first that the status shows.
 	ripe bool
 }
 
-// lasts tells that it was refused again after more than a moment.
+// lasts reports whether the refusals have gone on for long enough to be shown.
 func (f refusal) lasts() bool { return f.last.Sub(f.since) >= refusalShown }
 
-// refusals remembers what was refused in the last pass over each Cluster. Nothing depends on it but what is
-// shown: one that is lost is met again. The zero value is ready to use.
+// refusals remembers the refusals of the last pass over each Cluster. Only messages depend on it, and a forgotten
+// refusal occurs again. The zero value is ready to use.
 type refusals struct {
 	of memo.Map[map[string]refusal] // by instance
 }
 
-// note takes what was refused in a pass that was finished, and tells which of it is new or has changed.
+// note records the refusals of a completed pass, and returns the texts that are new or changed.
 func (r *refusals) note(cluster types.NamespacedName, refused map[string]refusal) (news []string) {
 	before, _ := r.of.Get(cluster)
 	for name, now := range refused {
@@ -63,7 +63,7 @@ func (r *refusals) note(cluster types.NamespacedName, refused map[string]refusal
 	return news
 }
 
-// shown is what to show of an instance; empty when nothing is refused, or has only just been.
+// shown returns the refusal to show for an instance; empty if there is none, or it has only just begun.
 func (r *refusals) shown(cluster types.NamespacedName, instance string) (text, reason string) {
 	last, _ := r.of.Get(cluster)
 	if f, ok := last[instance]; ok && f.lasts() {
@@ -72,8 +72,8 @@ func (r *refusals) shown(cluster types.NamespacedName, instance string) (text, r
 	return "", ""
 }
 
-// again is when to try once more: after as long as it was tried already, within bounds, or at once to show it; zero
-// when nothing is refused.
+// again returns the delay until the next retry; zero if nothing is refused. The delay is as long as the refusal has
+// lasted, within bounds. It is the minimum when the refusal is due to be shown.
 func (r *refusals) again(cluster types.NamespacedName, now time.Time) (wait time.Duration) {
 	last, _ := r.of.Get(cluster)
 	for _, f := range last {
@@ -88,8 +88,7 @@ func (r *refusals) again(cluster types.NamespacedName, now time.Time) (wait time
 
 func (r *refusals) forget(cluster types.NamespacedName) { r.of.Delete(cluster) }
 
-// refused makes a refusal of an error; false when it is an error of another kind, such as an API server that
-// does not answer.
+// refused converts an error to a refusal. It returns false for other errors, such as an unreachable API server.
 func refused(a core.Action, err error, now time.Time) (refusal, bool) {
 	if taken, ok := errors.AsType[*apply.ForeignError](err); ok {
 		return refusal{text: taken.Error(), reason: api.ReasonForeignObject, since: now, last: now}, true
@@ -103,7 +102,7 @@ func refused(a core.Action, err error, now time.Time) (refusal, bool) {
 	}
 	code := status.Status().Code
 	judged := code >= http.StatusBadRequest && code < http.StatusInternalServerError && code != http.StatusTooManyRequests && code != http.StatusConflict
-	if !judged && !apierrors.IsInternalError(err) { // a policy's webhook that cannot be called is the latter
+	if !judged && !apierrors.IsInternalError(err) { // an unreachable admission webhook is an internal error
 		return refusal{}, false
 	}
 	text := fmt.Sprintf("the API server refuses to %s: %s", request(a), strings.TrimSuffix(err.Error(), "."))
@@ -113,7 +112,7 @@ func refused(a core.Action, err error, now time.Time) (refusal, bool) {
 	return refusal{text: text, reason: api.ReasonApplyFailed, since: now, last: now}, true
 }
 
-// request is what was asked for, in words.
+// request describes an action's request for the user.
 func request(a core.Action) string {
 	switch a.Kind {
 	case core.CreateVolumes:
@@ -134,8 +133,8 @@ func request(a core.Action) string {
 	return string(a.Kind)
 }
 
-// remedies are what to do, by what a refusal says; the first that fits is given. What names a field of the Pod
-// is said again with the field of the Cluster that it comes from.
+// remedies map the text of a refusal to advice, and the first match applies. A field of the Pod is mapped to the
+// Cluster field that it comes from.
 var remedies = []struct{ says, do string }{
 	{"cannot delete resource", "grant the operator that permission by reapplying its manifests"},
 	{"exceeded quota", "change that quota, or spec.resources, spec.storage or spec.instances"},

@@ -23,7 +23,7 @@ func forbidden(why string) error {
 	return apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, "c1-1", errors.New(why))
 }
 
-// ready is the condition Ready of the Cluster as it is stored.
+// ready returns the stored Cluster's condition Ready.
 func (b *bench) ready() metav1.Condition {
 	b.t.Helper()
 	c := &api.Cluster{}
@@ -36,7 +36,7 @@ func (b *bench) ready() metav1.Condition {
 	return metav1.Condition{}
 }
 
-// refusing is a Cluster to whose claims and Pods the API server says no.
+// refusing returns a Cluster whose PVCs and Pods the API server rejects.
 func refusing(t *testing.T, why error) *bench {
 	t.Helper()
 	b := newBench(t, aCluster(), aLease(""))

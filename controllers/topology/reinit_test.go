@@ -19,14 +19,14 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// aClaim is an instance's volume claim, with a UID.
+// aClaim returns an instance's PVC, with a UID.
 func aClaim(instance, uid string) *corev1.PersistentVolumeClaim {
 	claim := objects.PVCs(aCluster(), instance)[0]
 	claim.UID = types.UID(uid)
 	return claim
 }
 
-// replicated is a Cluster of two that works, with a person who wants the second instance made anew.
+// replicated returns a healthy Cluster of two instances, with a request to re-clone the second.
 func replicated(t *testing.T) *bench {
 	t.Helper()
 	c := aCluster()
@@ -102,7 +102,8 @@ func TestWhatGoesIsInTheStatusBeforeItGoes(t *testing.T) {
 	}
 }
 
-// What the specification asks for by now may be refused. Whoever serves goes on, with its data, until that is put right.
+// The API server may reject what the current spec requires. The instance then keeps running, with its data, until that
+// is fixed.
 func TestNothingIsTakenAwayThatCouldNotBeMadeAgain(t *testing.T) {
 	b := replicated(t)
 	b.DryRun = apierrors.NewInvalid(corev1.SchemeGroupVersion.WithKind("Pod").GroupKind(), "c1-2", field.ErrorList{
@@ -122,7 +123,7 @@ func TestNothingIsTakenAwayThatCouldNotBeMadeAgain(t *testing.T) {
 			t.Errorf("the status lacks %q: %s", word, c.Status.PhaseReason)
 		}
 	}
-	// A quota has the present Pod in it.
+	// The quota's usage includes the current Pod.
 	b.DryRun = apierrors.NewForbidden(corev1.Resource("pods"), "c1-2", errors.New("exceeded quota: small"))
 	b.clock = b.clock.Add(nextPodHolds)
 	b.must()
@@ -173,7 +174,7 @@ func TestNoClaimIsDeletedThatTheStatusDoesNotName(t *testing.T) {
 	}
 }
 
-// Whatever a defect makes of the rules: the API server is asked in that moment.
+// Even with a defect in the rules, the API server is checked at the time of the deletion.
 func TestOnlyAClaimThatNeverHadAVolumeIsMadeAgain(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change  func(*corev1.PersistentVolumeClaim)
@@ -213,7 +214,7 @@ func TestOnlyAClaimThatNeverHadAVolumeIsMadeAgain(t *testing.T) {
 	}
 }
 
-// A storage class that there is not can be corrected: the claim that waits for it is made again, and what it held is nothing.
+// A storage class that does not exist can be corrected. The pending PVC holds no data, and is recreated.
 func TestAClaimThatWaitsForAnotherClassThanIsWantedIsMadeAgain(t *testing.T) {
 	c := aCluster()
 	c.Spec.Storage.StorageClass = new("fsat")
@@ -223,7 +224,7 @@ func TestAClaimThatWaitsForAnotherClassThanIsWantedIsMadeAgain(t *testing.T) {
 	claim.UID, claim.Status.Phase = "claim-1", corev1.ClaimPending
 	b := newBench(t, c, claim, aLease(""))
 	b.say = core.Decide
-	b.must() // makes the Pod
+	b.must() // creates the Pod
 	b.Taken()
 	b.must()
 	if claim := b.claim("c1-1"); claim.UID != "claim-1" {

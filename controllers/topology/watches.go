@@ -36,15 +36,16 @@ type Options struct {
 	Instances *observer.Observer
 	// Secrets is the cache of Secrets' metadata, from scope.Secrets.
 	Secrets cache.Cache
-	// Nodes tells that the operator may read nodes, which one for some namespaces need not be given.
+	// Nodes is true if the operator may read nodes. An operator that is limited to some namespaces may lack that
+	// permission.
 	Nodes bool
 	// OperatorImage is the image with the instance manager.
 	OperatorImage string
-	// MaxConcurrentReconciles is how many Clusters are worked on at once; 0 means one.
+	// MaxConcurrentReconciles is how many Clusters are reconciled at once; 0 means one.
 	MaxConcurrentReconciles int
 }
 
-// SetupWithManager registers the reconciler. Every Cluster is looked at once when the operator starts.
+// SetupWithManager registers the reconciler. Every Cluster is reconciled once when the operator starts.
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &Reconciler{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Secrets: o.Secrets,
@@ -68,8 +69,8 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		Complete(r)
 }
 
-// clusterChanged lets through what others change of a Cluster: its specification and metadata, and the
-// parts of the status that are not this reconciler's alone. Its own writes cause no reconcile.
+// clusterChanged passes the changes that others make to a Cluster: its spec, its metadata, and the status fields that
+// have other writers. The reconciler's own writes cause no reconcile.
 var clusterChanged = predicate.Or[client.Object](
 	scope.Changed(othersStatus),
 	predicate.Funcs{
@@ -83,7 +84,7 @@ var clusterChanged = predicate.Or[client.Object](
 	},
 )
 
-// othersStatus is what others write and a rule looks at.
+// othersStatus returns the status fields that others write and the rules read.
 func othersStatus(s *api.ClusterStatus) any {
 	looked := []any{
 		s.CurrentPrimary, s.CurrentPrimaryGeneration, s.PromotionGTIDExecuted, s.CurrentPrimaryServerUUID,
@@ -103,8 +104,8 @@ func othersStatus(s *api.ClusterStatus) any {
 	return looked
 }
 
-// leaseHandler notes every change of a Lease, which is how expiry is judged, and wakes the Cluster only when
-// the holder or a handoff changed.
+// leaseHandler records every change of a Lease, because expiry is measured from the last one. It enqueues the Cluster
+// only when the holder or a handoff has changed.
 func (r *Reconciler) leaseHandler() handler.EventHandler {
 	note := func(o client.Object, q workqueue.TypedRateLimitingInterface[reconcile.Request], wake bool) {
 		lease, ok := o.(*coordinationv1.Lease)
@@ -142,7 +143,7 @@ func holderChanged(before, after client.Object) bool {
 	return facts.LeaseOf(a).Holder != facts.LeaseOf(b).Holder || !maps.Equal(a.Annotations, b.Annotations)
 }
 
-// clusterOf is the Cluster that controls an object.
+// clusterOf returns the Cluster that controls an object.
 func clusterOf(o client.Object) (types.NamespacedName, bool) {
 	owner := metav1.GetControllerOf(o)
 	if owner == nil || owner.Kind != "Cluster" || owner.APIVersion != api.GroupVersion.String() {
@@ -151,7 +152,7 @@ func clusterOf(o client.Object) (types.NamespacedName, bool) {
 	return types.NamespacedName{Namespace: o.GetNamespace(), Name: owner.Name}, true
 }
 
-// secretSource wakes a Cluster when one of the Secrets that were made for it appears, changes or goes.
+// secretSource enqueues a Cluster when one of its generated Secrets is created, changed or deleted.
 func secretSource(secrets cache.Cache) source.Source {
 	return source.Kind(secrets, scope.SecretMetadata(),
 		handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, m *metav1.PartialObjectMetadata) []reconcile.Request {

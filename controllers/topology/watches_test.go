@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-// informed is a cache whose events a test makes.
+// informed is a cache whose events the test produces.
 type informed struct {
 	cache.Cache
 	informer *controllertest.FakeInformer
@@ -27,7 +27,7 @@ func (i informed) GetInformer(context.Context, client.Object, ...cache.InformerG
 
 func (informed) WaitForCacheSync(context.Context) bool { return true }
 
-// The first Pod waits for them, and nothing is polled.
+// The first Pod waits for these Secrets, and nothing polls for them.
 func TestEachSecretThatIsIssuedForAClusterWakesIt(t *testing.T) {
 	informer := controllertest.NewFakeInformer(controllertest.Synced)
 	queue := workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())

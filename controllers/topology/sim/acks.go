@@ -11,24 +11,24 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// acks is the operator's other reconciler that matters here: it keeps the number of acknowledgements (controllers/semisync). What
-// it remembers is lost with the operator.
+// acks models the semisync reconciler (controllers/semisync), which manages the acknowledgement count. Its memory is
+// lost with the operator.
 type acks struct {
 	loop
 	memory semisync.Memory
 }
 
-// readAnew is how often it reads a Cluster anew to which others have written, before it has to wait.
+// maxRereads is how often it rereads the Cluster after a conflict, before it must wait.
 const readAnew = 5
 
-// wakeAcks makes it look, where there is anything to keep.
+// wakeAcks wakes the semisync reconciler if the Cluster has semi-sync.
 func (o *operator) wakeAcks() {
 	if o.w.cfg.SemiSync > 0 {
 		o.acks.wake()
 	}
 }
 
-// concernsAcks tells that something has changed between two statuses that the number depends on.
+// concernsAcks reports whether two versions of a Cluster differ in anything that the acknowledgement count depends on.
 func concernsAcks(a, b *api.Cluster) bool {
 	s, t := &a.Status, &b.Status
 	return a.SemiSyncEnabled() != b.SemiSyncEnabled() || s.CurrentPrimary != t.CurrentPrimary || s.CurrentPrimaryGeneration != t.CurrentPrimaryGeneration ||
@@ -36,7 +36,7 @@ func concernsAcks(a, b *api.Cluster) bool {
 		len(s.FencedInstances) != len(t.FencedInstances) || s.Acknowledgements() != t.Acknowledgements() || s.AcksRaise() != t.AcksRaise()
 }
 
-// keepAcks is one pass: it observes, asks whoever is in doubt, decides.
+// keepAcks is one pass: it observes, queries the instances if any is in doubt, and decides.
 func (o *operator) keepAcks() {
 	read := o.cluster
 	if read == nil {
@@ -57,7 +57,7 @@ func (o *operator) keepAcks() {
 	})
 }
 
-// decideAcks decides on this Cluster, and on the present one when others have written to it.
+// decideAcks decides from this Cluster and, after a conflict, from the current one.
 func (o *operator) decideAcks(read *stored, doubted []string, answers map[string]*protocol.Report, tries int) {
 	f := o.acksFacts(read.c)
 	f.Answered(doubted, answers)
@@ -86,7 +86,7 @@ func (o *operator) acksFacts(c *api.Cluster) semisync.Facts {
 		i := ordinal(instance)
 		s := &o.sights[i]
 		if s.report != nil && now-s.arrived >= protocol.WatchHeartbeat && o.hears(i) {
-			// It has been told again meanwhile.
+			// The manager has resent its report meanwhile.
 			s.took(o.pod(i).mgr.report(), now)
 		}
 		switch {
@@ -99,7 +99,8 @@ func (o *operator) acksFacts(c *api.Cluster) semisync.Facts {
 	return f
 }
 
-// settleAcks writes the status, then remembers, then tells the primary. Of a stale Cluster nothing is written.
+// settleAcks writes the status, then updates the memory, then configures the primary. It writes nothing if the Cluster
+// is stale.
 func (o *operator) settleAcks(read *stored, d semisync.Decision, stale func()) {
 	act := func(then func()) {
 		o.acks.memory = d.Memory
@@ -135,10 +136,10 @@ func sameAcks(a, b *api.SemiSyncStatus) bool {
 		a.Effective == b.Effective && a.Configured == b.Configured && a.Active == b.Active && slices.Equal(a.Ackers, b.Ackers)
 }
 
-// lapsed tells that the status has what was committed without acknowledgements.
+// lapsed reports whether the status records commits without acknowledgements.
 func lapsed(s *api.ClusterStatus) bool { return s.SemiSync != nil && s.SemiSync.Lapse != nil }
 
-// writeAcks stores what was decided, if the Cluster is still the one that was read.
+// writeAcks stores the decision if the Cluster is still the version that was read.
 func (o *operator) writeAcks(read *stored, d semisync.Decision, stale, then func()) {
 	w, stored := o.w, false
 	status := read.c.Status
@@ -163,7 +164,7 @@ func (o *operator) writeAcks(read *stored, d semisync.Decision, stale, then func
 	})
 }
 
-// tellAcks asks the primary for another number.
+// tellAcks sends the primary a new acknowledgement count.
 func (o *operator) tellAcks(d semisync.Decision, then func()) {
 	w, n, settings := o.w, ordinal(d.Primary), *d.Settings
 	o.say("asks %s to wait for %s", d.Primary, api.Acknowledgements(settings.WaitFor))
@@ -181,7 +182,7 @@ func (o *operator) tellAcks(d semisync.Decision, then func()) {
 		over = true
 	}
 	peer, boot := o.pod(n).mgr, o.p.boot
-	// Who has given up has closed the connection, and the other side sees that.
+	// A caller that gives up closes the connection, and the manager sees that.
 	gone := func() bool { return (over || o.p.boot != boot) && w.net.passes(w.net.operator, n) }
 	w.call(o.p, w.net.operator, n, peer.p, semisync.SetTimeout, func() bool {
 		peer.setAcks(settings, gone, func(ok bool) {

@@ -101,7 +101,7 @@ func (e *execution) doAll(actions []core.Action, then func([]error)) {
 	}
 }
 
-// same tells that two statuses are one. The parts that reflection is slowest at are compared without it.
+// same reports whether two statuses are equal. It avoids reflection for the fields where that is slowest.
 func same(a, b *api.ClusterStatus) bool {
 	if !slices.Equal(a.Conditions, b.Conditions) || !maps.Equal(a.GTIDExecutedByInstance, b.GTIDExecutedByInstance) {
 		return false
@@ -157,7 +157,7 @@ func (o *operator) call(serve func() bool, then func(error)) {
 	})
 }
 
-// label shows a role on a Pod. The primary's is given when no other Pod carries it, or could still be given it.
+// label sets a Pod's role labels. It adds the primary label only if no other Pod has it or could still get it.
 func (o *operator) label(a core.Action, then func(error)) {
 	w, i := o.w, ordinal(a.Instance)
 	if pod := o.pods[i]; pod == nil || pod.uid != a.PodUID {
@@ -189,7 +189,7 @@ func (o *operator) label(a core.Action, then func(error)) {
 	})
 }
 
-// freeLease gives the Lease back for a holder that has ended.
+// freeLease releases the Lease for a holder that has exited.
 func (w *World) freeLease(holder, boot string) bool {
 	l := *w.api.lease
 	if l.holder != holder || l.boot != boot && !w.rules.FreeNext {
@@ -200,7 +200,7 @@ func (w *World) freeLease(holder, boot string) bool {
 	return ok
 }
 
-// createPod makes a Pod where there is none.
+// createPod creates a Pod unless it exists.
 func (w *World) createPod(i int, from *stored) bool {
 	if w.api.pods[i] != nil {
 		return true
@@ -213,7 +213,7 @@ func (w *World) createPod(i int, from *stored) bool {
 	return true
 }
 
-// deletePod asks for the end of the Pod of this UID.
+// deletePod starts the termination of the Pod with this UID.
 func (w *World) deletePod(i int, uid string) {
 	w.api.patchPod(i, uid, func(p *podObject) { p.terminating = true })
 }

@@ -2,16 +2,16 @@ package sim
 
 import "time"
 
-// A primary answers without acknowledgements where these did not come in time, are not to be waited for yet, or its server has no
-// plugin. The operator has on record what it commits then, and by that nobody is promoted who lacks some of it: but for what came in
-// the very last seconds.
+// A primary commits without acknowledgements if they timed out, if it does not wait for them yet, or if its server has
+// no semi-sync plugin. The operator records those commits in the status, and promotes no instance that lacks one. Only
+// the commits of the last few seconds are not covered.
 
-// recordedWithin is how long it may take until what was answered is on record, when nothing keeps the operator from it.
+// recordedWithin is how long the operator may take to record such a commit when no fault hinders it.
 const recordedWithin = 10 * time.Second
 
-// answeredAlone is a client that was told of a transaction that no replica has acknowledged.
+// answeredAlone handles a commit that returned success although no replica acknowledged it.
 //
-// I2: where commits are to wait, and the manager has had a moment to see to that, it is as good as acknowledged.
+// I2: if commits must wait, and the manager has had a second to configure that, the commit counts as acknowledged.
 func (w *World) answeredAlone(s *server, id txn) {
 	m := s.pod.mgr
 	waits := m.cluster != nil && m.cluster.waits() && !m.p.paused && w.t-max(m.waitsFrom, m.p.resumed, s.p.resumed) >= time.Second
@@ -22,7 +22,7 @@ func (w *World) answeredAlone(s *server, id txn) {
 	w.answeredUnheld(s, id)
 }
 
-// answeredUnheld is the same where that is no fault.
+// answeredUnheld handles such a commit where it is allowed.
 func (w *World) answeredUnheld(s *server, id txn) {
 	w.say(name(s.n), "transaction %d is answered without an acknowledgement", id)
 	if w.api.cluster.c.Status.CurrentPrimary == name(s.n) {
@@ -34,7 +34,7 @@ func (w *World) answeredUnheld(s *server, id txn) {
 	}
 }
 
-// record counts as acknowledged what was answered without that, and must have been in the status for a while.
+// record counts an unacknowledged commit as acknowledged once the operator has had time to record it in the status.
 func (w *World) record() {
 	late := w.led.alone.minus(&w.led.acked)
 	if late.empty() {
@@ -54,7 +54,7 @@ func (w *World) record() {
 	}
 }
 
-// recordable tells that nothing keeps the operator from reading the primary and writing that down.
+// recordable reports whether the operator can read the primary and write the status without hindrance.
 func (w *World) recordable() bool {
 	o, n := w.op, &w.net
 	i := w.inst[w.primaryNow()]

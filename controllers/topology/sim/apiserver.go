@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// stored is the Cluster in one version. It is never changed.
+// stored is one immutable version of the Cluster.
 type stored struct {
 	version int
 	c       *api.Cluster
@@ -23,27 +23,28 @@ type stored struct {
 	revisions [MaxInstances]string
 }
 
-// waits tells that commits are to wait for acknowledgements, and have begun to.
+// waits reports whether semi-sync is enabled and commits have begun to wait for acknowledgements.
 func (s *stored) waits() bool { return s.c.SemiSyncEnabled() && s.c.Status.AcksBegan() }
 
-// leaseObject is the Lease in one version. It is never changed.
+// leaseObject is one immutable version of the Lease.
 type leaseObject struct {
 	version  int
 	holder   string
 	renewals int
 	kept     bool
-	// boot is the life of the holder's manager that took it.
+	// boot identifies the manager process that acquired the lease.
 	boot           string
 	transitions    int
 	handoff        *gtid.Set
 	handoffAttempt string
-	// renewTime is what the holder wrote, by its own date.
+	// renewTime is the holder's wall clock at the renewal.
 	renewTime time.Time
-	// reasserted is when a server was last opened again that somebody else had closed, by its manager's date.
+	// reasserted is when a manager last made its server writable again after something else had made it read-only, by
+	// that manager's wall clock.
 	reasserted time.Time
 }
 
-// podObject is a Pod in one version. It is never changed.
+// podObject is one immutable version of a Pod.
 type podObject struct {
 	version     int
 	instance    int
@@ -51,11 +52,11 @@ type podObject struct {
 	terminating bool
 	ready       bool
 	running     bool
-	// ended is the life of the manager whose container was the last to end.
+	// ended identifies the manager process whose container exited last.
 	ended    string
 	role     string
 	routable bool
-	// generation is the one in which role and routable were last written.
+	// generation is the primary's generation in which role and routable were last written.
 	generation int64
 	// revision is the annotation, and built the revision that the Pod was created from. Like createdAt and restarts, they
 	// are set only with Config.Rollouts.
@@ -120,7 +121,7 @@ func (a *apiServer) next() int {
 	return a.version
 }
 
-// putCluster stores a status if the version that was read is the present one.
+// putCluster stores a status if the version that was read is still current.
 func (a *apiServer) putCluster(read *stored, status *api.ClusterStatus, who string) (*stored, bool) {
 	if read.version != a.cluster.version {
 		return nil, false
@@ -132,7 +133,7 @@ func (a *apiServer) putCluster(read *stored, status *api.ClusterStatus, who stri
 	return a.cluster, true
 }
 
-// clearAnnotation removes an annotation that has still this value.
+// clearAnnotation removes an annotation if it still has this value.
 func (a *apiServer) clearAnnotation(key, value string) bool {
 	if there, ok := a.cluster.c.Annotations[key]; !ok || there != value {
 		return false
@@ -141,7 +142,7 @@ func (a *apiServer) clearAnnotation(key, value string) bool {
 	return true
 }
 
-// annotate changes annotations of the Cluster, whatever version it has; nil removes one.
+// annotate changes the Cluster's annotations without a version precondition; nil removes one.
 func (a *apiServer) annotate(change map[string]*string) {
 	c := *a.cluster.c
 	c.Annotations = maps.Clone(c.Annotations)
@@ -158,7 +159,7 @@ func (a *apiServer) annotate(change map[string]*string) {
 	a.store(&c)
 }
 
-// store makes this the present Cluster, and tells who watches.
+// store makes c the current Cluster and notifies the watchers.
 func (a *apiServer) store(c *api.Cluster) {
 	c.ResourceVersion = strconv.Itoa(a.version)
 	now := a.w.newStored(a.next(), c, a.cluster)
@@ -171,7 +172,7 @@ func (a *apiServer) store(c *api.Cluster) {
 	a.w.watchEvent(op.p, a.w.net.operator, func() { op.sawCluster(now) })
 }
 
-// putLease stores a Lease if the version that was read is the present one.
+// putLease stores a Lease if the version that was read is still current.
 func (a *apiServer) putLease(next leaseObject, read int) (*leaseObject, bool) {
 	if read != a.lease.version {
 		return nil, false
@@ -209,7 +210,7 @@ func (a *apiServer) putPod(i int, pod *podObject) {
 	})
 }
 
-// patchPod changes the Pod of this UID; false when there is none.
+// patchPod changes the Pod with this UID; false if there is none.
 func (a *apiServer) patchPod(i int, uid string, change func(*podObject)) bool {
 	pod := a.pods[i]
 	if pod == nil || pod.uid != uid {
@@ -224,7 +225,7 @@ func (a *apiServer) patchPod(i int, uid string, change func(*podObject)) bool {
 	return true
 }
 
-// watchEvent tells a process of a change. One that does not arrive is made up for when the watch works again.
+// watchEvent notifies a process of a change. A process that misses it catches up when its watch resumes.
 func (w *World) watchEvent(p *proc, end int, tell func()) {
 	w.after(p, w.hop(), func() {
 		if w.net.passes(w.net.api, end) && !w.stale(end) {
@@ -233,7 +234,7 @@ func (w *World) watchEvent(p *proc, end int, tell func()) {
 	})
 }
 
-// stale tells that the watches of an end stand still while its calls get through.
+// stale reports whether an endpoint's watches are stalled while its requests still work.
 func (w *World) stale(end int) bool {
 	if end == w.net.operator {
 		return w.op.stale
@@ -241,7 +242,7 @@ func (w *World) stale(end int) bool {
 	return w.inst[end].mgr.stale
 }
 
-// rewatch shows an end everything as it is now: a watch was broken and begins anew.
+// rewatch resumes an endpoint's broken watches, which list all current objects.
 func (w *World) rewatch(end int) {
 	late := w.between(50*time.Millisecond, 3*time.Second)
 	if end == w.net.operator {

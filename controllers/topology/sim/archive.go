@@ -13,7 +13,7 @@ import (
 // archive models the binary log archive. It uploads each commit at once, which gives the largest dead branches, and it
 // draws no random number and writes no status, so that it does not reorder the events of a schedule.
 type archive struct {
-	// stored is what any writable primary has executed, followed what the last of them has.
+	// stored is what any writable primary has executed. followed is what the latest of them has executed.
 	stored, followed numbers
 }
 
@@ -78,8 +78,8 @@ func ignoreDisowned(r *Rules) {
 	}
 }
 
-// deadBranchReturns is a primary that commits without its replicas and crashes. It is back when its successor, from which
-// the third instance has received nothing, crashes too.
+// In deadBranchReturns, the primary commits without its replicas and crashes. It is back when its successor crashes
+// too, before the third instance has received anything from that successor.
 var deadBranchReturns = []Fault{
 	{Kind: CutInstances, A: 0, B: 1, At: time.Second, For: 10 * time.Second}, {Kind: CutInstances, A: 0, B: 2, At: time.Second, For: 10 * time.Second},
 	{Kind: CutInstances, A: 1, B: 2, At: time.Second, For: 40 * time.Second}, {Kind: CrashMachine, A: 0, At: 6 * time.Second, For: 30 * time.Second},

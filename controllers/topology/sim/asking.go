@@ -26,7 +26,7 @@ func (m *manager) live(then func(*stored)) {
 	})
 }
 
-// askPeers asks those whom the decision is about.
+// askPeers queries the instances that the decision concerns.
 func (m *manager) askPeers(mo *moment, then func()) {
 	m.asked = m.now()
 	whom := m.whom(mo)
@@ -65,7 +65,7 @@ func (m *manager) askPeers(mo *moment, then func()) {
 	}
 }
 
-// marked is what the operator found an instance to hold that no primary had.
+// marked returns an instance's errant transactions, as the operator has recorded them.
 func marked(st *api.ClusterStatus, instance string) gtid.Set {
 	for _, d := range st.Divergence {
 		if d.Instance == instance {
@@ -75,7 +75,7 @@ func marked(st *api.ClusterStatus, instance string) gtid.Set {
 	return gtid.Set{}
 }
 
-// whom is every other instance for who takes the role, and the primary for who follows it.
+// peersToAsk returns all other instances for a primary or the target of a transition, and the primary for a replica.
 func (m *manager) whom(mo *moment) []int {
 	i := mo.intent
 	t := i.Transition

@@ -2,7 +2,7 @@ package sim
 
 import "testing"
 
-// A million schedules in ten minutes on two cores are 1.2 ms for each.
+// To run a million schedules in ten minutes on two cores, each may take 1.2 ms.
 func BenchmarkSchedule(b *testing.B) {
 	sets := &Sets{}
 	seed := uint64(1)

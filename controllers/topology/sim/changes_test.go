@@ -9,11 +9,11 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// change is a change of primary, from c1-1 to c1-2, with nothing else going wrong.
+// change is a change of primary from c1-1 to c1-2, without any other fault.
 type change struct {
 	name  string
 	cause Fault
-	// steps are parts of lines of its story, in their order.
+	// steps are substrings of the lines of its story, in order.
 	steps []string
 }
 
@@ -26,7 +26,7 @@ func (c change) plan(more ...Fault) Plan {
 	return Plan{Config: Config{Instances: 3, SemiSync: 1}, Seed: 1, Faults: append([]Fault{c.cause}, more...)}
 }
 
-// moments are when its steps have just been taken.
+// moments returns the time just after each step.
 func (c change) moments(t *testing.T) []time.Duration {
 	t.Helper()
 	var all []time.Duration
@@ -51,14 +51,14 @@ func TestClientsAreLedToANewPrimaryWithinASecondOfItsOpening(t *testing.T) {
 	}
 }
 
-// The moments lie all over the time between two renewals of the lease.
+// The partitions start at times across the whole interval between two lease renewals.
 func TestAnIsolatedPrimaryIsReplacedWithinFiveSecondsMoreThanItsLeaseLasts(t *testing.T) {
 	const limit = api.PrimaryLeaseTTL + 5*time.Second
 	sets := &Sets{}
 	for n := range 11 {
 		cut := time.Duration(n+1) * 500 * time.Millisecond
 		p := Plan{Config: Config{Instances: 3, SemiSync: 1}, Seed: uint64(n), Faults: []Fault{
-			// The second does nothing, and keeps the first from being repaired.
+			// The second fault has no effect, and only delays the repair of the first.
 			{Kind: Isolate, A: 0, At: cut, For: time.Minute}, {Kind: CancelAsked, At: cut + 2*limit},
 		}}
 		replaced := false
@@ -72,7 +72,7 @@ func TestAnIsolatedPrimaryIsReplacedWithinFiveSecondsMoreThanItsLeaseLasts(t *te
 	}
 }
 
-// faultsOf is every fault of some kinds, on every instance, or every two, that it can be about.
+// faultsOf returns every fault of these kinds, on every instance or pair of instances that it applies to.
 func faultsOf(kinds []FaultKind, lengths ...time.Duration) []Fault {
 	var all []Fault
 	for _, kind := range kinds {
@@ -90,14 +90,14 @@ func faultsOf(kinds []FaultKind, lengths ...time.Duration) []Fault {
 	return all
 }
 
-// ofNone tells that a kind is about no instance.
+// ofNone reports whether a kind applies to no instance.
 func (k FaultKind) ofNone() bool {
 	return slices.Contains([]FaultKind{
 		APIOutage, CutOperatorAPI, KillOperator, PauseOperator, StaleOperator, SlowOperator, LossyOperator, TardyOperator, TwiceOperator, CancelAsked, ScaleDown, ScaleUp, ReplayLog, SwitchAcksOff, HurryCommits, ReplaceOperator,
 	}, k)
 }
 
-// Exhaustive: a change of primary with one more fault, whichever, after whichever of its steps.
+// Exhaustive: a change of primary with any one more fault after any of its steps.
 func TestEveryFaultAfterEveryStepOfAChangeOfPrimaryViolatesNothing(t *testing.T) {
 	for _, c := range changesOfPrimary {
 		var plans []Plan
@@ -112,7 +112,8 @@ func TestEveryFaultAfterEveryStepOfAChangeOfPrimaryViolatesNothing(t *testing.T)
 	}
 }
 
-// Exhaustive: with any two more faults of those that end somebody's part in it or what he knows of it, each after any other step.
+// Exhaustive: a change of primary with any two more faults that stop a participant or cut off its information, each
+// after any second step.
 func TestEveryTwoFaultsAfterTheStepsOfAChangeOfPrimaryViolateNothing(t *testing.T) {
 	kinds := []FaultKind{KillServer, KillContainer, PauseManager, Isolate, CutAPI, KillOperator, StaleInstance}
 	for _, c := range changesOfPrimary {

@@ -8,8 +8,9 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// closing is how a manager knows that somebody else made its server read-only: it opened it, the same process
-// still runs, and neither the role nor a fence has closed it since. Processes are known by their boot, 0 for none.
+// closing is how a manager detects that something else made its server read-only: the manager made it writable, the
+// same process still runs, and neither a role step nor a fence has made it read-only since. A process is identified by
+// its boot number; 0 means none.
 type closing struct {
 	opened, fences, byOther int
 	recorded                bool

@@ -9,10 +9,10 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// unseen is a time-out that no run lives to see: nothing need be kept in mind for it.
+// unseen is a timeout that no run lasts long enough to reach, so it needs no timer.
 const unseen = 10 * time.Minute
 
-// ackTimeout is how long the specification has a commit wait.
+// ackTimeout returns the spec's timeout for acknowledgements.
 func ackTimeout(c *api.Cluster) time.Duration {
 	if s := c.Spec.MySQL.SemiSync; s != nil {
 		return time.Duration(s.TimeoutMillis) * time.Millisecond
@@ -20,7 +20,7 @@ func ackTimeout(c *api.Cluster) time.Duration {
 	return unseen
 }
 
-// await has the last transaction of the log wait for acknowledgements, and its client with it.
+// await makes the last transaction in the log, and its client, wait for acknowledgements.
 func (s *server) await() {
 	if s.waiting == 0 {
 		s.movedAt = s.w.t
@@ -39,7 +39,7 @@ func (s *server) await() {
 	})
 }
 
-// lapse lets commits go on without acknowledgements, which did not come in time, until enough replicas hold everything again.
+// lapse handles a timeout of the acknowledgements. Commits continue without them until enough replicas have caught up.
 func (s *server) lapse() {
 	s.w.say(name(s.n), "goes on without acknowledgements: they did not come within %s", s.timeout)
 	s.lapsed = true
@@ -47,14 +47,14 @@ func (s *server) lapse() {
 	s.pod.mgr.noticed()
 }
 
-// release ends the wait of all commits. Whose client is still there is told.
+// release completes all waiting commits. Clients that are still connected get a success.
 func (s *server) release() {
 	for s.waiting > 0 {
 		s.commitOne(s.w.answeredAlone)
 	}
 }
 
-// commit ends the wait of what enough replicas have acknowledged.
+// commit completes the commits that enough replicas have acknowledged.
 func (s *server) commit() {
 	for s.waiting > 0 && s.acks(len(s.log)-s.waiting) >= s.waitFor {
 		s.commitOne(s.answer(len(s.log) - s.waiting))
@@ -118,12 +118,12 @@ func (s *server) setSemiSync(source, replica bool, waitFor int) {
 	s.apply()
 }
 
-// stalls tells that commits wait for several replicas, and that none has ended its waiting for a while.
+// stalls reports whether commits wait for several replicas, and none has completed for a while.
 func (s *server) stalls() bool {
 	return s.waiting > 0 && s.waitFor > 1 && !s.readOnly && s.w.t-s.movedAt >= protocol.StalledAfter
 }
 
-// watchCommits makes it known when acknowledgements do not come any more, and when they come again.
+// watchCommits publishes a report when acknowledgements stop, and when they resume.
 func (m *manager) watchCommits() {
 	s := m.srv()
 	if m.watching || s.waitFor < 2 || s.waiting == 0 && !m.stalled {
@@ -144,7 +144,8 @@ func (m *manager) watchCommits() {
 	})
 }
 
-// acksOverdue tells that commits have waited for longer than they are to, and than the server itself lets them.
+// acksOverdue reports whether commits have waited longer than the spec's timeout, plus a margin in which the server
+// would have timed them out itself.
 func (m *manager) acksOverdue(facts *protocol.MySQL, millis int64, now time.Duration) bool {
 	if facts == nil || !facts.SemiSync.SourceEnabled || millis == 0 {
 		m.waitsAt = -1
@@ -156,10 +157,10 @@ func (m *manager) acksOverdue(facts *protocol.MySQL, millis int64, now time.Dura
 	return lasts(&m.waitsAt, facts.SemiSync.Waiting > 0, now) >= time.Duration(millis)*time.Millisecond+pace.AckMargin
 }
 
-// lapseTold is for how long a manager tells at least that commits went on without acknowledgements.
+// lapseReported is the minimum time for which a manager reports that commits continued without acknowledgements.
 const lapseTold = 10 * time.Second
 
-// untold tells that the manager let commits go on, and the Cluster may not have on record that they did.
+// lapseUnrecorded reports whether the manager released waiting commits and the status may not record that yet.
 func (m *manager) untold() bool {
 	if m.letFor == 0 || m.cluster == nil {
 		return false
@@ -172,8 +173,8 @@ func (m *manager) untold() bool {
 	return m.letFor != 0
 }
 
-// setAcks is what the manager does when the operator asks for another number of acknowledgements: between two steps of the role.
-// Nothing is done for somebody who has gone.
+// setAcks handles the operator's request for a new acknowledgement count, between two role steps. It does nothing if
+// the caller has disconnected.
 func (m *manager) setAcks(want protocol.SemiSyncSettings, gone func() bool, done func(bool)) {
 	m.step.enter(func() {
 		set := func(c *stored) {
@@ -203,7 +204,7 @@ func (m *manager) countAcks(c *stored, want protocol.SemiSyncSettings, gone func
 	}, done)
 }
 
-// gate lets one through at a time.
+// gate admits one caller at a time.
 type gate struct {
 	busy  bool
 	queue []func()
@@ -218,7 +219,7 @@ func (g *gate) enter(do func()) {
 	do()
 }
 
-// leave lets the next in, and tells whether there was one.
+// leave admits the next caller, and reports whether there was one.
 func (g *gate) leave() bool {
 	if len(g.queue) == 0 {
 		g.busy = false

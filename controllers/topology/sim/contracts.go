@@ -10,10 +10,12 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// Many guards stand one behind the other: an operator that elects the wrong instance does no harm as long as that one refuses the
-// role. The loss of the first would not show in any invariant. So each decision is also held to a contract, by what it was made from.
+// Many guards are redundant. An operator that elects the wrong instance does no harm as long as that instance refuses
+// the promotion, so no invariant would detect the defect. Each decision is therefore also checked against a contract,
+// using its own inputs.
 
-// breach notes the first decision that breaks a contract. The run goes on: harm that comes of it is the better story.
+// breach records the first decision that breaks a contract. The run continues, because any resulting harm makes a
+// clearer story.
 func (w *World) breach(contract, format string, args ...any) {
 	if w.breached == nil {
 		w.breached = &Violation{Invariant: contract, At: w.t, Text: fmt.Sprintf(format, args...)}
@@ -21,7 +23,7 @@ func (w *World) breach(contract, format string, args ...any) {
 	}
 }
 
-// decide is a decision of the operator.
+// decide makes one decision of the operator and checks its contracts.
 func (o *operator) decide(asked *answers) core.Decision {
 	s := o.snapshot(asked)
 	d := o.w.decideWithArchive(s)
@@ -36,9 +38,10 @@ func (o *operator) decide(asked *answers) core.Decision {
 	return d
 }
 
-// chosen looks at a transition that has just been decided.
+// chosen checks a transition that has just been decided.
 //
-// C1: its target is not marked as diverged, and in a failover holds what every instance that was read holds, but for what is marked.
+// C1: the target is not marked as diverged. In a failover, it holds every transaction of the instances that were read,
+// except those marked as errant.
 func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus) {
 	t := st.PrimaryTransition
 	if slices.Contains(st.DivergedInstances, t.To) {
@@ -62,9 +65,9 @@ func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus) {
 	}
 }
 
-// routed looks at the labels that a decision leaves.
+// routed checks the labels that a decision leaves.
 //
-// C2: no Service leads to a replica that is marked as diverged.
+// C2: no Service routes to a replica that is marked as diverged.
 func (w *World) routed(s *snapshot.Snapshot, d *core.Decision) {
 	for _, diverged := range d.Status.DivergedInstances {
 		pod := s.Instances[ordinal(diverged)].Pod
@@ -80,10 +83,10 @@ func (w *World) routed(s *snapshot.Snapshot, d *core.Decision) {
 	}
 }
 
-// claims looks at an instance that has decided to claim the role.
+// claims checks an instance that has decided to claim the primary role.
 //
-// C3: what it has executed cannot grow any more. After a switchover that is the handoff; after a failover it is all that those hold who
-// answered since it has the lease, but for what is marked.
+// C3: its executed GTID set can no longer grow. In a switchover, that set equals the handoff. In a failover, it
+// contains every transaction of the peers that answered since it acquired the lease, except those marked as errant.
 func (w *World) claims(f *role.Facts, t *role.Transition) {
 	m := f.MySQL
 	switch {

@@ -8,10 +8,10 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// FaultKind names what goes wrong, or what a person asks for.
+// FaultKind is a failure or an action of the user. Its value is its name in schedule files.
 type FaultKind string
 
-// The kinds. A and B of a Fault are the instances that it is about.
+// The kinds of fault. Fault.A and Fault.B are the affected instances.
 const (
 	KillServer      FaultKind = "mysqld is killed"
 	KillContainer   FaultKind = "the container is killed"
@@ -70,8 +70,8 @@ const (
 	MoveClock       FaultKind = "the date of a machine is set"
 )
 
-// Kinds are all that must do no harm in any combination. TearDisk is not among them: alone it does none, because
-// the replicas tell the server what it lost; together with the loss of these it may.
+// Kinds are the faults that must be harmless in any combination. TearDisk is not among them. It is harmless alone,
+// because the replicas show the server what it lost, but not if they are lost too.
 var Kinds = []FaultKind{
 	KillServer, KillContainer, StopContainer, CrashMachine, LoseMachine, PauseServer, PauseManager, PauseWatchdog, PauseMachine,
 	CutInstances, CutOneWay, CutOperator, CutFromOperator, CutAPI, CutFromAPI, Isolate, APIOutage, CutOperatorAPI,
@@ -81,14 +81,14 @@ var Kinds = []FaultKind{
 	CordonNode, HurryCommits, ReplaceOperator, HangDisk,
 }
 
-// Fault is one of them at a moment, for a while.
+// Fault is one fault, with its start and its duration.
 type Fault struct {
 	At, For time.Duration
 	Kind    FaultKind
 	A, B    int
 }
 
-// ofTwo tells that it is about B, too.
+// ofTwo reports whether the kind also affects instance B.
 func (k FaultKind) ofTwo() bool { return k == CutInstances || k == CutOneWay }
 
 func (f Fault) String() string {
@@ -102,10 +102,10 @@ func (f Fault) String() string {
 	return text + fmt.Sprintf(", for %s", f.For.Round(time.Millisecond))
 }
 
-// strike makes a fault happen, and returns what repairs it; nil when that happens by itself.
+// strike injects a fault and returns its repair; nil if it needs none.
 func (w *World) strike(f Fault) (repair func()) {
 	if f.A >= len(w.inst) {
-		// It was not made yet.
+		// The instance does not exist yet.
 		return nil
 	}
 	i := w.inst[f.A]
@@ -155,7 +155,7 @@ func (w *World) strike(f Fault) (repair func()) {
 	return nil
 }
 
-// strikeStill has something stand still, and returns what lets it go on.
+// strikePause pauses a process or a machine, and returns the function that resumes it.
 func (w *World) strikeStill(f Fault) func() {
 	switch f.Kind {
 	case PauseServer:
@@ -173,7 +173,7 @@ func (w *World) strikeStill(f Fault) func() {
 	}
 }
 
-// startOperator begins a life of the operator, maybe on a machine with another date.
+// startOperator starts an operator process, possibly on a machine with another wall clock.
 func (w *World) startOperator() {
 	if w.chance(50) {
 		w.nodes[w.op.p.node].wall = time.Duration(w.rng.Int64N(int64(6*time.Hour))) - 3*time.Hour
@@ -182,10 +182,11 @@ func (w *World) startOperator() {
 	w.op.boot()
 }
 
-// leadership is how long an operator must have stood still until another takes over.
+// leadership is how long an operator must be stalled before another takes over.
 const leadership = 15 * time.Second
 
-// replaceOperator pauses the operator. When another has taken over, it goes on with what it was at until it finds out.
+// replaceOperator pauses the operator. If another has taken over when it resumes, it continues its work until it
+// notices.
 func (w *World) replaceOperator() func() {
 	old := w.op
 	if !old.p.alive || old.p.paused {
@@ -207,7 +208,7 @@ func (w *World) replaceOperator() func() {
 	}
 }
 
-// meddle is what a person does.
+// userAction injects an action of the user.
 func (w *World) meddle(f Fault) (repair func()) {
 	i := w.inst[f.A]
 	switch f.Kind {
@@ -258,7 +259,7 @@ func (w *World) meddle(f Fault) (repair func()) {
 	return nil
 }
 
-// ask writes targetPrimary, as a person does.
+// ask writes targetPrimary, as the user does.
 func (w *World) ask(f Fault) {
 	st := w.api.cluster.c.Status.DeepCopy()
 	to := name(f.A)
@@ -272,7 +273,7 @@ func (w *World) ask(f Fault) {
 	w.api.putCluster(w.api.cluster, st, "a person")
 }
 
-// switchAcksOff has no commit wait any more, which takes back what was promised of those before. The person thinks better of it.
+// switchAcksOff disables semi-sync, which withdraws the guarantee for earlier commits too. The repair enables it again.
 func (w *World) switchAcksOff() (repair func()) {
 	if !w.api.cluster.c.SemiSyncEnabled() {
 		return nil
@@ -282,7 +283,8 @@ func (w *World) switchAcksOff() (repair func()) {
 	return func() { w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.Enabled = true }) }
 }
 
-// hurryCommits has commits wait for a second, those that wait already, too. Then the person wants the former time again.
+// hurryCommits lowers the acknowledgement timeout to one second, also for commits that already wait. The repair
+// restores it.
 func (w *World) hurryCommits() (repair func()) {
 	const second = 1000
 	was := w.api.cluster.c.Spec.MySQL.SemiSync.TimeoutMillis
@@ -302,19 +304,19 @@ func (w *World) specifyAcks(change func(*api.SemiSyncConfiguration)) {
 	w.api.store(&c)
 }
 
-// cordon keeps a node from taking Pods, or ends that.
+// cordon cordons or uncordons a node.
 func (w *World) cordon(n int, on bool) {
 	w.nodes[n].cordoned = on
 	op := w.op
 	w.watchEvent(op.p, w.net.operator, func() { op.sawNode(n, on) })
 }
 
-// member tells that an instance belongs to the Cluster.
+// member reports whether an instance belongs to the Cluster.
 func (w *World) member(n int) bool {
 	return slices.Contains(w.api.cluster.c.Status.InstanceNames, name(n))
 }
 
-// flushTables gives a replica a transaction of its own, which being read-only does not prevent.
+// flushTables creates an errant transaction on a replica, which read-only mode does not prevent.
 func (s *server) flushTables() {
 	if !s.p.alive || !s.ready || s.p.paused || !s.readOnly || s.full || s.sourceOn || s.w.api.cluster.c.Status.CurrentPrimary == name(s.n) {
 		return
@@ -331,15 +333,15 @@ func (s *server) flushTables() {
 	}
 }
 
-// replay begins to replay a log through the primary. Nobody does so twice: what comes again is the same, and the model would take
-// it for something else.
+// replay starts to replay another server's log through the primary. It does so only once: a second replay would repeat
+// the same transactions, and the model would treat them as new.
 func (w *World) replay() {
 	if s := w.inst[w.primaryNow()].srv; w.replays == nil && s.accepting() {
 		w.replays, w.replayBoot = s.p, s.p.boot
 	}
 }
 
-// fence writes fencedInstances, as the operator does for a person who asks for it.
+// fence writes fencedInstances, as the operator does at the user's request.
 func (w *World) fence(n int, on bool) {
 	if !w.member(n) {
 		return
@@ -368,8 +370,8 @@ func (w *World) pause(n int, p *proc) func() {
 	}
 }
 
-// pauseManager stops the manager alone. Its probes fail, and the kubelet ends the container. That the watchdog
-// stands still at the same time is the limit of what the product stands.
+// pauseManager pauses only the manager. Its probes fail, and the kubelet kills the container. The product does not
+// tolerate a watchdog that is stalled at the same time, so the fault is then skipped.
 func (w *World) pauseManager(n int) func() {
 	i := w.inst[n]
 	if i.exposed() {
@@ -395,7 +397,7 @@ func (w *World) pauseManager(n int) func() {
 	return repair
 }
 
-// pauseWatchdog stops the watchdog. The manager notices that it does not answer and makes a new one.
+// pauseWatchdog pauses the watchdog. The manager notices that it does not respond, and starts a new one.
 func (w *World) pauseWatchdog(n int) func() {
 	i := w.inst[n]
 	if i.mgr.p.paused {
@@ -411,7 +413,7 @@ func (w *World) pauseWatchdog(n int) func() {
 	return repair
 }
 
-// pauseMachine stops everything on a machine. Its clock goes on.
+// pauseMachine pauses every process on a machine. Its clock keeps running.
 func (w *World) pauseMachine(n int) func() {
 	i, node := w.inst[n], &w.nodes[n]
 	if node.down || node.paused {

@@ -48,7 +48,7 @@ func (w *World) strikeNetwork(f Fault) func() {
 	}
 }
 
-// ways are all between an instance and the ends from this one on.
+// links returns the links, in both directions, between an instance and every endpoint numbered from or higher.
 func (w *World) ways(instance, from int) [][2]int {
 	var all [][2]int
 	for n := from; n <= w.net.api; n++ {
@@ -59,7 +59,7 @@ func (w *World) ways(instance, from int) [][2]int {
 	return all
 }
 
-// cutPod closes ways of a Pod while its machine is heard by the API server, so that its kubelet goes on telling whether it is Ready.
+// cutPod cuts a Pod's links while its node still reaches the API server, so the kubelet keeps reporting its readiness.
 func (w *World) cutPod(n int, ways [][2]int) func() {
 	w.net.podOnly[n]++
 	repair := w.cut(ways)
@@ -69,7 +69,7 @@ func (w *World) cutPod(n int, ways [][2]int) func() {
 	}
 }
 
-// strikePace makes something slow, or lets answers be lost.
+// strikePace injects a fault that delays something, or loses or duplicates messages.
 func (w *World) strikePace(f Fault) func() {
 	a, op := f.A, w.net.operator
 	switch f.Kind {
@@ -107,19 +107,19 @@ func (w *World) late(end int) func() {
 	return func() { w.net.slow[end] = 0 }
 }
 
-// tardy makes answers late by less than after what most callers give up, so that they are heard and old.
+// tardy delays responses by less than most timeouts, so that they arrive but are outdated.
 func (w *World) tardy(end int) func() {
 	w.net.tardy[end] = w.between(100*time.Millisecond, 5*time.Second)
 	return func() { w.net.tardy[end] = 0 }
 }
 
-// often lets something happen every other time.
+// often sets a probability to 50%.
 func (w *World) often(percent *int) func() {
 	*percent = 50
 	return func() { *percent = 0 }
 }
 
-// cut closes ways; its repair opens them and makes up for what was missed.
+// cut cuts links. Its repair restores them and delivers what was missed.
 func (w *World) cut(ways [][2]int) func() {
 	for _, c := range ways {
 		w.net.cut[c[0]][c[1]]++
@@ -146,7 +146,7 @@ func (w *World) cut(ways [][2]int) func() {
 	}
 }
 
-// brokenFlows lets replicas notice in time that nothing comes any more.
+// brokenFlows makes replicas time out when their source's stream has stopped.
 func (w *World) brokenFlows() {
 	for _, i := range w.all {
 		s := i.srv
@@ -164,7 +164,7 @@ func (w *World) brokenFlows() {
 	}
 }
 
-// mendFlows lets what was held up arrive.
+// resumeFlows delivers the transactions that were held up.
 func (w *World) mendFlows() {
 	for _, i := range w.all {
 		if s := i.srv; s.receives() {
@@ -173,5 +173,5 @@ func (w *World) mendFlows() {
 	}
 }
 
-// primaryNow is the current primary, for faults that look for it.
+// primaryNow returns the current primary, for faults that target it.
 func (w *World) primaryNow() int { return ordinal(w.api.cluster.c.Status.CurrentPrimary) }

@@ -18,8 +18,8 @@ func (w *World) strikeNode(f Fault) (repair func()) {
 	}
 }
 
-// crashMachine ends everything on a machine. Of the binary log only what nobody was sent may be lost: it is
-// on disk before it is sent.
+// crashMachine kills every process on a machine. The binary log can lose only transactions that were sent to no
+// replica, because they are flushed before they are sent.
 func (w *World) crashMachine(n, torn int) func() {
 	i := w.inst[n]
 	if w.nodes[n].down {
@@ -56,7 +56,7 @@ func (w *World) crashMachine(n, torn int) func() {
 	}
 }
 
-// gone lets the node controller mark the Pod of a machine that says nothing.
+// gone makes the node controller mark the Pod of an unreachable node as not ready.
 func (w *World) gone(n int) {
 	w.after(nil, nodeSilent, func() {
 		if w.nodes[n].down || w.nodes[n].paused || !w.net.kubelet(n) {

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/pace"
 )
 
-// orders are all orders of the numbers below n.
+// orders returns all permutations of the numbers below n.
 func orders(n int) [][]int {
 	if n == 0 {
 		return [][]int{{}}
@@ -23,9 +23,9 @@ func orders(n int) [][]int {
 	return all
 }
 
-// fences begin one after the other in one order, until every instance is fenced, and end one after the other in another.
+// fences fences every instance in one order, and then unfences them in another.
 func fences(begin, end []int, apart time.Duration) []Fault {
-	// All are fenced for longer than a primary waits for a replica that holds everything.
+	// All instances stay fenced for longer than a primary waits for a replica to catch up.
 	const first, whole = 2 * time.Second, pace.HandoffBound + 3*time.Second
 	var out []Fault
 	for n, instance := range begin {
@@ -36,9 +36,9 @@ func fences(begin, end []int, apart time.Duration) []Fault {
 	return out
 }
 
-// A person fences one instance after the other, and ends the fences one after the other, in every order, quickly and slowly.
-// Nobody is promoted that is fenced, no Pod goes, nothing that was acknowledged is lost, not even where that would be allowed,
-// and in the end there is a primary again.
+// The user fences all instances and unfences them again, in every order, quickly and slowly. No fenced instance is
+// promoted and no Pod is deleted. No acknowledged commit is lost, even where that would be allowed. In the end there is
+// a primary again.
 func TestEveryInstanceIsFencedAndUnfencedInEveryOrder(t *testing.T) {
 	const instances = 3
 	sets := &Sets{}
@@ -72,7 +72,7 @@ func TestTheOrdersAreAllThereAre(t *testing.T) {
 		t.Errorf("%v", seen)
 	}
 	for _, f := range fences([]int{2, 0, 1}, []int{1, 2, 0}, 4*time.Second) {
-		// A run ends no fault later than that after its beginning.
+		// A run repairs every fault at most this long after it began.
 		if f.For <= 0 || f.For > 25*time.Second {
 			t.Errorf("%s", f)
 		}

@@ -90,8 +90,8 @@ func (w *World) losePower(last int) (repair func()) {
 	}
 }
 
-// queuedUnflushed accounts for n transactions that were just added to the relay log. A flush of the newest file does not
-// cover older ones, so it protects nothing while an earlier transaction is unflushed.
+// queuedUnflushed accounts for n transactions that were just added to the relay log. A flush of the newest file does
+// not cover older ones, so it protects nothing while an earlier transaction is unflushed.
 func (s *server) queuedUnflushed(n int) {
 	if s.unflushed = min(s.unflushed, len(s.relay)-n); s.skipsFlush || s.unflushed > 0 {
 		s.unflushed += n
@@ -126,7 +126,7 @@ func (s *server) dropUnflushed() {
 	}
 }
 
-// checkBoot runs when a manager has locked its volume. A record from another boot or Pod becomes a debt.
+// checkBoot runs when a manager has locked its volume. A record from another boot or Pod means a possible loss.
 func (i *instance) checkBoot() {
 	s := i.srv
 	if i.w.rules.ForgetDebt {

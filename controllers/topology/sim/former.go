@@ -5,20 +5,22 @@ import (
 	"time"
 )
 
-// A Pod may be taken out of the API server while its processes go on: a person deletes it by force, or its machine is cut off and
-// it is collected. Then there may be another Pod of that name, of the same instance and with its volume, which therefore
-// is on the same machine. Beside the former one its manager runs and its server does not: the volume is locked.
+// A Pod can be removed from the API server while its processes keep running: the user force-deletes it, or it is
+// garbage-collected from a partitioned node. The instance may then get a new Pod with the same name and volume, and
+// therefore on the same node. While the former Pod runs, the new manager starts but its server does not, because the
+// volume is locked.
 
 const (
-	// tokenLasts is for how long the API server may accept the requests of a Pod that is gone, nameLasts for how long
-	// the instance's name may still lead there.
+	// tokenLasts is how long the API server may still accept requests from a deleted Pod. nameLasts is how long the
+	// instance's name may still resolve to it.
 	tokenLasts = 10 * time.Second
 	nameLasts  = 5 * time.Second
-	// lockPoll is how often a manager looks whether the volume is free.
+	// lockPoll is how often a manager checks whether the volume is unlocked.
 	lockPoll = 250 * time.Millisecond
 )
 
-// forceDelete takes an instance's Pod out of the API server. What it returns lets the kubelet end the processes.
+// forceDelete removes an instance's Pod from the API server. The returned function makes the kubelet stop its
+// processes.
 func (w *World) forceDelete(n int) (end func()) {
 	pod, old := w.api.pods[n], w.inst[n]
 	if pod == nil {
@@ -36,7 +38,7 @@ func (w *World) forceDelete(n int) (end func()) {
 	return end
 }
 
-// collect cuts a machine off, and takes its Pod out of the API server in the first half of that time.
+// collect partitions a node, and removes its Pod from the API server during the first half of the fault.
 func (w *World) collect(f Fault) (repair func()) {
 	reconnect := w.strikeNetwork(Fault{Kind: Isolate, A: f.A})
 	var end func()
@@ -49,7 +51,7 @@ func (w *World) collect(f Fault) (repair func()) {
 	}
 }
 
-// abandon is the kubelet that ends what is left of a Pod, when it knows that there is none.
+// abandon makes the kubelet stop a deleted Pod's processes once it learns of the deletion.
 func (i *instance) abandon() {
 	switch {
 	case i.stopping:
@@ -60,19 +62,19 @@ func (i *instance) abandon() {
 	}
 }
 
-// forget drops a former Pod that has ended.
+// forget drops a former Pod that has exited.
 func (w *World) forget(i *instance) {
 	if w.inst[i.n] != i {
 		w.all = slices.DeleteFunc(slices.Clone(w.all), func(p *instance) bool { return p == i })
 	}
 }
 
-// on is all Pods that have processes on a machine.
+// on returns all Pods that have processes on a machine.
 func (w *World) on(n int) []*instance {
 	return slices.DeleteFunc(slices.Clone(w.all), func(p *instance) bool { return p.n != n })
 }
 
-// pod is an instance's Pod of this UID where there is one, else the present one.
+// pod returns an instance's Pod with this UID if it exists, or else the current one.
 func (w *World) pod(n int, uid string) *instance {
 	for _, p := range w.all[len(w.inst):] {
 		if p.n == n && p.uid == uid {
@@ -82,7 +84,7 @@ func (w *World) pod(n int, uid string) *instance {
 	return w.inst[n]
 }
 
-// named is the Pod that an instance's name leads to.
+// named returns the Pod that an instance's name resolves to.
 func (w *World) named(n int) *instance {
 	for _, p := range w.all[len(w.inst):] {
 		if p.n == n && w.t < p.named {
@@ -92,14 +94,14 @@ func (w *World) named(n int) *instance {
 	return w.inst[n]
 }
 
-// silenced lets the operator notice that it hears nothing from a machine.
+// silenced makes the operator notice that a machine is unreachable.
 func (w *World) silenced(n int) {
 	for _, p := range w.on(n) {
 		w.op.streamLost(p)
 	}
 }
 
-// lock goes on when no other manager holds the volume. The end of a manager frees it.
+// lock calls then once no other manager has the volume locked. A manager's exit releases the lock.
 func (i *instance) lock(then func()) {
 	v := i.srv.volume
 	if o := v.owner; o != nil && o != i && o.mgr.p.alive && !i.w.rules.NoVolumeLock {

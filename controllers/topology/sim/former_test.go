@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// The primary's Pod is gone from the API server, and the others vouch for its manager while the one of its successor waits for the
-// volume: until the operator has it stop, so that another is elected.
+// The primary's Pod is removed from the API server. The peers keep confirming its manager's lease, while the new Pod's
+// manager waits for the volume. That lasts until the operator makes it step down, so that another instance is elected.
 func TestAFormerPodOfThePrimaryWritesOnUntilItsRoleIsMoved(t *testing.T) {
 	p := Plan{Config: Config{Instances: 3, SemiSync: 1}, Faults: []Fault{{Kind: ForceDelete, At: 2 * time.Second, For: 25 * time.Second}}}
 	for p.Seed = range 20 {
@@ -25,7 +25,7 @@ func TestAFormerPodOfThePrimaryWritesOnUntilItsRoleIsMoved(t *testing.T) {
 	}
 }
 
-// Whatever else happens around it.
+// A former Pod is harmless in combination with any other fault.
 func TestAFormerPodDoesNoHarm(t *testing.T) {
 	sets := &Sets{}
 	for _, kind := range []FaultKind{ForceDelete, CollectPod} {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// night is a Cluster whose second instance is the primary, hibernated for a while.
+// hibernation is a plan that switches over to the second instance, and then hibernates the Cluster for a while.
 func night(semiSync int, during ...Fault) Plan {
 	return Plan{
 		Config: Config{Instances: 3, SemiSync: semiSync},
@@ -14,7 +14,7 @@ func night(semiSync int, during ...Fault) Plan {
 	}
 }
 
-// Nothing that ends processes while it falls asleep, sleeps or wakes gives the role to another.
+// No fault that stops processes before, during or after hibernation changes the primary.
 func TestAHibernatedClusterWakesWithTheSamePrimary(t *testing.T) {
 	sets := &Sets{}
 	for _, semiSync := range []int{0, 1} {
@@ -36,7 +36,7 @@ func TestAHibernatedClusterWakesWithTheSamePrimary(t *testing.T) {
 	}
 }
 
-// With every other fault at every moment, there is one writer, and nothing that was acknowledged is lost.
+// With any other fault at any time, there is at most one writer and no acknowledged commit is lost.
 func TestAnyFaultAroundAHibernationViolatesNothing(t *testing.T) {
 	sets := &Sets{}
 	for _, kind := range Kinds {

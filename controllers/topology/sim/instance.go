@@ -10,11 +10,11 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// instance is a Pod's processes and what the machine does for them.
+// instance is a Pod's processes and the node's kubelet.
 type instance struct {
 	w *World
 	n int
-	// uid is of the Pod that runs, or ran last, here.
+	// uid is the UID of the Pod that runs here, or ran here last.
 	uid string
 
 	srv      *server
@@ -22,15 +22,17 @@ type instance struct {
 	watchdog *proc
 	kubelet  *proc
 
-	// killAt is the watchdog's deadline by the machine's clock, if armed; alone is since when there has been no watchdog.
+	// killAt is the watchdog's deadline by the machine's clock, if armed. alone is the time since which there has been
+	// no watchdog.
 	killAt time.Duration
 	alone  time.Duration
 	armed  bool
 	timer  int
 
-	// stopping tells that the Pod was asked to end, inPlace that its container alone was, and is started again.
+	// stopping is true after a request to stop the Pod. inPlace is true if only its container stops, and will be
+	// restarted.
 	stopping, inPlace bool
-	// named is until when the instance's name leads here, for a former Pod.
+	// named is the time until which the instance's name resolves to this former Pod.
 	named time.Duration
 	files podFiles
 }
@@ -44,7 +46,7 @@ func newInstance(w *World, n int) *instance {
 	return i
 }
 
-// newPod is a Pod that has not begun.
+// newPod returns a Pod that has not started.
 func newPod(w *World, n int, v *volume, kubelet *proc) *instance {
 	i := &instance{w: w, n: n, kubelet: kubelet, watchdog: &proc{name: "watchdog", node: n}}
 	i.srv = &server{w: w, n: n, pod: i, volume: v, p: &proc{name: "mysqld", node: n}, heard: -1}
@@ -80,7 +82,7 @@ func (i *instance) bark() {
 	}
 }
 
-// adopt is a manager that was there before the world began: the first one holds the lease.
+// adopt initializes a manager that already runs when the world begins. The first one holds the lease.
 func (m *manager) adopt() {
 	m.list()
 	if m.n == 0 {
@@ -89,7 +91,7 @@ func (m *manager) adopt() {
 	}
 }
 
-// keepStopped ends the server, cleanly or not, and keeps it stopped; or it ends that.
+// keepStopped stops or kills the server and keeps it stopped, or lets it start again.
 func (m *manager) keepStopped(how role.StepKind) {
 	switch how {
 	case role.StartServer:
@@ -102,7 +104,7 @@ func (m *manager) keepStopped(how role.StepKind) {
 	}
 }
 
-// hold ends the server, which takes a while, and keeps it stopped. One that stands still is killed then.
+// hold stops the server, which takes a while, and keeps it stopped. A stalled server is killed after that time.
 func (m *manager) hold(takes time.Duration) {
 	m.held = true
 	s := m.srv()
@@ -119,7 +121,7 @@ func (m *manager) hold(takes time.Duration) {
 	})
 }
 
-// startHeld starts a server that is held no more, once it has ended.
+// startHeld starts a server that is no longer kept stopped, once it has exited.
 func (m *manager) startHeld() {
 	if m.held || m.srv().p.alive || m.pod.stopping {
 		return
@@ -127,10 +129,10 @@ func (m *manager) startHeld() {
 	m.startServer()
 }
 
-// killServer ends the server's process; the manager sees it and starts it again after a pause.
+// killServer kills the server's process. The manager notices, and restarts it after a delay.
 func (m *manager) killServer() { m.pod.serverDied() }
 
-// serverDied is the end of the server's process, however it came about.
+// serverDied handles the exit of the server's process, for any cause.
 func (i *instance) serverDied() {
 	if !i.srv.p.alive {
 		return
@@ -143,7 +145,7 @@ func (i *instance) serverDied() {
 	i.serverEnded()
 }
 
-// serverEnded is what the manager does when it sees that.
+// serverEnded is the manager's reaction to that exit.
 func (i *instance) serverEnded() {
 	m := i.mgr
 	i.w.after(m.p, i.w.hop(), func() {
@@ -194,7 +196,7 @@ func (m *manager) bootServer() {
 	m.publish(m.decision)
 }
 
-// containerDied is the end of all processes of the Pod: the kubelet starts them again.
+// containerDied kills all processes of the Pod. The kubelet restarts them.
 func (i *instance) containerDied() {
 	boot := strconv.Itoa(i.mgr.p.boot)
 	i.srv.crash(0)
@@ -223,7 +225,7 @@ func (i *instance) startContainer() {
 	i.status(func(p *podObject) { p.running = true })
 	i.lock(func() {
 		i.checkBoot()
-		// It waits a while for the Cluster, and starts all the same when that is not to be had.
+		// The manager waits a while for the Cluster, and starts the server anyway if it cannot read it.
 		if i.w.net.both(i.n, i.w.net.api) && slices.Contains(i.w.api.cluster.c.Status.FencedInstances, name(i.n)) {
 			i.mgr.say("is fenced, and does not start mysqld")
 			i.mgr.held = true
@@ -234,7 +236,7 @@ func (i *instance) startContainer() {
 	i.w.op.reachable(i.n)
 }
 
-// status is what the kubelet writes to the Pod, now or when it reaches the API server again.
+// status writes the Pod's status as the kubelet, now or when the kubelet reaches the API server again.
 func (i *instance) status(change func(*podObject)) {
 	w := i.w
 	if !w.net.kubelet(i.n) {
@@ -244,7 +246,7 @@ func (i *instance) status(change func(*podObject)) {
 	w.after(nil, w.hop(), func() { w.api.patchPod(i.n, i.uid, change) })
 }
 
-// readiness is what the probe says of this report, as the kubelet finds it.
+// readiness updates the Pod's readiness at the kubelet's next probe, if this report changes it.
 func (i *instance) readiness(r *protocol.Report) {
 	primary := ""
 	if c := i.mgr.cluster; c != nil {
@@ -271,10 +273,10 @@ func readyNow(i *instance) bool {
 	return ready(new(i.mgr.draft()), primary)
 }
 
-// fencedTooLong is for how long a server may be fenced until its container is started anew.
+// fencedTooLong is how long a server may be fenced before its container is restarted.
 const fencedTooLong = 30 * time.Second
 
-// probeLife lets the kubelet look, once that is over, whether the fence that has just begun has ended.
+// probeLife schedules the liveness probe that checks, after fencedTooLong, whether a new fence has ended.
 func (i *instance) probeLife() {
 	i.w.after(i.kubelet, i.w.between(fencedTooLong+time.Second, fencedTooLong+10*time.Second), func() {
 		if d, fenced := i.mgr.keeper.state.Fenced(i.mgr.now()); fenced && d >= fencedTooLong && i.mgr.p.alive && !i.mgr.p.paused && !i.stopping {
@@ -284,7 +286,7 @@ func (i *instance) probeLife() {
 	})
 }
 
-// ready is the shipped probe, without its words.
+// ready is the shipped readiness probe, without its messages.
 func ready(r *protocol.Report, primary string) bool {
 	m := r.MySQL
 	switch {
@@ -298,17 +300,17 @@ func ready(r *protocol.Report, primary string) bool {
 	return protocol.HostInstance(m.Replication.SourceHost) == primary && m.Replication.SQLRunning && m.Replication.IORunning
 }
 
-// grace is how long a Pod has to end by itself.
+// grace is a Pod's termination grace period.
 const grace = 30 * time.Second
 
-// list shows the kubelet its Pod as it is now.
+// list delivers the current Pod to the kubelet.
 func (i *instance) list() {
 	if i.w.net.kubelet(i.n) {
 		i.sawPod(i.w.api.pods[i.n])
 	}
 }
 
-// sawPod is the kubelet's part: it stops what is to be stopped and starts what is new.
+// sawPod is the kubelet's reaction to a Pod: it stops a terminating one and starts a new one.
 func (i *instance) sawPod(pod *podObject) {
 	switch {
 	case pod == nil:
@@ -328,7 +330,7 @@ func (i *instance) sawPod(pod *podObject) {
 	}
 }
 
-// stop asks the processes to end, and ends them when they have not in time.
+// stop asks the processes to exit, and kills them after the grace period.
 func (i *instance) stop() {
 	i.stopping = true
 	i.w.say(name(i.n), "the Pod is being stopped")
@@ -345,10 +347,10 @@ func (i *instance) stop() {
 	})
 }
 
-// lastGrace is how long a machine that shuts down may give the containers of its Pods.
+// lastGrace is the grace period that a node which shuts down may give its containers.
 const lastGrace = 15 * time.Second
 
-// stopContainer tells the manager to end, though nobody has deleted the Pod.
+// stopContainer signals the manager to exit, although the Pod has not been deleted.
 func (i *instance) stopContainer() {
 	if i.stopping || !i.mgr.p.alive {
 		return
@@ -363,7 +365,7 @@ func (i *instance) stopContainer() {
 	})
 }
 
-// ended is the end of all processes of a Pod that was stopped.
+// ended handles the exit of all processes of a stopped Pod.
 func (i *instance) ended() {
 	if pod := i.w.api.pods[i.n]; i.inPlace && pod != nil && pod.uid == i.uid && !pod.terminating {
 		i.stopping, i.inPlace = false, false
@@ -381,7 +383,7 @@ func (i *instance) ended() {
 	i.w.forget(i)
 }
 
-// remove tells the API server that the Pod is gone.
+// remove deletes the Pod from the API server, as the kubelet does.
 func (i *instance) remove(uid string) {
 	w := i.w
 	if !w.net.kubelet(i.n) {
@@ -396,7 +398,7 @@ func (i *instance) remove(uid string) {
 	})
 }
 
-// shutdown gives up the role, then ends the server, as the manager does after a signal.
+// shutdown steps down and then stops the server, as the manager does after a signal.
 func (m *manager) shutdown() {
 	m.stopping = true
 	m.wake()
@@ -416,7 +418,7 @@ func (m *manager) shutdown() {
 	})
 }
 
-// mayWrite tells that the server is not confirmed to be read-only or gone.
+// mayWrite reports whether the server is not confirmed to be read-only or stopped.
 func (m *manager) mayWrite() bool {
 	s := m.srv()
 	return s.p.alive && s.ready && (s.p.paused || !s.readOnly)
@@ -430,7 +432,7 @@ func (m *manager) until(deadline time.Duration, so func() bool, then func()) {
 	m.w.later(m.p, 100*time.Millisecond, func() { m.until(deadline, so, then) })
 }
 
-// stopServer ends the server, cleanly where it takes no writes, and then the manager.
+// stopServer stops the server, cleanly if it accepts no writes, and then the manager.
 func (i *instance) stopServer() {
 	i.w.say(name(i.n), "the server is stopped")
 	i.srv.flushAtStop()
@@ -440,7 +442,7 @@ func (i *instance) stopServer() {
 	i.mgr.until(deadline, func() bool { return !i.mgr.keeper.state.Mine() }, func() {
 		boot := i.mgr.p.boot
 		i.w.after(i.kubelet, 0, func() {
-			if i.mgr.p.boot == boot { // else the kubelet has ended it first
+			if i.mgr.p.boot == boot { // otherwise the kubelet killed it first
 				i.ended()
 			}
 		})

@@ -9,10 +9,10 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
-// Violation is an invariant that did not hold, and where.
+// Violation is a violated invariant, and the time of the violation.
 type Violation struct {
-	// Invariant is its name, I1 to I7, A1 for that of the archive, F1 and F2 for those of fencing, R1 to R4 for those
-	// of rollouts, or C1 to C4 for a contract.
+	// Invariant is the name: I1 to I7, A1 for the archive, F1 and F2 for fencing, R1 to R4 for rollouts, or C1 to C4
+	// for a contract.
 	Invariant string
 	At        time.Duration
 	Text      string
@@ -30,10 +30,10 @@ func (w *World) violate(invariant, format string, args ...any) {
 	}
 }
 
-// check looks at what must hold after every event.
+// check runs after every event.
 //
-// I1: no two instances accept writes, and none does but the current primary. A machine that has just gone on
-// after a pause has the few milliseconds in which its watchdog wakes.
+// I1: at most one instance accepts writes, and only the current primary. A machine that has just resumed from a pause
+// is exempt for the few milliseconds until its watchdog wakes.
 func (w *World) check() {
 	writer := -1
 	for _, i := range w.all {
@@ -59,9 +59,9 @@ func (w *World) check() {
 	}
 }
 
-// leaseWritten looks at each write of the Lease.
+// leaseWritten checks each write of the Lease.
 //
-// I1: the lease goes to nobody while the server of its last holder accepts writes.
+// I1: the holder does not change while the previous holder's server accepts writes.
 func (w *World) leaseWritten(before, after *leaseObject) {
 	if before.holder == after.holder {
 		return
@@ -74,7 +74,7 @@ func (w *World) leaseWritten(before, after *leaseObject) {
 	}
 }
 
-// begun is a server that starts.
+// begun checks a server that starts.
 //
 // I6: no two servers use one volume, which would destroy the data.
 func (w *World) begun(s *server) {
@@ -85,9 +85,10 @@ func (w *World) begun(s *server) {
 	}
 }
 
-// acknowledged is a client that was told that its transaction is stored.
+// acknowledged checks a commit that has returned success to its client.
 //
-// I2, first half: what is acknowledged is held by the current primary, and by as many replicas as the status says.
+// I2, first half: the current primary holds every acknowledged transaction, and so do as many replicas as the status
+// says.
 func (w *World) acknowledged(s *server, id txn) {
 	w.say(name(s.n), "transaction %d is acknowledged", id)
 	st := &w.api.cluster.c.Status
@@ -111,17 +112,17 @@ func (w *World) acknowledged(s *server, id txn) {
 	w.awaited(st)
 }
 
-// awaited looks at the number of replicas that the primary's commits wait for.
+// awaited checks how many replicas the primary's commits wait for.
 //
-// I2: that is no fewer than the status says, also where more of them happen to be quick.
+// I2: they wait for no fewer than the status says, even if more replicas happen to be fast.
 func (w *World) awaited(st *api.ClusterStatus) {
 	if s := w.inst[ordinal(st.CurrentPrimary)].srv; s.waitFor < st.Acknowledgements() && s.sourceOn && s.accepting() {
 		w.violate("I2", "%s waits for %s, while the status says %d", st.CurrentPrimary, api.Acknowledgements(s.waitFor), st.Acknowledgements())
 	}
 }
 
-// holders is how many of a Cluster's replicas hold a transaction. One that lost it in a node crash counts until it stops
-// reporting that, because elections do not rely on it meanwhile.
+// holders counts the Cluster's replicas that hold a transaction. One that lost it in a node crash counts until it stops
+// reporting the possible loss, because elections do not rely on it meanwhile.
 func (w *World) holders(id txn, st *api.ClusterStatus) int {
 	n := 0
 	for _, i := range w.inst {
@@ -135,9 +136,9 @@ func (w *World) holders(id txn, st *api.ClusterStatus) int {
 	return n
 }
 
-// published looks at the number of replicas that are said to hold each acknowledged commit.
+// published checks the status's count of the replicas that hold each acknowledged commit.
 //
-// I2: it is raised only when they do.
+// I2: the count is raised only when that many hold them.
 func (w *World) published(a, b *api.ClusterStatus) {
 	if b.Acknowledgements() <= a.Acknowledgements() {
 		return
@@ -152,20 +153,20 @@ func (w *World) published(a, b *api.ClusterStatus) {
 	}
 }
 
-// logged is a transaction that a server wrote to its binary log.
+// logged records a transaction that a server wrote to its binary log.
 func (w *World) logged(n int, id txn) {
 	if w.api.cluster.c.Status.CurrentPrimary == name(n) {
 		w.led.lineage.add(id)
 	}
 }
 
-// clusterWritten looks at each write of the Cluster's status.
+// clusterWritten checks each write of the Cluster's status.
 //
-// I3: the generation grows by one with each promotion and never otherwise, and a promotion is what a transition in
-// the status asks for.
-// F1: no fenced instance takes the role.
-// I2: a promoted instance holds everything that was acknowledged.
-// I4: a promoted instance holds nothing that the primary before it did not have, unless it made that itself just now.
+//   - I3: the generation increases by one with each promotion, and never otherwise. Each promotion matches a transition
+//     in the status.
+//   - F1: no fenced instance is promoted.
+//   - I2: a promoted instance holds every acknowledged transaction.
+//   - I4: a promoted instance holds no transaction that the previous primary lacked, unless it has only just created it.
 func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	a, b := &before.Status, &after.Status
 	if t := b.PrimaryTransition; t != nil && (a.PrimaryTransition == nil || a.PrimaryTransition.Attempt != t.Attempt) {
@@ -211,9 +212,9 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	w.led.lineage = held
 }
 
-// removed looks at who belongs to the Cluster no more.
+// removed checks the removal of an instance from the Cluster.
 //
-// I2: what was acknowledged is held by as many of the replicas that are left as acknowledge a commit.
+// I2: as many of the remaining replicas hold each acknowledged transaction as must acknowledge a commit.
 func (w *World) removed(a, b *api.ClusterStatus) {
 	if len(b.InstanceNames) >= len(a.InstanceNames) {
 		return
@@ -243,9 +244,9 @@ func (e *execution) checkAction(a core.Action) {
 	}
 }
 
-// opened is a server that is opened for writes.
+// opened checks a server that is made writable.
 //
-// I2, for one that resumes: it holds everything that was acknowledged.
+// I2, for a primary that resumes: it holds every acknowledged transaction.
 func (w *World) opened(n int) {
 	w.say(name(n), "is opened for writes")
 	st := &w.api.cluster.c.Status
@@ -258,9 +259,10 @@ func (w *World) opened(n int) {
 	}
 }
 
-// attachedTo is a replica that has connected to its source.
+// attachedTo checks a replica that has connected to its source.
 //
-// I4: what is attached to the current primary holds nothing that it never had, unless it made that itself since it was.
+// I4: a replica of the current primary holds no transaction that the primary never had, unless the replica created it
+// after it was attached.
 func (w *World) attachedTo(s *server) {
 	source := s.upstream
 	w.say(name(s.n), "replicates from %s", name(s.source))
@@ -274,11 +276,11 @@ func (w *World) attachedTo(s *server) {
 	}
 }
 
-// podWritten looks at each write of a Pod.
+// podWritten checks each write of a Pod.
 //
-// I5: the primary's label is given to nobody but the current primary that has opened in this generation, and
-// no two Pods carry it. A request that arrives late may give it to the primary of an earlier generation, as long as no
-// later one carries it.
+// I5: only the current primary gets the primary label, and only after it was made writable in this generation. No two
+// Pods have the label. A late request may still label the primary of an earlier generation, as long as no later primary
+// has the label.
 func (w *World) podWritten(n int, before, after *podObject) {
 	if after == nil || before != nil && before.uid == after.uid && before.role == after.role {
 		return

@@ -11,25 +11,25 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// keeper carries out what the shipped rules of the lease say for one manager.
+// leaseHolder runs the shipped lease rules for one manager.
 type keeper struct {
 	m     *manager
 	state lease.State
 	seen  *leaseObject
 	timer int
 
-	// gate lets one call through at a time that writes.
+	// gate allows one write request at a time.
 	gate
 	asking bool
-	// peers are those who were last to vouch.
+	// peers are the instances that last confirmed the lease.
 	peers []string
-	// fence counts the fences, so that a later one ends the tries of an earlier.
+	// fence counts the fences, so that a later one cancels the retries of an earlier one.
 	fence int
 }
 
 func (k *keeper) w() *World { return k.m.w }
 
-// saw takes a version of the Lease unless a newer one is known.
+// saw records a version of the Lease, unless a newer one is known.
 func (k *keeper) saw(l *leaseObject) {
 	if k.seen != nil && l.version <= k.seen.version {
 		return
@@ -61,7 +61,7 @@ func (k *keeper) facts() role.LeaseFacts {
 	}
 }
 
-// tick does what is due and comes again when something else is.
+// tick does what is due now, and schedules itself for the next deadline.
 func (k *keeper) tick() {
 	now := k.m.now()
 	d := k.state.Due(now)
@@ -93,13 +93,13 @@ func (k *keeper) tick() {
 	})
 }
 
-// arm tells the watchdog until when the server may run.
+// arm gives the watchdog the deadline until which the server may run.
 func (k *keeper) arm() {
 	by, due := k.state.KillBy()
 	k.m.pod.arm(by, due)
 }
 
-// write changes the Lease as last seen with one conditional update; seen is then what the answer says.
+// write changes the last seen Lease with one conditional update. After a conflict, seen is the current version.
 func (k *keeper) write(change func(*leaseObject), done func(stored *leaseObject, conflict, answered bool)) {
 	w, m := k.w(), k.m
 	next := *k.seen
@@ -118,7 +118,7 @@ func (k *keeper) write(change func(*leaseObject), done func(stored *leaseObject,
 		return true
 	}, func(ok bool) {
 		if !ok {
-			// What was stored is not known here.
+			// Without a response, the manager does not know what was stored.
 			stored = nil
 		} else if conflict {
 			k.saw(present)
@@ -127,7 +127,8 @@ func (k *keeper) write(change func(*leaseObject), done func(stored *leaseObject,
 	})
 }
 
-// recordReassert notes on the Lease that a server is opened again that somebody else closed.
+// recordReassert records on the Lease that the manager makes its server writable again after something else made it
+// read-only.
 func (k *keeper) recordReassert(done func(bool)) {
 	k.enter(func() {
 		k.write(func(l *leaseObject) { l.reasserted = k.w().date(k.m.p) }, func(stored *leaseObject, _, _ bool) {
@@ -146,7 +147,7 @@ func (k *keeper) leave() {
 	}
 }
 
-// took takes the answer to an own update.
+// took handles the response to the manager's own update.
 func (k *keeper) took(l *leaseObject, change func(lease.State) lease.State) {
 	if l.version < k.seen.version && l.holder != k.seen.holder {
 		return
@@ -181,7 +182,7 @@ func (k *keeper) acquire(done func(bool)) {
 	})
 }
 
-// keeps tells that the lease is not to be renewed.
+// keeps reports whether the lease is held without renewals.
 func (k *keeper) keeps() bool {
 	c := k.m.cluster
 	return c != nil && !c.c.LeaseEnabled() && len(c.c.Status.InstanceNames) == 1
@@ -189,7 +190,7 @@ func (k *keeper) keeps() bool {
 
 func (k *keeper) identity() string { return k.m.pod.holder() }
 
-// holder is as whom a Pod holds the lease.
+// holder returns the identity under which a Pod holds the lease.
 func (i *instance) holder() string {
 	if i.w.rules.HoldByName {
 		return api.LeaseHolder(name(i.n), "")
@@ -231,7 +232,7 @@ func (k *keeper) tryRelease(executed *gtid.Set, attempt string, done func(bool))
 	})
 }
 
-// renew is one renewal, with a second try at once after a conflict.
+// renew renews the lease, and retries once immediately after a conflict.
 func (k *keeper) renew() {
 	k.enter(func() { k.tryRenew(0) })
 }
@@ -266,7 +267,7 @@ func (k *keeper) tryRenew(try int) {
 	})
 }
 
-// asked is from when on a confirmation counts.
+// asked returns the time from which a confirmation counts.
 func (k *keeper) asked(started time.Duration) time.Duration {
 	if k.w().rules.CountFromAnswer {
 		return k.m.now()
@@ -274,7 +275,7 @@ func (k *keeper) asked(started time.Duration) time.Duration {
 	return started
 }
 
-// begin starts a fence: tries until the server is read-only or gone, or is killed.
+// begin starts a fence, which retries until the server is read-only, has exited or is killed.
 func (k *keeper) begin(why string) {
 	k.m.say("fences its server: %s", why)
 	k.state = k.state.FenceBegun(k.m.now())

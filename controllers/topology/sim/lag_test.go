@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// The switchover to a slow replica waits, and every kind of fault meets that wait on the primary, the target and the
+// A switchover to a slow replica waits. During that wait, every kind of fault strikes the primary, the target and the
 // other replica.
 func TestFaultsDuringTheWaitOfASwitchoverViolateNothing(t *testing.T) {
 	runs, waited := 0, 0

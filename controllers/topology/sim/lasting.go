@@ -7,26 +7,27 @@ import (
 	"time"
 )
 
-// ForGood is the length of a fault that is never repaired.
+// ForGood is the duration of a fault that is never repaired.
 const ForGood = time.Duration(math.MaxInt64)
 
-// nodeSilent is after how long the Pods of a machine that says nothing are marked not Ready.
+// nodeTimeout is how long a node must be unreachable before its Pods are marked not Ready.
 const nodeSilent = 40 * time.Second
 
-// shown is how much later than that it has been seen by everybody.
+// propagation is how much longer it takes until every process has seen that.
 const shown = 10 * time.Second
 
-// lastingCuts are those of which one may last while clients are served: between an instance and one of the two that are no
-// instances.
+// lastingCuts are the partitions of which one may be permanent while clients are still served: between an instance and
+// the operator or the API server.
 var lastingCuts = []FaultKind{CutAPI, CutFromAPI, CutOperator, CutFromOperator, IsolatePod, HidePod}
 
-// lasting is all of which one may last. Who refuses the role, or is on a cordoned node, is well otherwise.
+// lasting are all faults of which one may be permanent. An instance that refuses promotion, or is on a cordoned node,
+// is otherwise healthy.
 var lasting = append(slices.Clone(lastingCuts), LoseWatchdog, LosePlugins, CordonNode)
 
-// Lasting is the plan that belongs to a seed with one fault that is never repaired, while clients can be served all the same.
+// Lasting returns a seed's plan with one fault that is never repaired, but still allows clients to be served.
 func Lasting(seed uint64, rules *Rules) Plan {
 	p := Random(seed, rules)
-	r := rand.New(rand.NewPCG(seed, 3)) // #nosec G404 -- chance is to be repeatable
+	r := rand.New(rand.NewPCG(seed, 3)) // #nosec G404 -- runs must be repeatable
 	cut := Fault{Kind: lasting[r.IntN(len(lasting))], A: r.IntN(p.Config.Instances), At: p.Faults[0].At, For: ForGood}
 	if r.IntN(2) == 0 {
 		cut.A = 0
@@ -36,7 +37,7 @@ func Lasting(seed uint64, rules *Rules) Plan {
 	return p
 }
 
-// lasts is for how long a fault keeps everything from being repaired.
+// lasts returns how long a fault delays the final repair.
 func (f Fault) lasts() time.Duration {
 	switch {
 	case f.For != ForGood:
@@ -47,22 +48,22 @@ func (f Fault) lasts() time.Duration {
 	return 0
 }
 
-// cutFromAPI tells that an instance does not hear the API server.
+// cutFromAPI reports whether an instance is partitioned from the API server.
 func (w *World) cutFromAPI(n int) bool { return !w.net.both(n, w.net.api) }
 
-// cutOff tells that an instance does not reach the operator or the API server, so that it cannot be promoted.
+// cutOff reports whether an instance is partitioned from the operator or the API server, and so cannot be promoted.
 func (w *World) cutOff(n int) bool { return w.cutFromAPI(n) || !w.net.both(n, w.net.operator) }
 
-// unreadable tells that an instance is cut off from the operator, or from the API server and what it last heard there keeps its
-// server from running.
+// unreadable reports whether the operator cannot read an instance's server. Either the instance is partitioned from the
+// operator, or it is partitioned from the API server and its cached Cluster keeps the server stopped.
 func (w *World) unreadable(n int) bool {
 	s := w.inst[n].srv
 	return !w.net.both(n, w.net.operator) || w.cutFromAPI(n) && (!s.p.alive || !s.ready)
 }
 
-// keptBack is what primaries had of that which instances hold that are cut off, refuse the role or have diverged. They answer their
-// peers, so that nobody who lacks some of it takes the role, and may not be promoted themselves. What is their own is marked only
-// where the operator reads them.
+// keptBack returns the primaries' transactions that are held by instances that cannot be promoted: those that are
+// partitioned, refuse promotion or have diverged. They still answer their peers, so no instance that lacks one of these
+// transactions is promoted. Their errant transactions count too, unless the operator has read and marked them.
 func (w *World) keptBack() content {
 	var all content
 	for n, i := range w.inst {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A Cluster with one cut has a primary that clients reach, however long the cut lasts.
+// A Cluster with one partition has a primary that clients reach, however long the partition lasts.
 func TestACutThatLastsLeavesAPrimaryThatClientsReach(t *testing.T) {
 	sets := &Sets{}
 	n := 0
@@ -26,14 +26,14 @@ func TestACutThatLastsLeavesAPrimaryThatClientsReach(t *testing.T) {
 	t.Logf("%d schedules", n)
 }
 
-// Where nobody could do better, or nobody can decide, the primary keeps its role through it all.
+// The primary keeps its role while no other instance would do better, or the operator cannot decide.
 func TestNobodyIsPromotedWhileTheAPIServerIsAwayForTheOperatorToo(t *testing.T) {
 	const long = 2 * time.Minute
 	for name, faults := range map[string][]Fault{
 		"for everybody":                          {{Kind: APIOutage, At: 2 * time.Second, For: long}},
 		"for the operator and the primary alone": {{Kind: CutAPI, At: 2 * time.Second, For: long}, {Kind: CutOperatorAPI, At: 2 * time.Second, For: long}},
 	} {
-		// The last does nothing, and keeps the others from being repaired.
+		// The last fault has no effect, and only delays the repair of the others.
 		p := Plan{Config: Config{Instances: 3, SemiSync: 1}, Faults: append(faults, Fault{Kind: CancelAsked, At: long})}
 		for p.Seed = range 10 {
 			if r := Run(p, &Sets{}, nil); r.Violation != nil || r.Promotions != 0 {

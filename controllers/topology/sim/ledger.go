@@ -6,33 +6,35 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
-// ledger is what clients did and were told.
+// ledger records the clients' writes and their results.
 type ledger struct {
 	initial []entry
 	next    int
-	// acked is what clients were told is stored, lastAck when they were told last.
+	// acked are the acknowledged commits, and lastAck is the time of the latest.
 	acked   content
 	lastAck time.Duration
-	// alone is what they were told of though no replica had acknowledged it, told when. It is in acked, too, once it was to be in
-	// the status: the operator could read the primary and write without a break since watched.
+	// alone are the commits that returned success without a replica's acknowledgement, and told has their times. Such a
+	// commit joins acked once the status should record it. watched is the time since which the operator has been able
+	// to read the primary and write the status without interruption.
 	alone   content
 	told    [maxTxns]time.Duration
 	watched time.Duration
 	// forgotten is what node crashes dropped from relay logs.
 	forgotten content
-	// lineage is what the current primary had when it was promoted and everything that it had since.
+	// lineage is what the current primary held at its promotion, and everything that it has logged since.
 	lineage content
-	// openedIn is the generation in which each instance last opened for writes.
+	// openedIn is the generation in which each instance was last made writable.
 	openedIn [MaxInstances]int64
-	// readable is when the operator could last have read each instance's server, given up who was not to be waited for when
-	// the present transition was decided.
+	// readable is the last time at which the operator could have read each instance's server. givenUp marks the
+	// instances that the operator did not have to wait for when it decided the current transition.
 	readable [MaxInstances]time.Duration
 	givenUp  [MaxInstances]bool
-	// strays is when each transaction was written that a replica made by itself; zero for all others. looked is when an operator
-	// began to look for the status that it wrote last, decided when for the present transition.
+	// strays has the time of each errant transaction that a replica created, and zero for all other transactions.
+	// looked is when the operator began the observation for its last status write, and decided is that time for the
+	// current transition.
 	strays          [maxTxns]time.Duration
 	looked, decided time.Duration
-	// writtenRisk is the risk of the decision that an operator wrote last, risk that of the present transition.
+	// writtenRisk is the risk of the operator's last committed decision, and risk that of the current transition.
 	writtenRisk, risk core.Risk
 }
 
@@ -48,19 +50,20 @@ func (l *ledger) init(*World) {
 	l.lastAck = -1
 }
 
-// start is what everybody has at the start.
+// start returns the transactions that every instance has at the start.
 func (l *ledger) start() numbers { return numbers{3} }
 
-// fresh is a transaction that never was; false when there is none left.
+// fresh returns a new transaction; false if none is left.
 func (l *ledger) fresh() (txn, bool) {
-	if l.next >= maxTxns-1 { // the numbers of a server begin with 1
+	if l.next >= maxTxns-1 { // a server's sequence numbers start at 1
 		return 0, false
 	}
 	l.next++
 	return txn(l.next - 1), true
 }
 
-// unseen are transactions that a replica made by itself, after this moment or so shortly before that nobody could know of them.
+// unseen returns the errant transactions that were created after this time, or too shortly before it for the operator
+// to know.
 func (l *ledger) unseen(since time.Duration) content {
 	var c content
 	for id, at := range l.strays {
@@ -74,7 +77,7 @@ func (l *ledger) unseen(since time.Duration) content {
 // seenWithin is how long it may take until the operator knows of a transaction.
 const seenWithin = 3 * time.Second
 
-// client tries to write to every instance, and again in a while.
+// client tries to write to every instance, and repeats that after a random delay.
 func (w *World) client() {
 	for _, i := range w.all {
 		if i.srv.accepting() && !i.srv.offline && !w.waking(i.n) {
@@ -88,5 +91,5 @@ func (w *World) client() {
 	w.after(nil, w.between(50*time.Millisecond, 1500*time.Millisecond), w.client)
 }
 
-// waking tells that a machine has just gone on after a pause: the watchdog acts before anything else.
+// waking reports whether a machine has just resumed from a pause. Its watchdog then acts before anything else.
 func (w *World) waking(n int) bool { return w.t < w.nodes[n].awake+5*time.Millisecond }

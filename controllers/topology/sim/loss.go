@@ -8,9 +8,9 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
-// strikeOut takes out of the ledger what may be missing from an instance that was promoted, and the election said so.
+// strikeOut removes from the ledger what a promoted instance may lack because the election reported the possible loss.
 func (w *World) strikeOut(st *api.ClusterStatus, before int, held *content) {
-	// What the primary answered alone in its last seconds, nobody can have known of.
+	// The operator cannot have known of the primary's unacknowledged commits of the last few seconds.
 	late := w.led.alone.minus(&w.led.acked)
 	late = late.minus(held)
 	w.led.alone = w.led.alone.minus(&late)
@@ -34,12 +34,12 @@ func (w *World) reportedRisk(st *api.ClusterStatus) core.Risk {
 	return w.led.risk
 }
 
-// expectedFor is for how long those are to be waited for who were lost with the primary: a little less than what is
-// documented, since clocks differ.
+// expectedFor is how long an election must wait for instances that failed together with the primary. It is slightly
+// less than documented, because clock rates differ.
 const expectedFor = 40 * time.Second
 
-// away are the instances that need not be waited for: they have not been there for long, or will not come by themselves; all of
-// them once the election has waited.
+// away returns the instances that an election need not wait for: those that have been unreachable for long or will not
+// return by themselves, and all of them once the election has waited long enough.
 func (w *World) away(st *api.ClusterStatus) (all [MaxInstances]bool) {
 	e := st.LastElection
 	late := e != nil && e.WaitingSince != nil && w.date(w.op.p).Sub(e.WaitingSince.Time) >= expectedFor
@@ -49,8 +49,9 @@ func (w *World) away(st *api.ClusterStatus) (all [MaxInstances]bool) {
 	return all
 }
 
-// forgiven is what was acknowledged and may be missing from the next primary: nobody but the primary before it holds it, and
-// those that were rightly given up. If a replica lost it in a node crash, the primary must have been given up as well.
+// forgiven returns the acknowledged transactions that the next primary may lack: only the previous primary and
+// instances that were rightly given up hold them. If a replica lost one in a node crash, the primary must have been
+// given up as well.
 func (w *World) forgiven(before int, held *content) content {
 	lost := w.led.acked.minus(held)
 	for n, i := range w.inst {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// What is alive is small, and what is thrown away is much.
+// The live heap is small and the allocation rate is high.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(800)
 	os.Exit(m.Run())

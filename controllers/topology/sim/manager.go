@@ -11,28 +11,28 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// manager is an instance's manager: its view of the Cluster, its role loop, its part in the lease.
+// manager is an instance manager: its view of the Cluster, its role loop and its lease holder.
 type manager struct {
 	w   *World
 	n   int
 	pod *instance
 	p   *proc
-	// stale tells that its watches stand still.
+	// stale is true while its watches are stalled.
 	stale bool
 
 	cluster *stored
 	gotAt   time.Duration
-	// waitsFrom is when it learnt that commits are to wait, by the clock of the world.
+	// waitsFrom is the world time at which it learned that commits must wait for acknowledgements.
 	waitsFrom time.Duration
-	// startedAt is when this life began.
+	// startedAt is when this process started.
 	startedAt time.Duration
 	keeper    keeper
 
-	// restarts is the pause before the server is started the next time, up that a start is under way.
+	// backoff is the delay before the next restart of the server.
 	backoff time.Duration
 
 	busy, again bool
-	// step lets one step through at a time; stepping tells that the role loop is at one.
+	// step allows one step at a time. stepping is true while the role loop runs one.
 	step      gate
 	stepping  bool
 	steps     int
@@ -51,31 +51,33 @@ type manager struct {
 
 	closing  closing
 	stopping bool
-	// waiting tells that another manager holds the volume, so that no server is started yet.
+	// waiting is true while another manager has the volume locked, so that no server is started yet.
 	waiting bool
-	// held tells that the server is kept stopped. From silentAt on it has answered nothing, from unclosedAt on it has not
-	// become read-only for a fence, and from steppedAt on only itself has still to go for one; negative while not so.
+	// held is true while the server is kept stopped. silentAt is when it stopped responding, and unclosedAt when it
+	// should have become read-only for a fence. steppedAt is the time since which a fence has waited only to stop the
+	// server. Each time is negative while its condition is false.
 	held                            bool
 	silentAt, unclosedAt, steppedAt time.Duration
-	// killedAt is since when a server that was killed has not ended.
+	// killedAt is the time since which a killed server has not exited.
 	killedAt time.Duration
-	// leavingAt is since when it has known that it is being removed, waitsAt since when commits have waited and none has ended that,
-	// ended how many had by then.
+	// leavingAt is when it learned that it is being removed. waitsAt is the time since which commits have waited
+	// without any completing, and ended is how many had completed by then.
 	leavingAt, waitsAt time.Duration
 	ended              uint64
-	// let is when it last let commits go whose time was over, letFor in which generation.
+	// let is when it last released commits whose acknowledgements had timed out, and letFor is the generation of that.
 	let    time.Duration
 	letFor int64
 
 	stepDownDue bool
-	// attempt is the change of primary that is under way, known since attemptAt.
+	// attempt identifies the current change of primary, which it has known of since attemptAt.
 	attempt   string
 	attemptAt time.Duration
 
 	decision role.Decision
 	sequence uint64
 	told     outline
-	// stalled is what is told of commits that wait in vain; watching tells that it is looked after.
+	// stalled is the reported state of commits that get no acknowledgement. watching is true while a check of that is
+	// scheduled.
 	stalled, watching bool
 	noticing          bool
 	telling           bool
@@ -87,7 +89,7 @@ type manager struct {
 	tuningFlush bool
 }
 
-// moment is what one decision is made from.
+// moment is the input of one decision.
 type moment struct {
 	cluster *stored
 	facts   role.Facts
@@ -96,7 +98,7 @@ type moment struct {
 	reported *protocol.MySQL
 }
 
-// boot begins a new life of the manager.
+// boot starts a new manager process.
 func (m *manager) boot() {
 	p, w := m.p, m.w
 	*m = manager{w: w, n: m.n, pod: m.pod, p: p, stale: m.stale, startedAt: m.now(), backoff: pace.FirstRestart, silentAt: -1, unclosedAt: -1, steppedAt: -1, killedAt: -1, leavingAt: -1, waitsAt: -1}
@@ -113,7 +115,7 @@ func (m *manager) now() time.Duration { return m.w.now(m.p) }
 
 func (m *manager) say(format string, args ...any) { m.w.say(m.me(), format, args...) }
 
-// list reads the Cluster and the Lease anew, as a watch that begins does.
+// list reloads the Cluster and the Lease, as a new watch does.
 func (m *manager) list() {
 	if !m.w.net.both(m.n, m.w.net.api) || m.stale || m.p.barred {
 		return
@@ -122,7 +124,7 @@ func (m *manager) list() {
 	m.sawLease(m.w.api.lease)
 }
 
-// sawCluster takes a version of the Cluster unless a newer one is known.
+// sawCluster records a version of the Cluster, unless a newer one is known.
 func (m *manager) sawCluster(c *stored) {
 	if m.cluster != nil && c.version <= m.cluster.version {
 		return
@@ -138,7 +140,7 @@ func (m *manager) sawCluster(c *stored) {
 
 func (m *manager) sawLease(l *leaseObject) { m.keeper.saw(l) }
 
-// wake makes the role loop look.
+// wake starts a turn of the role loop.
 func (m *manager) wake() {
 	if m.busy {
 		m.again = true
@@ -178,7 +180,7 @@ func (m *manager) observe() {
 	})
 }
 
-// read asks the server for its facts; nil when it does not answer in time.
+// read queries the server's facts; nil if it does not respond in time.
 func (m *manager) read(timeout time.Duration, then func(*protocol.MySQL)) {
 	s := m.srv()
 	if !s.p.alive || !s.ready {
@@ -245,7 +247,7 @@ func (m *manager) moment(facts *protocol.MySQL) moment {
 	return mo
 }
 
-// known is for how long this manager has known of a change of primary.
+// known returns how long this manager has known of a change of primary.
 func (m *manager) known(t *role.Transition) time.Duration {
 	switch {
 	case t == nil:
@@ -257,7 +259,7 @@ func (m *manager) known(t *role.Transition) time.Duration {
 	return m.now() - m.attemptAt
 }
 
-// lasts keeps from when on something is so, and returns for how long it has been.
+// lasts tracks in *at when a condition became true, and returns how long it has been true.
 func lasts(at *time.Duration, so bool, now time.Duration) time.Duration {
 	if !so {
 		*at = -1
@@ -269,7 +271,7 @@ func lasts(at *time.Duration, so bool, now time.Duration) time.Duration {
 	return now - *at
 }
 
-// answers is what the peers last said, unless that is too old.
+// answers returns the peers' last answers, unless they are too old.
 func (m *manager) answers() *role.Peers {
 	if m.peers == nil || m.now()-m.asked > pace.AnswersLast {
 		m.peers = nil
@@ -279,7 +281,7 @@ func (m *manager) answers() *role.Peers {
 	return &role.Peers{SinceLease: holding && m.asked >= acquired, Answers: m.peers.Answers, Silent: m.peers.Silent}
 }
 
-// intentOf is what a Cluster means to this instance.
+// intentOf returns what a Cluster requires of this instance.
 func (m *manager) intentOf(c *stored) role.Intent {
 	if c == nil {
 		return role.Intent{}
@@ -300,7 +302,7 @@ func (m *manager) intentOf(c *stored) role.Intent {
 	return i
 }
 
-// decide asks for the step; peers and the API server are asked without reading the own facts again.
+// decide computes the next step. It queries the peers and the API server without reading the server's facts again.
 func (m *manager) decide(mo *moment, round int) {
 	if round >= 4 {
 		m.failed()
@@ -333,7 +335,7 @@ func (m *manager) decide(mo *moment, round int) {
 	}
 }
 
-// idle ends a turn in which nothing was to be done.
+// idle ends a turn that had no step to run.
 func (m *manager) idle(d role.Decision) {
 	now := m.now()
 	m.peers, m.repeat = nil, 0
@@ -368,7 +370,7 @@ func (m *manager) failed() {
 	m.rest(m.repeat)
 }
 
-// staleState ends a turn whose step was decided from what is not so any more.
+// staleState ends a turn whose step was decided from outdated facts.
 func (m *manager) staleState() {
 	m.stepped()
 	m.peers, m.repeat = nil, 0

@@ -6,33 +6,33 @@ import (
 	"time"
 )
 
-// Mutant is the rules with one guard removed. Where two guards stand one behind the other, so that no harm
-// comes of the loss of either, both are removed; or one is, and a contract shows that.
+// Mutant is the rules with one guard removed. If a second guard would prevent the harm, the mutant removes both, or a
+// contract detects the loss of the first.
 type Mutant struct {
 	// Name is the guard that is missing.
 	Name string
-	// Kinds are the faults that lead to it fastest; nil for all.
+	// Kinds are the faults that expose the mutant fastest; nil for all.
 	Kinds []FaultKind
-	// from is a schedule shortly before the first that finds it, where that takes many.
+	// from is a seed shortly before the first that finds the mutant, if that takes many schedules.
 	from uint64
-	// scene are the faults of every plan instead, config its Cluster: with three instances and one acknowledgement where it does
-	// not say otherwise.
+	// scene, if set, replaces the random faults of every plan. config is then its Cluster, by default with three
+	// instances and one acknowledgement.
 	scene  []Fault
 	config Config
-	// contract is the one that shows it, where another guard keeps the harm off; empty where an invariant has to.
+	// contract is the contract that detects the mutant if another guard prevents the harm; empty if an invariant must.
 	contract string
 	// change removes the guard.
 	change func(*Rules)
 }
 
-// Rules are the shipped rules without the guard.
+// Rules returns the shipped rules without the guard.
 func (m Mutant) Rules() *Rules {
 	r := Shipped()
 	m.change(r)
 	return r
 }
 
-// FindMutant finds one by name.
+// FindMutant returns the mutant with this name.
 func FindMutant(name string) (Mutant, bool) {
 	for _, m := range Mutants {
 		if m.Name == name {
@@ -42,7 +42,7 @@ func FindMutant(name string) (Mutant, bool) {
 	return Mutant{}, false
 }
 
-// Mutants is all of them.
+// Mutants lists all mutants.
 var Mutants = slices.Concat(sharedMutants, mariadbMutants, flushMutants, rolloutMutants)
 
 var sharedMutants = []Mutant{
@@ -125,7 +125,7 @@ var sharedMutants = []Mutant{
 	}},
 }
 
-// Plan is the plan of a seed that looks for this mutant.
+// Plan returns a seed's plan for finding this mutant.
 func (m Mutant) Plan(seed uint64) Plan {
 	if m.scene != nil {
 		c := m.config

@@ -5,7 +5,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// Guards of the instances' decisions.
+// These mutations remove guards from the instances' decisions.
 
 func trustAlone(r *Rules) {
 	r.Role = func(f role.Facts, i role.Intent) role.Decision {
@@ -21,7 +21,7 @@ func waitOn(r *Rules) {
 	}
 }
 
-// withPeers changes what an instance hears of the others.
+// withPeers changes the answers that an instance gets from its peers.
 func withPeers(f role.Facts, change func(*role.Peer)) role.Facts {
 	if f.Peers == nil {
 		return f
@@ -115,7 +115,7 @@ func forgetPromotion(r *Rules) {
 	}
 }
 
-// ignoreHandoff takes it that the old primary had what this instance holds.
+// ignoreHandoff assumes that the old primary had exactly what this instance holds.
 func ignoreHandoff(r *Rules) {
 	r.Role = func(f role.Facts, i role.Intent) role.Decision {
 		if f.MySQL != nil && f.Lease.Handoff != nil {

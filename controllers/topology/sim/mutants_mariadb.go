@@ -32,7 +32,7 @@ func alwaysTruncate(r *Rules) {
 	}
 }
 
-// soleAckerLosesRelayLog is a replica that alone has acknowledged the last commits, and loses them unapplied as the
+// In soleAckerLosesRelayLog, only one replica has acknowledged the last commits. It loses them, unapplied, as the
 // primary is lost.
 var soleAckerLosesRelayLog = []Fault{
 	{Kind: CutInstances, A: 0, B: 2, At: time.Second, For: 20 * time.Second},
@@ -41,12 +41,12 @@ var soleAckerLosesRelayLog = []Fault{
 	{Kind: LoseMachine, A: 0, At: 6001 * time.Millisecond},
 }
 
-// crashedWithoutSuccessor is a primary that crashes and resumes, because the replicas with its last commits are lost.
+// In crashedWithoutSuccessor, the primary crashes and resumes, because the replicas with its last commits are down.
 var crashedWithoutSuccessor = []Fault{
 	{Kind: CrashMachine, A: 1, At: 6 * time.Second, For: 30 * time.Second},
 	{Kind: CrashMachine, A: 2, At: 6 * time.Second, For: 30 * time.Second},
 	{Kind: KillServer, A: 0, At: 6001 * time.Millisecond},
 }
 
-// isolatedWhileCommitting is a primary that fences itself while commits wait for replicas that it does not reach.
+// In isolatedWhileCommitting, the primary fences itself while commits wait for unreachable replicas.
 var isolatedWhileCommitting = []Fault{{Kind: Isolate, A: 0, At: 2 * time.Second, For: 40 * time.Second}}

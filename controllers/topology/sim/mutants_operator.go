@@ -13,11 +13,12 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// Guards of the operator's decisions, and with some of them what stands behind them in the instances.
+// These mutations remove guards from the operator's decisions. Some also remove the instances' guard against the same
+// harm.
 
-// withReports changes what the operator hears of every manager.
+// withReports changes every report that the operator sees.
 func withReports(s snapshot.Snapshot, change func(*protocol.Report)) snapshot.Snapshot {
-	s.Instances = slices.Clone(s.Instances) // the contracts go by what it was told
+	s.Instances = slices.Clone(s.Instances) // the contracts check against the original
 	for n := range s.Instances {
 		if i := &s.Instances[n]; i.Report != nil {
 			report := *i.Report
@@ -28,7 +29,7 @@ func withReports(s snapshot.Snapshot, change func(*protocol.Report)) snapshot.Sn
 	return s
 }
 
-// freeNext takes any manager of a Pod for the one that has ended.
+// freeNext mistakes any manager of a Pod for the one that has exited.
 func freeNext(r *Rules) {
 	r.FreeNext = true
 	r.Core = func(s snapshot.Snapshot) core.Decision {
@@ -48,14 +49,14 @@ func forgetWords(r *Rules) {
 	}
 }
 
-// forgetUnasked takes it that the primary knows everybody.
+// forgetUnasked assumes that the primary knows all of its peers.
 func forgetUnasked(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		return core.Decide(withReports(s, func(r *protocol.Report) { r.Lease.Peers = nil }))
 	}
 }
 
-// forgetKnown writes down nothing of whom the primary asks.
+// forgetKnown does not record in the status which peers the primary queries.
 func forgetKnown(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
@@ -64,7 +65,7 @@ func forgetKnown(r *Rules) {
 	}
 }
 
-// justDecided takes each change of primary as decided this very moment, so that nobody is late with anything.
+// justDecided treats every transition as just started, so that no instance is ever late.
 func justDecided(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		was := s.Cluster.Status.PrimaryTransition
@@ -81,7 +82,7 @@ func justDecided(r *Rules) {
 	}
 }
 
-// electAgain elects whoever has just refused.
+// electAgain elects the instance that has just refused the promotion.
 func electAgain(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
@@ -110,7 +111,7 @@ func uncordon(r *Rules) {
 	}
 }
 
-// neverRecall writes no change of primary that names nobody.
+// neverRecall writes no transition without a target.
 func neverRecall(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
@@ -121,7 +122,7 @@ func neverRecall(r *Rules) {
 	}
 }
 
-// withMySQL changes what the operator reads of every server.
+// withMySQL changes the facts that the operator sees of every server.
 func withMySQL(s snapshot.Snapshot, change func(*protocol.MySQL)) snapshot.Snapshot {
 	return withReports(s, func(r *protocol.Report) {
 		if r.MySQL != nil {
@@ -183,7 +184,7 @@ func labelFirst(r *Rules) {
 	}
 }
 
-// leaveAtOnce takes the newest replica out as soon as there are too many.
+// leaveAtOnce removes the newest replica as soon as there are too many instances.
 func leaveAtOnce(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
@@ -200,7 +201,7 @@ func leaveAtOnce(r *Rules) {
 	}
 }
 
-// ignoreDiverged takes it that who has diverged holds nothing but what is its own.
+// ignoreDiverged assumes that a diverged instance holds only its errant transactions.
 func ignoreDiverged(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		d := core.Decide(s)
@@ -226,7 +227,7 @@ func ignoreDiverged(r *Rules) {
 	}
 }
 
-// forgetSource makes nobody know whom it has received from.
+// forgetSource hides from the operator which source each replica has received from.
 func forgetSource(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		return core.Decide(withMySQL(s, func(m *protocol.MySQL) {
@@ -238,7 +239,7 @@ func forgetSource(r *Rules) {
 	}
 }
 
-// publishAtOnce takes it that all replicas hold everything as soon as the primary waits for more of them.
+// publishAtOnce assumes that all replicas hold every commit as soon as the primary waits for more of them.
 func publishAtOnce(r *Rules) {
 	r.Acks = func(f semisync.Facts) semisync.Decision {
 		d := semisync.Decide(f)
@@ -249,11 +250,11 @@ func publishAtOnce(r *Rules) {
 	}
 }
 
-// raiseUnannounced keeps to itself that a higher number is going to be published.
+// raiseUnannounced does not announce in the status that a higher count will be published.
 func raiseUnannounced(r *Rules) {
 	r.Acks = func(f semisync.Facts) semisync.Decision {
 		c := *f.Cluster
-		c.ResourceVersion, f.Cluster = "", &c // it is always the same raise
+		c.ResourceVersion, f.Cluster = "", &c // every raise looks like the same one
 		d := takenAsGranted(f)
 		if d.Status != nil {
 			d.Status.Raise = nil
@@ -264,7 +265,7 @@ func raiseUnannounced(r *Rules) {
 
 func raiseUngranted(r *Rules) { r.Acks = takenAsGranted }
 
-// takenAsGranted asks nothing of a primary that waits for the announced number already.
+// takenAsGranted sends no request to a primary that already waits for the announced count.
 func takenAsGranted(f semisync.Facts) semisync.Decision {
 	d := semisync.Decide(f)
 	if d.Settings == nil || d.Status.Raise == nil {
@@ -295,12 +296,12 @@ func ignoreLapse(r *Rules) {
 	withLapse(r, func(api.SemiSyncLapse) *api.SemiSyncLapse { return nil })
 }
 
-// trustOutsiders elects as if replicas had acknowledged in their place.
+// trustOutsiders elects as if the acknowledgements of external replicas had come from the Cluster's own.
 func trustOutsiders(r *Rules) {
 	withLapse(r, func(l api.SemiSyncLapse) *api.SemiSyncLapse { l.Outsiders = false; return &l })
 }
 
-// withLapse changes what elections find on record.
+// withLapse changes the semi-sync lapse that elections see in the status.
 func withLapse(r *Rules, change func(api.SemiSyncLapse) *api.SemiSyncLapse) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		if !lapsed(&s.Cluster.Status) {
@@ -335,7 +336,7 @@ func awaitNobody(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision { return core.Decide(longAway(s)) }
 }
 
-// longAway makes everybody who is not read be away for long, so that nobody waits for them.
+// longAway makes every unreachable instance look long gone, so that the election does not wait for it.
 func longAway(s snapshot.Snapshot) snapshot.Snapshot {
 	for n := range s.Instances {
 		s.Instances[n].Unread = time.Hour
@@ -358,7 +359,7 @@ func ignoreFences(r *Rules) {
 	}
 }
 
-// orderReinit takes it that a person wants the second instance made anew.
+// orderReinit pretends that the user has requested a re-clone of the second instance.
 func orderReinit(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		c := *s.Cluster

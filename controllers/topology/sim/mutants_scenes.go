@@ -6,10 +6,10 @@ import (
 	"cnmsql.co/operator/instance/pace"
 )
 
-// Schedules that show fastest what comes of the loss of a guard.
+// These schedules expose a missing guard fastest.
 
-// In these, a replica that was away comes back and has still much to receive when the primary is lost. Another alone has
-// acknowledged meanwhile; and a person has just asked for one instance less, or flushed that one's tables.
+// In these, a replica returns after a partition and is still far behind when the primary is lost. Only the other
+// replica has acknowledged commits meanwhile. The user has just scaled down, or flushed tables on that other replica.
 var (
 	soleWitnessLeaves   = soleWitness(ScaleDown)
 	soleWitnessDiverges = soleWitness(FlushTables)
@@ -24,21 +24,21 @@ func soleWitness(then FaultKind) []Fault {
 	}
 }
 
-// In these a replica is lost, and comes back with much to receive.
+// In oneLess, a replica is lost. In oneBack, it returns far behind.
 var (
 	oneLess = []Fault{{Kind: LoseMachine, A: 2, At: 3 * time.Second}}
 	oneBack = []Fault{{Kind: CrashMachine, A: 2, At: 2 * time.Second, For: 5 * time.Second}, {Kind: SlowReceiver, A: 2, At: 2 * time.Second, For: 25 * time.Second}}
 )
 
-// loweredLate is an operator that is about to ask for fewer acknowledgements, since a replica is away, and stands still. Another one
-// has asked for more by the time at which it goes on.
+// In loweredLate, the operator is about to request fewer acknowledgements because a replica is down, and stalls. By the
+// time it resumes, another operator has requested more.
 var loweredLate = []Fault{
 	{Kind: CrashMachine, A: 2, At: 3 * time.Second, For: time.Second}, {Kind: SlowOperator, At: 3100 * time.Millisecond, For: time.Second},
 	{Kind: ReplaceOperator, At: 4 * time.Second, For: 25 * time.Second}, {Kind: SlowReceiver, A: 2, At: 25 * time.Second, For: 20 * time.Second},
 }
 
-// In these a replica was away, and the number of acknowledgements is being raised again. Meanwhile the primary opens anew, or is
-// still at the request to wait for fewer.
+// In these, a replica was down and the acknowledgement count is being raised again. Meanwhile the primary is made
+// writable again, or is still handling the request to lower the count.
 var (
 	reopenedInARaise = []Fault{
 		{Kind: PauseServer, A: 2, At: 1400 * time.Millisecond, For: 2500 * time.Millisecond},
@@ -50,31 +50,33 @@ var (
 	}
 )
 
-// receivedAlone is a replica whose server ends together with the primary, while the other replica has still much to receive.
+// In receivedAlone, a replica's server dies together with the primary, while the other replica is far behind.
 var receivedAlone = []Fault{
 	{Kind: SlowReceiver, A: 2, At: time.Second, For: 30 * time.Second}, {Kind: SlowApplier, A: 1, At: time.Second, For: 30 * time.Second},
 	{Kind: KillServer, A: 1, At: 6 * time.Second}, {Kind: LoseMachine, A: 0, At: 6001 * time.Millisecond},
 }
 
-// unapplied is a primary that ends while one replica has received the most, and the other has applied the most.
+// In unapplied, the primary dies while one replica has received the most and the other has applied the most.
 var unapplied = []Fault{
 	{Kind: SlowReceiver, A: 2, At: time.Second, For: 10 * time.Second}, {Kind: SlowApplier, A: 1, At: time.Second, For: 10 * time.Second},
 	{Kind: KillServer, A: 0, At: 6 * time.Second},
 }
 
-// backUnaware is a former primary that has not heard of its successor, and finds the lease free since that one has just ended.
+// In backUnaware, a former primary does not know of its successor, and finds the lease free because that successor has
+// just died.
 var backUnaware = []Fault{
 	{Kind: StaleInstance, A: 0, At: 2 * time.Second, For: 20 * time.Second}, {Kind: KillServer, A: 0, At: 3 * time.Second},
 	{Kind: KillServer, A: 1, At: 4 * time.Second},
 }
 
-// answeredAlone is a primary that goes on without acknowledgements, since no replica reaches it, and is lost a while later.
+// In answeredAlone, no replica reaches the primary, which continues without acknowledgements and is lost a while later.
 var answeredAlone = []Fault{
 	{Kind: CutInstances, A: 0, B: 1, At: 2 * time.Second, For: 25 * time.Second}, {Kind: CutInstances, A: 0, B: 2, At: 2 * time.Second, For: 25 * time.Second},
 	{Kind: LoseMachine, A: 0, At: 25 * time.Second},
 }
 
-// acknowledgedOutside is a primary from which an outsider replicates for a while, and that no replica reaches from cut on. It is lost later.
+// In acknowledgedOutside, an external replica is attached to the primary for a while. From the time cut, none of the
+// Cluster's replicas reaches the primary. It is lost later.
 func acknowledgedOutside(lasts, cut time.Duration) []Fault {
 	return []Fault{
 		{Kind: AdmitOutsider, A: 0, At: time.Second, For: lasts},
@@ -83,19 +85,20 @@ func acknowledgedOutside(lasts, cut time.Duration) []Fault {
 	}
 }
 
-// renewedLate is a holder that hears late of its last renewal, is cut off then, and whose server does not become read-only.
+// In renewedLate, the response to the lease holder's last renewal is late. The holder is then isolated, and its server
+// does not become read-only.
 var renewedLate = []Fault{
 	{Kind: TardyInstance, A: 0, At: time.Second, For: 20 * time.Second}, {Kind: FillVolume, A: 0, At: 5500 * time.Millisecond, For: time.Minute},
 	{Kind: Isolate, A: 0, At: 8200 * time.Millisecond, For: 40 * time.Second},
 }
 
-// replayedBefore is a primary that is lost while a binary log of another server is replayed through it.
+// In replayedBefore, the primary is lost while another server's binary log is replayed through it.
 var replayedBefore = []Fault{
 	{Kind: ReplayLog, At: time.Second, For: 20 * time.Second}, {Kind: LoseMachine, A: 0, At: 6 * time.Second},
 }
 
-// labelledLate are an operator that asks for the label of a new primary, and is ended before the answer; the next one moves
-// the role on, and then the request arrives.
+// In labelledLate, the operator requests a new primary's label and is killed before the response. The next operator
+// changes the primary again, and then the request arrives.
 var labelledLate = []Fault{
 	{Kind: AskSwitchover, A: 2, At: 3855 * time.Millisecond, For: 13 * time.Second},
 	{Kind: SlowOperator, At: 3870*time.Millisecond + pace.ServeOn, For: 1500 * time.Millisecond},
@@ -103,14 +106,15 @@ var labelledLate = []Fault{
 	{Kind: AskSwitchover, A: 1, At: 4688*time.Millisecond + pace.ServeOn, For: 30 * time.Second},
 }
 
-// promotedAndTorn is a primary that has just taken the role when its disk turns out to lack what it received before. The former
-// primary alone is left to ask, and that was sent none of it.
+// In promotedAndTorn, a newly promoted primary's disk loses what it had received before the promotion. Only the former
+// primary is left to query, and it received none of that from the new one.
 var promotedAndTorn = []Fault{
 	{Kind: AskSwitchover, A: 1, At: 2 * time.Second}, {Kind: TearDisk, A: 1, At: 2100*time.Millisecond + pace.ServeOn, For: time.Second},
 }
 
-// vouchedAndLost is a primary, c1-2, that is cut off from the API server and goes on by the others' word while a switchover is
-// asked for. It is lost together with the replica that acknowledged its last commits.
+// In confirmedAndLost, the primary c1-2 is partitioned from the API server, and keeps writing on its peers'
+// confirmation while a switchover is requested. It is lost together with the replica that acknowledged its last
+// commits.
 var vouchedAndLost = []Fault{
 	{Kind: AskSwitchover, A: 1, At: time.Second},
 	{Kind: CutAPI, A: 1, At: 3 * time.Second, For: time.Minute},
@@ -119,23 +123,23 @@ var vouchedAndLost = []Fault{
 	{Kind: LoseMachine, A: 1, At: 27 * time.Second}, {Kind: LoseMachine, A: 2, At: 27001 * time.Millisecond},
 }
 
-// madeUnseen is a replica that is made while the others do not hear of that. They are cut off later, and the primary goes on by the
-// word of the one that it knows.
+// In madeUnseen, a replica is created while the other instances' watches are stalled. They are partitioned later, and
+// the primary keeps writing on the confirmation of the one peer that it knows.
 var madeUnseen = []Fault{
 	{Kind: StaleInstance, A: 0, At: time.Second, For: 2 * time.Minute}, {Kind: StaleInstance, A: 1, At: time.Second, For: 2 * time.Minute},
 	{Kind: ScaleUp, At: 2 * time.Second},
 	{Kind: CutInstances, A: 0, B: 2, At: 14 * time.Second, For: 2 * time.Minute},
 	{Kind: HidePod, A: 0, At: 16 * time.Second, For: 2 * time.Minute}, {Kind: HidePod, A: 1, At: 16 * time.Second, For: 2 * time.Minute},
-	// This does nothing, and keeps the others from being repaired.
+	// This fault has no effect, and only delays the repair of the others.
 	{Kind: CancelAsked, At: 90 * time.Second},
 }
 
-// hurried is a primary whose commits wait for replicas that do not come back, when a person wants them to wait for a second.
+// In hurried, commits wait for replicas that never return, and the user lowers the timeout to one second.
 var hurried = []Fault{
 	{Kind: LoseMachine, A: 1, At: 2 * time.Second}, {Kind: LoseMachine, A: 2, At: 2 * time.Second}, {Kind: HurryCommits, At: 8 * time.Second, For: ForGood},
 }
 
-// lostTogether is a primary that ends together with the replica that acknowledged its last commits.
+// In lostTogether, the primary dies together with the replica that acknowledged its last commits.
 var lostTogether = []Fault{
 	{Kind: SlowReceiver, A: 1, At: time.Second, For: 30 * time.Second},
 	{Kind: KillServer, A: 0, At: 6 * time.Second}, {Kind: KillContainer, A: 2, At: 6001 * time.Millisecond},

@@ -2,19 +2,21 @@ package sim
 
 import "time"
 
-// network says who reaches whom. Ends are instances by number, then the operator, then the API server.
+// network is the reachability between endpoints. The endpoints are the instances by number, then the operator, then the
+// API server.
 type network struct {
 	operator, api int
-	// cut[a][b] is by how many faults nothing gets from a to b.
+	// cut[a][b] counts the faults that block traffic from a to b.
 	cut [MaxInstances + 2][MaxInstances + 2]int8
-	// slow is how late requests of an end may be, tardy how late the answers to it, lossy the percentage of these that are lost,
-	// twice that of its requests to the API server that arrive there twice.
+	// slow is the maximum delay of an endpoint's requests, and tardy that of the responses to it. lossy is the
+	// percentage of those responses that are lost. twice is the percentage of its requests to the API server that
+	// arrive twice.
 	slow, tardy  [MaxInstances + 2]time.Duration
 	lossy, twice [MaxInstances + 2]int
-	// apiDown tells that the API server does not answer anybody.
+	// apiDown is true during an outage of the API server.
 	apiDown bool
-	// podOnly tells by how many that what is cut is the network of an instance's Pod: its machine reaches the API server, and the
-	// kubelet the Pod.
+	// podOnly counts the faults that partition only an instance's Pod network. Its node still reaches the API server,
+	// and the kubelet still reaches the Pod.
 	podOnly [MaxInstances]int8
 }
 
@@ -24,18 +26,18 @@ func (n *network) passes(from, to int) bool {
 	return n.cut[from][to] == 0 && (!n.apiDown || from != n.api && to != n.api)
 }
 
-// both tells that two ends can keep a connection.
+// both reports whether traffic passes in both directions, as a connection needs.
 func (n *network) both(a, b int) bool { return n.passes(a, b) && n.passes(b, a) }
 
-// kubelet tells that an instance's machine and the API server reach each other.
+// kubelet reports whether an instance's node and the API server reach each other.
 func (n *network) kubelet(instance int) bool {
 	return n.podOnly[instance] > 0 && !n.apiDown || n.both(instance, n.api)
 }
 
-// hop is how long a message takes.
+// hop returns the latency of one message.
 func (w *World) hop() time.Duration { return w.between(200*time.Microsecond, 4*time.Millisecond) }
 
-// back is how long an answer takes to an end.
+// back returns the latency of a response to an endpoint.
 func (w *World) back(to int) time.Duration {
 	late := w.hop()
 	if s := w.net.tardy[to]; s > 0 && w.chance(30) {
@@ -44,12 +46,12 @@ func (w *World) back(to int) time.Duration {
 	return late
 }
 
-// repeated is how much later than the first time a request arrives once more, which something on the way has sent again.
+// repeated is the maximum delay between a request and its duplicate, which an intermediary has resent.
 const repeated = 5 * time.Second
 
-// call sends a request and hears of its answer, once: with false when none came in time. serve runs at the
-// other end, as a part of its process, when the request arrives, also after the caller gave up or died, and maybe twice. It
-// returns false when it does not answer.
+// call sends a request, and calls done once: with false if no response arrived in time. serve runs in the server's
+// process when the request arrives, even after the caller has timed out or died, and may run twice. It returns false to
+// send no response.
 func (w *World) call(p *proc, from, to int, server *proc, timeout time.Duration, serve func() bool, done func(bool)) { //nolint:revive // a call has two ends, two processes, a bound and two outcomes
 	answered := false
 	finish := func(ok bool) {
@@ -86,7 +88,7 @@ func (w *World) call(p *proc, from, to int, server *proc, timeout time.Duration,
 	}
 	second := false
 	if t := w.net.twice[from]; t > 0 && to == w.net.api && w.chance(t) {
-		// The answer is that to the first or to the second.
+		// The caller gets the response to either copy.
 		second = w.chance(50)
 		w.after(server, late+w.between(0, repeated), func() { arrive(second) })
 	}

@@ -9,16 +9,16 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// operatorCall is when the operator of this world gives a request to the API server up.
+// operatorCall is the timeout of the operator's requests to the API server.
 const operatorCall = 10 * time.Second
 
 // operator is the topology reconciler: caches, streams, one pass at a time.
 type operator struct {
-	// began is when its present pass did, in the time of the world.
+	// began is the world time at which the current pass started.
 	began time.Duration
 	w     *World
 	p     *proc
-	// stale tells that its watches stand still.
+	// stale is true while its watches are stalled.
 	stale bool
 
 	cluster    *stored
@@ -32,19 +32,21 @@ type operator struct {
 	loop
 	acks    acks
 	rollout loop
-	// acting is the Cluster that the topology's actions were decided from; deletions are what it knew of each Pod then.
+	// acting is the Cluster from which the current actions were decided. deletions is the state of each Pod at that
+	// time.
 	acting    *stored
 	deletions [MaxInstances]deletion
 	attempts  int
 }
 
-// loop is one reconciler: it looks when it is woken, or after the pause that it asked for, and never twice at once.
+// loop is one reconciler. It runs when it is woken or after the delay that it requested, and never concurrently with
+// itself.
 type loop struct {
 	o           *operator
 	look        func()
 	busy, again bool
 	timer       int
-	// pause is the one after the last of several errors in a row.
+	// pause is the current backoff after consecutive errors.
 	pause time.Duration
 }
 
@@ -53,9 +55,9 @@ type sight struct {
 	report  *protocol.Report
 	arrived time.Duration
 	asked   bool
-	// read is when the server's facts last came, or the operator began to wait for them.
+	// read is when the server's facts last arrived, or when the operator began to wait for them.
 	read time.Duration
-	// stream numbers the connections; open tells that one is there.
+	// stream numbers the connections, and open is true while one exists.
 	stream int
 	open   bool
 }
@@ -64,7 +66,7 @@ func newOperator(w *World) *operator {
 	return &operator{w: w, p: &proc{name: "operator", node: w.net.operator}}
 }
 
-// boot begins a new life: all that it knew is gone.
+// boot starts a new operator process with no state.
 func (o *operator) boot() {
 	attempts := o.attempts
 	*o = operator{w: o.w, p: o.p, stale: o.stale, attempts: attempts}
@@ -81,7 +83,7 @@ func (o *operator) say(format string, args ...any) { o.w.say("operator", format,
 
 func (o *operator) now() time.Duration { return o.w.now(o.p) }
 
-// list reads all objects anew.
+// list reloads all objects.
 func (o *operator) list() {
 	w := o.w
 	if !w.net.both(w.net.operator, w.net.api) || o.stale {
@@ -154,7 +156,7 @@ func (o *operator) sawNode(i int, cordoned bool) {
 	o.wake()
 }
 
-// dial opens a stream to an instance, and tries again each second.
+// dial opens a report stream to an instance, and retries every second.
 func (o *operator) dial(i int) {
 	s := &o.sights[i]
 	if s.open {
@@ -178,13 +180,13 @@ func (o *operator) dial(i int) {
 		if ok && o.pods[i] != nil && r.PodUID == o.pods[i].uid {
 			s.open = true
 			s.took(r, o.now())
-			// What has changed since comes next.
+			// The stream then delivers what has changed since this report.
 			w.after(peer.p, w.hop(), func() {
 				peer.told = outlineOf(r)
 				peer.publish(peer.decision)
 			})
 			if !o.hears(i) {
-				// The answer outlived its sender.
+				// The manager exited after it sent the response.
 				o.streamLost(w.pod(i, r.PodUID))
 			}
 		} else if o.pods[i] != nil {
@@ -200,14 +202,14 @@ func (o *operator) dial(i int) {
 	})
 }
 
-// news wakes the reconcilers: what is known of an instance has changed.
+// wakeAll wakes the reconcilers after a change in what is known of an instance.
 func (o *operator) news() {
 	o.wake()
 	o.wakeAcks()
 	o.wakeRollout()
 }
 
-// heard takes a report of a manager whose stream is open.
+// heard handles a report from a manager whose stream is open.
 func (o *operator) heard(i int, r *protocol.Report) {
 	s := &o.sights[i]
 	if !s.open || r.PodUID != s.report.PodUID || r.Boot != s.report.Boot || r.Sequence <= s.report.Sequence {
@@ -220,7 +222,7 @@ func (o *operator) heard(i int, r *protocol.Report) {
 	}
 }
 
-// took keeps a report.
+// took stores a report.
 func (s *sight) took(r *protocol.Report, now time.Duration) {
 	if r.MySQL != nil || s.report != nil && s.report.MySQL != nil {
 		s.read = now
@@ -228,7 +230,7 @@ func (s *sight) took(r *protocol.Report, now time.Duration) {
 	s.report, s.arrived = r, now
 }
 
-// streamLost ends the stream of a Pod whose manager has gone, or that was not heard for long.
+// streamLost closes the stream of a Pod whose manager has exited, or has sent nothing for too long.
 func (o *operator) streamLost(pod *instance) {
 	i := pod.n
 	s := &o.sights[i]
@@ -257,7 +259,8 @@ func (o *operator) streamLost(pod *instance) {
 	})
 }
 
-// hears tells that the stream to an instance delivers: one of a manager that has gone is never taken up by the next.
+// hears reports whether the stream to an instance delivers. A new manager never inherits the stream of the previous
+// one.
 func (o *operator) hears(i int) bool {
 	s := &o.sights[i]
 	if !s.open {
@@ -267,7 +270,7 @@ func (o *operator) hears(i int) bool {
 	return pod.uid == s.report.PodUID && s.report.Boot == strconv.Itoa(pod.mgr.p.boot) && pod.streams()
 }
 
-// pod is what the address in the Pod as last seen leads to.
+// pod returns the instance that the cached Pod's address reaches.
 func (o *operator) pod(i int) *instance {
 	if p := o.pods[i]; p != nil {
 		return o.w.pod(i, p.uid)
@@ -275,12 +278,12 @@ func (o *operator) pod(i int) *instance {
 	return o.w.inst[i]
 }
 
-// streams tells that a Pod's manager can be heard.
+// streams reports whether a Pod's manager can send reports to the operator.
 func (i *instance) streams() bool {
 	return i.w.net.both(i.n, i.w.net.operator) && i.mgr.p.alive && !i.mgr.p.paused && !i.w.nodes[i.n].down
 }
 
-// reachable makes the operator try an instance that has come back.
+// reachable makes the operator reconnect to an instance that is reachable again.
 func (o *operator) reachable(i int) {
 	o.w.after(o.p, o.w.between(10*time.Millisecond, time.Second), func() { o.dial(i) })
 }
@@ -298,7 +301,7 @@ func (l *loop) wake() {
 	l.o.w.after(l.o.p, l.o.w.between(time.Millisecond, 5*time.Millisecond), l.look)
 }
 
-// rest ends a pass; zero is for never.
+// rest ends a pass and schedules the next after a pause; zero means never.
 func (l *loop) rest(pause time.Duration) {
 	l.busy = false
 	l.timer++
@@ -317,7 +320,7 @@ func (l *loop) rest(pause time.Duration) {
 	})
 }
 
-// failed ends a pass in which a request failed.
+// failed ends a pass in which a request failed, and backs off.
 func (l *loop) failed() {
 	l.pause = min(max(2*l.pause, scope.FirstRetry), scope.LongestRetry)
 	l.rest(l.pause)

@@ -1,9 +1,9 @@
 package sim
 
-// AdmitOutsider is not among Kinds, since the schedules of all the others would change.
+// AdmitOutsider attaches an external replica. It is not in Kinds, because that would change every random schedule.
 const AdmitOutsider FaultKind = "a server that is no instance replicates and acknowledges"
 
-// admitOutsider attaches one to an instance, for as long as that server runs.
+// attachExternal attaches an external replica to an instance, for as long as that instance's server runs.
 func (w *World) admitOutsider(n int) func() {
 	s := w.inst[n].srv
 	turn := func(on bool) {
@@ -14,7 +14,7 @@ func (w *World) admitOutsider(n int) func() {
 	return func() { turn(false) }
 }
 
-// acknowledgedOutside sends the log to the outsider, who is never slow.
+// acknowledgedOutside sends the log to the external replica, which is never slow.
 func (s *server) acknowledgedOutside() {
 	if !s.outsider {
 		return
@@ -28,7 +28,7 @@ func (s *server) acknowledgedOutside() {
 	})
 }
 
-// outsiders are those that the manager tells of.
+// externalReplicas returns the external replicas that the manager reports.
 func (s *server) outsiders() []string {
 	if !s.outsider {
 		return nil
@@ -36,7 +36,8 @@ func (s *server) outsiders() []string {
 	return []string{"dr@outside"}
 }
 
-// answer is what a client is told of a transaction, for which an outsider may have stood in for a replica.
+// answer returns the handler for a completed commit, depending on whether it needed an external replica's
+// acknowledgement.
 func (s *server) answer(at int) func(*server, txn) {
 	if s.outside > at && s.acks(at) == s.waitFor {
 		return s.w.answeredOutside
@@ -44,9 +45,10 @@ func (s *server) answer(at int) func(*server, txn) {
 	return s.w.acknowledged
 }
 
-// answeredOutside is a client that was told of what too few replicas have.
+// answeredOutside handles a commit that returned success although too few of the Cluster's replicas have it.
 //
-// I2: it is as good as acknowledged once the status has that outsiders acknowledge, since an election goes by that.
+// I2: it counts as acknowledged once the status records that external replicas acknowledge, because elections rely on
+// that record.
 func (w *World) answeredOutside(s *server, id txn) {
 	w.answeredUnheld(s, id)
 	if st := &w.api.cluster.c.Status; lapsed(st) && st.SemiSync.Lapse.Outsiders && st.CurrentPrimary == name(s.n) {

@@ -8,12 +8,12 @@ import (
 	"cnmsql.co/operator/instance/pace"
 )
 
-// pairBegins is when the first fault of a pair comes: the Cluster is at rest by then.
+// pairBegins is the time of a pair's first fault. The Cluster is idle by then.
 const pairBegins = 1500 * time.Millisecond
 
-// Offsets of the second fault of a pair. What a change of primary does step by step takes less than a fifth of a second
-// here, and is looked at closely; a planned one begins with the decision, and does the rest when the old primary has served
-// on for its moment. The others are one moment within each of the shipped periods.
+// Offsets of a pair's second fault. The steps of a change of primary take less than 200 ms here, and get a fine grid. A
+// planned change starts with the decision, and runs its other steps after the old primary has served for pace.ServeOn.
+// The remaining offsets are one point within each shipped period.
 var (
 	closely = grid(0, 200*time.Millisecond, 8*time.Millisecond)
 	planned = slices.Concat(grid(0, 40*time.Millisecond, 8*time.Millisecond), grid(pace.ServeOn, pace.ServeOn+200*time.Millisecond, 8*time.Millisecond))
@@ -29,8 +29,9 @@ func grid(from, to, step time.Duration) []time.Duration {
 	return out
 }
 
-// Pairs yields every pair of two kinds of faults, on every choice of two instances out of three, the second at every moment of a
-// grid after the first, each short and long. What begins a change of primary comes first on the finer grid.
+// Pairs yields every pair of fault kinds, on every choice of two out of three instances, each short and long. The
+// second fault starts at every point of a time grid after the first. The grid is finer after a fault that starts a
+// change of primary.
 func Pairs() iter.Seq[Plan] {
 	return func(yield func(Plan) bool) {
 		for _, first := range firsts() {
@@ -44,7 +45,7 @@ func Pairs() iter.Seq[Plan] {
 	}
 }
 
-// firsts are all first faults. The two replicas are alike until then.
+// firsts returns all first faults. The two replicas are interchangeable until then.
 func firsts() []Fault {
 	var out []Fault
 	for _, kind := range Kinds {
@@ -74,7 +75,7 @@ func seconds(first Fault) iter.Seq[Fault] {
 	}
 }
 
-// changesPrimary is when the steps of a change of primary that follows on a fault are taken; nil when none does at once.
+// changesPrimary returns the offsets that cover the change of primary after a fault; nil if none follows at once.
 func changesPrimary(f Fault) []time.Duration {
 	switch {
 	case f.Kind == AskSwitchover && f.A == 1:

@@ -39,14 +39,14 @@ func (o *operator) pass() {
 	})
 }
 
-// answers are what instances said after the Lease had been looked at.
+// answers are the reports from querying all instances, after a live read of the Lease.
 type answers struct {
 	at      time.Duration
 	lease   *leaseObject
 	reports []*protocol.Report
 }
 
-// refresh looks at the Lease in the API server itself, then asks every instance.
+// refresh reads the Lease without the cache, and then queries every instance.
 func (o *operator) refresh(then func(*answers)) {
 	w := o.w
 	var l *leaseObject
@@ -55,14 +55,14 @@ func (o *operator) refresh(then func(*answers)) {
 			then(nil)
 			return
 		}
-		l := l // It may be read once more.
+		l := l // A duplicate of the request may overwrite l.
 		o.sawLease(l)
 		at := o.now()
 		o.askAll(protocol.RefreshTimeout, func(reports []*protocol.Report) { then(&answers{at, l, reports}) })
 	})
 }
 
-// askAll asks every instance. An answer is kept like a report.
+// askAll queries every instance, and stores each answer like a streamed report.
 func (o *operator) askAll(timeout time.Duration, then func([]*protocol.Report)) {
 	w := o.w
 	reports := make([]*protocol.Report, MaxInstances)
@@ -82,7 +82,7 @@ func (o *operator) askAll(timeout time.Duration, then func([]*protocol.Report)) 
 	}
 }
 
-// snapshot is what the rules look at.
+// snapshot returns the input of the rules.
 func (o *operator) snapshot(asked *answers) snapshot.Snapshot {
 	w := o.w
 	o.attempts++
@@ -130,7 +130,7 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) snapshot.I
 	if s.report != nil {
 		in.Age = now - s.arrived
 		if o.hears(i) {
-			// A report is told again now and then though nothing has changed.
+			// A manager resends its report periodically, even if nothing has changed.
 			in.Age = min(in.Age, o.w.between(0, protocol.WatchHeartbeat))
 		}
 	}

@@ -8,7 +8,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// What a rule shows is in the documents. A phase may also stay as it was: an operator that has just begun says nothing yet.
+// The manual lists each rule's phases. A phase may also stay unchanged, because an operator that has just started
+// reports nothing yet.
 func TestEachRuleShowsThePhasesThatItIsSaidTo(t *testing.T) {
 	phases := map[string][]string{}
 	for _, r := range core.PrimaryRules {

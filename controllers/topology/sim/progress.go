@@ -8,10 +8,10 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// lacks says what of progress is missing, after all faults have been repaired; empty when nothing is.
+// lacks returns what is still missing for progress after all faults are repaired; empty if nothing is.
 //
-// I7: with everything in order again, a writable primary that clients are led to comes in bounded time, and
-// says so if it waits for a person.
+// I7: after the repair, there is a writable and routed primary within a bounded time, or the status says that it waits
+// for the user.
 func (w *World) lacks() string {
 	st := &w.api.cluster.c.Status
 	n := ordinal(st.CurrentPrimary)
@@ -45,7 +45,7 @@ func (w *World) lacks() string {
 	return ""
 }
 
-// needed is how many replicas must be there so that commits go on.
+// needed returns how many replicas must be available for commits to complete.
 func (w *World) needed() int {
 	switch {
 	case ackTimeout(w.api.cluster.c) < patience/2:
@@ -56,7 +56,7 @@ func (w *World) needed() int {
 	return w.cfg.SemiSync
 }
 
-// undrained tells that the primary is on a node that takes no more Pods, and another instance could take the role.
+// undrained reports whether the primary is on a cordoned node although another instance could be promoted.
 func (w *World) undrained(primary int) bool {
 	if !w.nodes[primary].cordoned || w.api.cluster.c.Status.Failback != nil {
 		return false
@@ -69,7 +69,8 @@ func (w *World) undrained(primary int) bool {
 	return false
 }
 
-// lost counts the machines that do not come back, and those of which a cut that lasts keeps what they hold from being known.
+// lost counts the instances whose transactions cannot be known: the node is lost for good, a permanent partition hides
+// it, or it may have lost its relay log.
 func (w *World) lost() int {
 	n := 0
 	for i := range w.inst {
@@ -80,7 +81,7 @@ func (w *World) lost() int {
 	return n
 }
 
-// clean counts the replicas that hold nothing errant and can know whom to follow.
+// clean counts the replicas that have no errant transactions and can learn which instance is the primary.
 func (w *World) clean(primary int) int {
 	n := 0
 	for i := range w.inst {
@@ -93,8 +94,8 @@ func (w *World) clean(primary int) int {
 
 func (w *World) isClean(i int) bool {
 	if w.replays != nil && slices.Contains(w.api.cluster.c.Status.DivergedInstances, name(i)) {
-		// It had them of a replica, while they waited on the primary for acknowledgements. Nobody can know that of what another
-		// server is the author of, and it has to be made anew.
+		// It got the replayed transactions from a replica while they waited for acknowledgements on the primary. The
+		// operator cannot know that for another server's GTIDs, so the instance must be re-cloned.
 		return false
 	}
 	held := w.inst[i].srv.contents()
@@ -102,8 +103,8 @@ func (w *World) isClean(i int) bool {
 	return errant.empty() && !w.nodes[i].lost && !w.nodes[i].unplugged && !w.cutFromAPI(i) && w.member(i)
 }
 
-// removable tells that there is an instance more than a person wants, and that enough of the others are well. While one is cut
-// off, nobody need leave: who cannot be read may hold the most.
+// removable reports whether there are more instances than the spec asks for, and enough of the others are healthy. No
+// instance needs to leave while one is partitioned, because the unreadable one may hold the most.
 func (w *World) removable(primary int) bool {
 	if c := w.api.cluster.c; len(c.Status.InstanceNames) <= int(c.Spec.Instances) {
 		return false
@@ -134,10 +135,12 @@ func (w *World) nextToLeave(primary int) int {
 	return newest
 }
 
-// excused tells that nobody may be promoted and nobody may resume, so that a person has to decide: every
-// instance that is left and reached lacks something that was acknowledged, or that one holds which is cut off or may not be
-// promoted, or holds something that no primary had; or the primary is lost together with as many others as acknowledge a commit,
-// and durability is required.
+// excused reports whether no instance may be promoted or resume, so that the user must decide. That is so if the
+// primary is lost together with as many replicas as acknowledge a commit, and durability is required. It is also so if
+// every remaining reachable instance has one of these problems:
+//   - It lacks an acknowledged transaction.
+//   - It lacks a transaction of an instance that is partitioned or may not be promoted.
+//   - It holds a transaction that no primary had.
 func (w *World) excused() bool {
 	if n := w.primaryNow(); (w.nodes[n].lost || w.unreadable(n)) && w.cfg.SemiSync > 0 && !w.cfg.Preferred && w.lost() > max(w.api.cluster.c.Status.Acknowledgements(), 1) {
 		return true
@@ -162,8 +165,8 @@ func (w *World) excused() bool {
 // bootWait is how long an election may wait for nodes that went down together with the primary.
 const bootWait = 10 * time.Minute
 
-// mayAwaitBoot reports whether the operator cannot tell lost nodes from ones that are still booting: several are lost,
-// and a surviving replica has not heard from a primary since its own server started.
+// mayAwaitBoot reports whether the operator cannot distinguish lost nodes from ones that are still booting: several are
+// lost, and a surviving replica has received nothing from a primary since its own server started.
 func (w *World) mayAwaitBoot() bool {
 	if !w.cfg.Preferred || w.lost() < 2 {
 		return false
@@ -173,8 +176,8 @@ func (w *World) mayAwaitBoot() bool {
 	})
 }
 
-// lacksLapse tells that a server lacks some of what the status has of a primary that went on without acknowledgements, where
-// nobody may be promoted who does.
+// lacksLapse reports whether a server lacks commits that the status records as unacknowledged, and so may not be
+// promoted.
 func (w *World) lacksLapse(s *server) bool {
 	st := &w.api.cluster.c.Status
 	if w.cfg.Preferred || !lapsed(st) {

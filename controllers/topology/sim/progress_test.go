@@ -8,7 +8,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// outage loses the primary and one replica for good, and gives the other replica a new Pod that never hears the primary.
+// outage loses the primary and one replica for good, and gives the other replica a new Pod that never reaches the
+// primary.
 func outage(rules *Rules) Plan {
 	return Plan{Config: Config{Instances: 3, SemiSync: 1, Preferred: true, Rules: rules}, Faults: []Fault{
 		{Kind: LoseMachine, A: 0, At: time.Second},

@@ -2,22 +2,22 @@ package sim
 
 import "time"
 
-// proc is one process: what it has started goes on only while it lives, and waits while it is paused.
+// proc is one process. Its events run only while it is alive, and wait while it is paused.
 type proc struct {
 	name string
 	node int
-	// boot counts the lives: what an earlier life has started is dropped.
+	// boot changes with every start and exit. The events of an earlier boot are dropped.
 	boot   int
 	alive  bool
 	paused bool
-	// barred tells that the API server refuses its requests.
+	// unauthorized is true if the API server rejects its requests.
 	barred bool
-	// resumed is when it last went on after a pause.
+	// resumed is when it last resumed from a pause.
 	resumed time.Duration
 	held    []event
 }
 
-// event is something that happens at a moment of the world. Without a process it happens in any case.
+// event is something that happens at a world time. An event without a process always runs.
 type event struct {
 	at   time.Duration
 	seq  int
@@ -26,7 +26,7 @@ type event struct {
 	do   func()
 }
 
-// after makes something happen d from now by the clock of the world. A nil process is the world itself.
+// after schedules do after d of world time. A nil process is the world itself.
 func (w *World) after(p *proc, d time.Duration, do func()) {
 	e := event{at: w.t + max(d, 0), seq: w.seq, p: p, do: do}
 	w.seq++
@@ -36,12 +36,12 @@ func (w *World) after(p *proc, d time.Duration, do func()) {
 	w.q.Push(e.at, e.seq, e)
 }
 
-// later makes something happen d from now by the clock of the process's own machine.
+// later schedules do after d by the clock of the process's machine.
 func (w *World) later(p *proc, d time.Duration, do func()) {
 	w.after(p, w.nodes[p.node].real(d), do)
 }
 
-// step takes the next event; false when there is none before the given time.
+// step runs the next event; false if there is none before the given time.
 func (w *World) step(until time.Duration) bool {
 	e, due := w.q.Pop(until)
 	if !due {
@@ -64,13 +64,13 @@ func (w *World) step(until time.Duration) bool {
 	return true
 }
 
-// start begins a new life of a process.
+// start starts or restarts a process.
 func (p *proc) start() { p.boot, p.alive, p.paused, p.held = p.boot+1, true, false, nil }
 
-// kill ends it.
+// kill kills the process.
 func (p *proc) kill() { p.boot, p.alive, p.paused, p.held = p.boot+1, false, false, nil }
 
-// resume lets a paused process go on with what has become due meanwhile, in its order.
+// resume resumes a paused process, and runs the events that became due meanwhile, in order.
 func (w *World) resume(p *proc) {
 	p.paused, p.resumed = false, w.t
 	held := p.held

@@ -6,20 +6,21 @@ import (
 	"time"
 )
 
-// lateWords have something arrive that was said long before.
+// lateMessages are the faults that deliver a message long after it was sent.
 var lateWords = []FaultKind{SlowOperator, TardyOperator, TwiceOperator, TardyInstance, StaleInstance, ReplaceOperator}
 
-// besideRaises are those, and what has a primary open anew or a replica miss its turn.
+// besideRaises adds the faults that make a primary writable again or make a replica fall behind.
 var besideRaises = append(slices.Clone(lateWords),
 	KillServer, KillContainer, CrashMachine, MakeReadOnly, AskSwitchover, PauseServer, PauseManager, PauseOperator, KillOperator,
 	StaleOperator, SlowInstance, SlowReceiver, CutInstances, CutOperator, HurryCommits, SwitchAcksOff, ScaleDown,
 )
 
-// Raising is the plan that belongs to a seed in which the number of acknowledgements is lowered and raised again while messages are
-// late. Few plans of Random get there: commits have to wait for all replicas, with durability preferred, and one has to be away.
+// Raising returns a seed's plan in which the acknowledgement count is lowered and raised again while messages are late.
+// Few plans of Random reach that: commits must wait for all replicas, with durability preferred, and one replica must
+// be down.
 func Raising(seed uint64, rules *Rules) Plan {
 	p := RandomOf(seed, rules, besideRaises)
-	r := rand.New(rand.NewPCG(seed, 4)) // #nosec G404 -- chance is to be repeatable
+	r := rand.New(rand.NewPCG(seed, 4)) // #nosec G404 -- runs must be repeatable
 	c := &p.Config
 	c.Instances = max(c.Instances, 3)
 	c.SemiSync, c.Preferred = c.Instances-1, true

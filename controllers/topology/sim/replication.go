@@ -2,20 +2,20 @@ package sim
 
 import "time"
 
-// sendsFrom tells that this server has a connection to that source.
+// sendsFrom reports whether this server is connected to that source.
 func (s *server) sendsFrom(source *server) bool {
 	return s.configured && s.io && s.connected > 0 && s.upstream == source
 }
 
-// reaches tells that what a source sends arrives here.
+// reaches reports whether what a source sends arrives at this server.
 func (s *server) reaches(source *server) bool {
 	return s.w.net.both(s.n, source.n) && s.p.alive && source.p.alive && source.ready && !source.p.paused && !s.p.paused
 }
 
-// receives tells that this server has a connection, and that something arrives on it.
+// receives reports whether this server has a replication connection that delivers.
 func (s *server) receives() bool { return s.connected > 0 && s.reaches(s.upstream) }
 
-// noteFlows notes, before links or processes change, what was heard until now.
+// noteFlows records which replicas have been receiving until now. It runs before links or processes change.
 func (w *World) noteFlows() {
 	for _, i := range w.all {
 		if s := i.srv; s.configured && s.receives() {
@@ -24,7 +24,7 @@ func (w *World) noteFlows() {
 	}
 }
 
-// connect tries to reach the source, and again each second.
+// connect connects to the source, and retries every second.
 func (s *server) connect() {
 	if !s.io || s.connected > 0 {
 		return
@@ -36,7 +36,7 @@ func (s *server) connect() {
 		return
 	}
 	if s.ahead(source) {
-		// The source asks for what it does not have: error 1236.
+		// The replica has transactions that the source lacks: error 1236.
 		w.say(name(s.n), "stops receiving from %s: it holds what the source does not", name(s.source))
 		s.io, s.ioErrno = false, 1236
 		s.pod.mgr.noticed()
@@ -58,8 +58,8 @@ func (s *server) retry() {
 	})
 }
 
-// ahead tells that a replica holds transactions of the source's own that the source lacks: the only ones that
-// a source notices.
+// ahead reports whether a replica holds transactions with the source's UUID that the source lacks. A source detects no
+// other errant transactions.
 func (s *server) ahead(source *server) bool {
 	if s.w.cfg.MariaDB {
 		return s.forkedFrom(source)
@@ -67,7 +67,7 @@ func (s *server) ahead(source *server) bool {
 	return s.held()[source.n] > source.numbers(source.log)[source.n]
 }
 
-// disconnected ends the connections to a source whose process has gone, and those of a replica that has.
+// disconnected closes the connections to a source whose process has exited.
 func (w *World) disconnected(source *server) {
 	for _, i := range w.all {
 		if s := i.srv; s.connected > 0 && s.upstream == source {
@@ -76,8 +76,8 @@ func (w *World) disconnected(source *server) {
 	}
 }
 
-// hangUp lets a replica notice that its connection has ended: at once where the other machine says so, else
-// when nothing was heard for long.
+// hangUp makes a replica notice that its connection is closed: at once if the source's machine is reachable, otherwise
+// after a timeout.
 func (w *World) hangUp(s *server) {
 	connection := s.connected
 	late := w.between(time.Millisecond, 20*time.Millisecond)
@@ -94,7 +94,7 @@ func (w *World) hangUp(s *server) {
 	})
 }
 
-// kick sends what is new to everybody who is connected.
+// kick sends new transactions to all connected replicas.
 func (s *server) kick() {
 	s.acknowledgedOutside()
 	for _, i := range s.w.all {
@@ -104,7 +104,7 @@ func (s *server) kick() {
 	}
 }
 
-// receive takes everything that the source has and this server has not, as its log has it when it arrives.
+// receive fetches every transaction that this server lacks, from the source's log as it is at the time of arrival.
 func (s *server) receive() {
 	w, connection := s.w, s.connected
 	late := w.hop()
@@ -138,7 +138,7 @@ func (s *server) receive() {
 	})
 }
 
-// acknowledge tells the source how far this server holds its log.
+// acknowledge reports to the source how much of its log this server holds.
 func (s *server) acknowledge(source *server) {
 	if !s.replicaOn {
 		return
@@ -152,8 +152,8 @@ func (s *server) acknowledge(source *server) {
 	})
 }
 
-// apply executes the relay log, a little later. A server that is still a source of semi-synchronous replication
-// waits for acknowledgements of its own.
+// apply executes the relay log after a short delay. A server that is still a semi-sync source cannot, because it would
+// wait for acknowledgements itself.
 func (s *server) apply() {
 	if !s.p.alive || s.applying || !s.sql || s.sourceOn || s.full || len(s.relay) == 0 {
 		return
@@ -205,7 +205,7 @@ func (s *server) stopReceiver() {
 	s.connections++
 }
 
-// follow leaves the present source for another one, unless that would throw something away.
+// follow changes the source, unless that would discard transactions.
 func (s *server) follow(source int, known numbers) bool {
 	s.stopReceiver()
 	if rest := !known.contains(s.held()); rest || !s.sql && len(s.relay) > 0 {
@@ -226,7 +226,7 @@ func (s *server) follow(source int, known numbers) bool {
 	return true
 }
 
-// sent tells that another instance holds a transaction.
+// sent reports whether another instance holds a transaction.
 func (w *World) sent(n int, id txn) bool {
 	for _, i := range w.inst {
 		if held := i.srv.contents(); i.n != n && held.has(id) {

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// outline is what of a report is told at once when it changes.
+// outline is the part of a report whose changes are sent at once.
 type outline struct {
 	state                         protocol.ServerState
 	read, readOnly, offline       bool
@@ -37,22 +37,22 @@ type configOutline struct {
 	restarts   int
 }
 
-// What a report says of a volume. It is never changed.
+// The volume states of a report. They are never modified.
 var (
 	roomy = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 1 << 29}}
 	full  = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, Full: true}}
 )
 
-// noAttempt is what a manager reports that knows of no transition. It is never changed.
+// noAttempt is reported by a manager that knows of no transition. It is never modified.
 var noAttempt = new("")
 
-// locked is what a manager reports that waits for its volume. It is never changed.
+// locked is reported by a manager that waits for its volume. It is never modified.
 var locked = &protocol.Provision{Step: protocol.StepLocking, LastError: "another manager holds the volume"}
 
-// report is the present report, as others get it.
+// report returns the current report, as others receive it.
 func (m *manager) report() *protocol.Report { return m.complete(m.draft()) }
 
-// complete adds to a draft what only others look at.
+// complete adds the fields that only others read to a draft.
 func (m *manager) complete(r protocol.Report) *protocol.Report {
 	if _, holding := m.keeper.state.RenewedAt(); holding && m.cluster != nil {
 		r.Lease.Peers = lease.Tally(m.me(), slices.Concat(m.cluster.c.Status.InstanceNames, m.keeper.peers), nil, nil).Peers
@@ -60,7 +60,8 @@ func (m *manager) complete(r protocol.Report) *protocol.Report {
 	return &r
 }
 
-// draft is the present report for the manager itself, which sends few of them. The server's facts are of this moment if it answers.
+// draft returns the current report for the manager's own use; few drafts are sent. It has the server's current facts if
+// the server responds.
 func (m *manager) draft() protocol.Report {
 	m.sequence++
 	s, d := m.srv(), m.decision
@@ -114,7 +115,7 @@ func (m *manager) draft() protocol.Report {
 	return r
 }
 
-// fresh is the answer to a question: a server that does not answer leaves its part out.
+// fresh returns the answer to a query. It omits the facts of a server that does not respond.
 func (m *manager) fresh() *protocol.Report { return m.report() }
 
 func outlineOf(r *protocol.Report) outline {
@@ -138,14 +139,14 @@ func outlineOf(r *protocol.Report) outline {
 	return o
 }
 
-// worthAPass tells that the operator looks again when the second report follows the first: not for what each transaction changes.
+// worthAPass reports whether a new report wakes the operator. The fields that change with every transaction do not.
 func worthAPass(a, b *protocol.Report) bool {
 	before, after := outlineOf(a), outlineOf(b)
 	before.waiting, after.waiting = false, false
 	return before != after || !a.Role.Errant.Equal(b.Role.Errant) || a.Role.PromotionRefused != b.Role.PromotionRefused
 }
 
-// publish takes a decision and tells the operator what has changed.
+// publish stores a decision, and sends the operator a report if the outline has changed.
 func (m *manager) publish(d role.Decision) {
 	m.decision = d
 	if d.Step.Kind == role.EndWait && m.cluster != nil {
@@ -170,7 +171,7 @@ func (m *manager) push(r *protocol.Report) {
 	w.after(op.p, w.back(w.net.operator), func() { op.heard(m.n, r) })
 }
 
-// progress tells the operator, within a second, of transactions that were written.
+// progress reports new transactions to the operator within a second.
 func (m *manager) progress() {
 	if m.telling || !m.p.alive {
 		return
@@ -182,7 +183,7 @@ func (m *manager) progress() {
 	})
 }
 
-// noticed makes the manager see, with its next reading of the server, what changed there by itself.
+// noticed makes the manager see a spontaneous change of the server at its next poll.
 func (m *manager) noticed() {
 	if m.noticing || !m.p.alive {
 		return

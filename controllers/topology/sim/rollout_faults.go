@@ -11,7 +11,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// What a user does to the spec. These need Config.Rollouts. They are not among Kinds, so that the seeds of other
+// The user's changes of the spec. These need Config.Rollouts. They are not in Kinds, so that the seeds of other
 // schedules keep their meaning.
 const (
 	ChangePod       FaultKind = "the user changes the Pods"
@@ -25,7 +25,7 @@ const (
 
 var (
 	specChanges = []FaultKind{ChangePod, ChangeDynamic, ChangeStatic, BreakPod, BreakParameters}
-	// RolloutKinds are all of them.
+	// RolloutKinds lists all of these faults.
 	RolloutKinds = append(slices.Clone(specChanges), RevertChange, RetryRollout)
 )
 
@@ -113,7 +113,7 @@ func (v variant) after(kind FaultKind) variant {
 // Rolling is the plan of a seed in which the user changes the spec. One in eight has no other fault.
 func Rolling(seed uint64, rules *Rules) Plan {
 	p := Random(seed, rules)
-	r := rand.New(rand.NewPCG(seed, 5)) // #nosec G404 -- chance is to be repeatable
+	r := rand.New(rand.NewPCG(seed, 5)) // #nosec G404 -- runs must be repeatable
 	within := func(d time.Duration) time.Duration { return time.Duration(r.Int64N(int64(d))) }
 	p.Config.Rollouts, p.Config.RestartPrimary = true, r.IntN(5) == 0
 	change := Fault{Kind: specChanges[r.IntN(len(specChanges))], At: 500*time.Millisecond + within(8*time.Second)}.written()

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// UP-01: the primary comes last, after one switchover.
+// The primary is updated last, after one switchover.
 func TestAnUndisturbedRolloutChangesThePrimaryOnlyToRestartIt(t *testing.T) {
 	for kind, want := range map[FaultKind]struct {
 		promotions, deleted int

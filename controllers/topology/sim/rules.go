@@ -14,8 +14,8 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// Rules are what decides in a world: the shipped functions, or mutations that wrap them. The switches are of
-// the model: each leaves out a guard that lies in what carries the decisions out.
+// Rules are the decision functions of a world: the shipped ones, or mutations that wrap them. Each switch removes a
+// guard from the modelled code that carries out the decisions.
 type Rules struct {
 	Core func(snapshot.Snapshot) core.Decision
 	Acks func(semisync.Facts) semisync.Decision
@@ -27,32 +27,33 @@ type Rules struct {
 	Timeline func(*api.ClusterStatus) gtid.Timeline
 	Recovery func(role.Crash) role.Recovery
 
-	// Vouch makes holders ask their peers when they cannot renew.
+	// Vouch makes a lease holder that cannot renew ask its peers to confirm the lease.
 	Vouch bool
-	// NoFence, NoWatchdog: a holder that cannot renew goes on; one whose manager hangs, too.
+	// NoFence leaves the server writable when the lease holder cannot renew. NoWatchdog does so when its manager hangs.
 	NoFence, NoWatchdog bool
-	// ForgetPromises takes the lease although one has vouched for its holder.
+	// ForgetPromises lets an instance acquire the lease although it has confirmed the lease for its holder.
 	ForgetPromises bool
-	// TrustRenewTime judges expiry by the time that the holder wrote and the own date.
+	// TrustRenewTime computes expiry from the holder's renewTime and the observer's wall clock.
 	TrustRenewTime bool
-	// ClaimBlindly and CommitBlindly write the status without the version that was read, LabelLate a label also
-	// of an earlier generation.
+	// ClaimBlindly and CommitBlindly write the status without the version precondition. LabelLate accepts a label
+	// change from an earlier generation.
 	ClaimBlindly, CommitBlindly, LabelLate bool
-	// TellFirst tells the primary of another number of acknowledgements before the status has it, LowerBlindly has it wait for fewer
-	// than that says.
+	// TellFirst sends the primary a new acknowledgement count before the status has it. LowerBlindly lets the primary
+	// wait for fewer acknowledgements than the status says.
 	TellFirst, LowerBlindly bool
-	// AnswerWaiters switches semi-sync off before the clients' sessions have ended.
+	// AnswerWaiters disables semi-sync before the clients' sessions are killed.
 	AnswerWaiters bool
-	// LoseRelayLog throws away what was received and not applied when a server starts, as relay_log_recovery does.
+	// LoseRelayLog discards received but unapplied transactions when a server starts, as relay_log_recovery does.
 	LoseRelayLog bool
-	// NoVolumeLock starts a server on a volume that another manager holds. HoldByName takes the lease of a former Pod of the
-	// same instance as the own.
+	// NoVolumeLock starts a server on a volume that another manager has locked. HoldByName treats the lease of an
+	// earlier Pod of the same instance as the manager's own.
 	NoVolumeLock, HoldByName bool
-	// FreeNext gives the lease back although the next manager of the Pod holds it, not the one that has ended.
+	// FreeNext releases the lease although the Pod's next manager holds it, not the one that has exited.
 	FreeNext bool
-	// CountFromAnswer has the holder's deadlines begin when a renewal or a vouch is heard of, not when it was asked for.
+	// CountFromAnswer starts the holder's deadlines when the response to a renewal or a peer confirmation arrives, not
+	// when the request was sent.
 	CountFromAnswer bool
-	// Impatient takes every lease as expired.
+	// Impatient treats every lease as expired.
 	Impatient bool
 	// HideRelayLogLoss does not report a damaged relay log. KillWaiters kills sessions while commits wait on MariaDB.
 	HideRelayLogLoss, KillWaiters bool
@@ -68,7 +69,7 @@ type Rules struct {
 	actFirst bool
 }
 
-// Shipped are the rules of the product.
+// Shipped returns the rules of the product.
 func Shipped() *Rules {
 	return &Rules{
 		Core: core.Decide, Acks: semisync.Decide, Role: role.Decide, Times: lease.DefaultTimes(), Vouch: true,
@@ -76,7 +77,7 @@ func Shipped() *Rules {
 	}
 }
 
-// expired is an instance's judgement of another's lease.
+// expired reports whether an instance considers another instance's lease expired.
 func (r *Rules) expired(k *keeper, now time.Duration) bool {
 	if k.seen.holder == k.identity() || k.seen.holder == "" {
 		return false
@@ -90,7 +91,7 @@ func (r *Rules) expired(k *keeper, now time.Duration) bool {
 	return k.state.UntilExpiry(now) == 0 && k.state.MayAcquire(now)
 }
 
-// acksRefused is an instance's judgement of the number of acknowledgements that the operator asks for.
+// acksRefused reports whether an instance rejects the acknowledgement count that the operator requests.
 func (r *Rules) acksRefused(m *manager, c *stored, want protocol.SemiSyncSettings) bool {
 	i := m.intentOf(c)
 	if r.LowerBlindly {
@@ -99,7 +100,7 @@ func (r *Rules) acksRefused(m *manager, c *stored, want protocol.SemiSyncSetting
 	return role.AcksRefused(m.me(), c.c.SemiSyncEnabled(), i, want) != ""
 }
 
-// lease is the operator's judgement.
+// lease applies the switches to the age of the lease as the operator sees it.
 func (r *Rules) lease(w *World, o *operator, l *snapshot.Lease) {
 	if r.Impatient {
 		l.Unchanged = api.PrimaryLeaseTTL

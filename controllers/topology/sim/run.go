@@ -9,15 +9,15 @@ import (
 	"time"
 )
 
-// Plan is everything that makes a run what it is.
+// Plan is the complete input of a run.
 type Plan struct {
 	Config Config
 	Faults []Fault
-	// Seed is of all chance within the run.
+	// Seed is the source of all randomness in the run.
 	Seed uint64
 }
 
-// instances is how many there may be at a time.
+// instances returns how many instances may exist at a time.
 func (p Plan) instances() int {
 	n := p.Config.Instances
 	for _, f := range p.Faults {
@@ -30,35 +30,34 @@ func (p Plan) instances() int {
 
 // Bounds of a run.
 const (
-	// patience is how long progress may take after everything was repaired.
+	// progressTimeout is how long the Cluster may take to recover after all faults are repaired.
 	patience = 150 * time.Second
-	// settle is how long a run goes on after the last fault began, before everything is repaired.
+	// settle is how long a run continues after the last fault, before all faults are repaired.
 	settle = 2 * time.Second
 )
 
-// Result is what came of a run.
+// Result is the outcome of a run.
 type Result struct {
-	// Violation is the invariant that did not hold; where all did, the first contract that a decision broke.
+	// Violation is the violated invariant or, if all held, the first contract that a decision broke.
 	Violation *Violation
-	// Events, Passes and Turns count what happened: events of the world, decisions of the operator and of
-	// the instances.
+	// Events, Passes and Turns count the world's events, the operator's decisions and the instances' decisions.
 	Events, Passes, Turns int
-	// Promotions is how many there were, Took how long the run was in its own time.
+	// Promotions counts the promotions. Took is the length of the run in simulated time.
 	Promotions int64
 	Took       time.Duration
-	// LetGo is how many acknowledged transactions were lost where that is allowed and was said.
+	// LetGo counts the acknowledged transactions whose loss was allowed and reported.
 	LetGo int
 	// Flush is which cases of the background flush the run reached.
 	Flush FlushCases
-	// Excused tells that nobody may be promoted any more, so rightly nobody was.
+	// Excused is true if no instance was left that may be promoted, so that having no primary is correct.
 	Excused bool
-	// Recovery is how long it took from the repair of everything until clients could write.
+	// Recovery is the time from the repair of all faults until clients could write.
 	Recovery time.Duration
 }
 
-// Run runs a plan. tell hears each line of the story; nil for none.
+// Run runs a plan. tell receives each line of the story, and may be nil.
 func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Result {
-	w := newWorld(p.Config, rand.New(rand.NewPCG(p.Seed, 1)), sets, tell) // #nosec G404 -- chance is to be repeatable
+	w := newWorld(p.Config, rand.New(rand.NewPCG(p.Seed, 1)), sets, tell) // #nosec G404 -- runs must be repeatable
 	repairs := map[int]func(){}
 	end := time.Duration(0)
 	for n, f := range p.Faults {
@@ -112,7 +111,7 @@ func (w *World) repair(repairs map[int]func(), n int, f Fault) {
 	repair()
 }
 
-// recover goes on until clients can write again, or long enough to know that they cannot, and tells whether they can.
+// recover runs until clients can write again or the timeout has passed, and reports whether they can.
 func (w *World) recover(end time.Duration) bool {
 	limit := patience
 	if w.recoverBetween(end, end+limit) {
@@ -143,7 +142,7 @@ func (w *World) recoverBetween(from, to time.Duration) bool {
 	return false
 }
 
-// Tell runs a plan and returns its story: the plan, then one line per thing that happened.
+// Tell runs a plan and returns its story: the plan, then one line per event.
 func Tell(p Plan) (story string, r Result) {
 	var b strings.Builder
 	n := 0
@@ -155,17 +154,17 @@ func Tell(p Plan) (story string, r Result) {
 	return b.String(), r
 }
 
-// clock writes a time of the world.
+// clock formats a world time.
 func clock(d time.Duration) string {
 	return fmt.Sprintf("%7.3fs", d.Seconds())
 }
 
-// Random is the plan that belongs to a seed.
+// Random returns the plan of a seed.
 func Random(seed uint64, rules *Rules) Plan { return RandomOf(seed, rules, Kinds) }
 
-// RandomOf is a plan with faults of these kinds only.
+// RandomOf returns a plan with only these kinds of fault.
 func RandomOf(seed uint64, rules *Rules, kinds []FaultKind) Plan {
-	r := rand.New(rand.NewPCG(seed, 2)) // #nosec G404 -- chance is to be repeatable
+	r := rand.New(rand.NewPCG(seed, 2)) // #nosec G404 -- runs must be repeatable
 	cfg := Config{Instances: 3, SemiSync: 1, Rules: rules}
 	switch r.IntN(10) {
 	case 0, 1:
@@ -199,7 +198,7 @@ func RandomOf(seed uint64, rules *Rules, kinds []FaultKind) Plan {
 		cfg.Choice = 1 + r.IntN(cfg.Instances)
 	}
 	p := Plan{Config: cfg, Seed: seed}
-	// Faults come in clusters: each is more likely to matter while another one is being dealt with.
+	// Faults come in bursts, because a fault is more likely to matter while another is being handled.
 	centre := 500*time.Millisecond + time.Duration(r.Int64N(int64(7*time.Second)))
 	for range 1 + r.IntN(5) {
 		f := Fault{Kind: kinds[r.IntN(len(kinds))], At: centre, A: r.IntN(cfg.Instances), B: r.IntN(cfg.Instances)}

@@ -7,11 +7,12 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// cloning is what a manager reports that copies the primary's data. It is never changed.
+// cloning is reported by a manager that clones the primary. It is never modified.
 var cloning = &protocol.Provision{Step: protocol.StepCloning}
 
-// scaleDown asks for an instance less. Admission refuses fewer replicas than are to acknowledge a commit; and of a single
-// instance there is little to decide. The person may think better of it while none has left yet.
+// scaleDown lowers spec.instances by one. It keeps as many replicas as must acknowledge a commit, as admission
+// requires, and at least one, because a single instance leaves little to decide. The repair reverts the change if no
+// instance has left yet.
 func (w *World) scaleDown() (repair func()) {
 	scale := func(by int32) {
 		c := *w.api.cluster.c
@@ -29,7 +30,7 @@ func (w *World) scaleDown() (repair func()) {
 	}
 }
 
-// scaleUp asks for an instance more, while there is a name for it, and gives it a machine and an empty volume.
+// scaleUp raises spec.instances by one if a name is left, and gives the new instance a machine and an empty volume.
 func (w *World) scaleUp() {
 	c := *w.api.cluster.c
 	c.Spec.Instances++
@@ -68,7 +69,7 @@ func (m *manager) clone() {
 	})
 }
 
-// copy fills an empty volume with what is committed on another.
+// copy fills an empty volume with the donor's committed transactions.
 func (s *server) copy(donor *server) {
 	s.blank, s.log = false, slices.Clone(donor.log[:len(donor.log)-donor.waiting])
 	s.applied = positionOf(s.log)

@@ -9,7 +9,7 @@ import (
 func TestAnInstanceMoreGetsItsDataAndFollowsThePrimary(t *testing.T) {
 	p := Plan{Config: Config{Instances: 2, SemiSync: 1}, Faults: []Fault{
 		{Kind: ScaleUp, At: time.Second},
-		// This does nothing, and gives the clone its time.
+		// This fault has no effect, and only gives the clone time.
 		{Kind: CancelAsked, At: 20 * time.Second},
 	}}
 	for p.Seed = range 20 {

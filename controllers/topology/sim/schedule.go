@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// A schedule is written as its story begins:
+// A schedule has the same format as the beginning of its story:
 //
 //	3 instances, semi-sync 1, seed 7
 //	  2.000s c1-1: mysqld is killed, for 0s
 //	  2.500s c1-2: two instances do not reach each other (c1-3), for 12.5s
 //
-// With "seeds 0 to 39" it is as many, which differ in how things meet. A line that begins with # is for people, and nothing is read
-// after storyBegins: so a story is a schedule, too.
+// With "seeds 0 to 39", it stands for 40 plans that differ in their timing. A line that begins with # is a comment.
+// Nothing is read after storyBegins, so a story is also a valid schedule.
 const storyBegins = "what happens:"
 
 func (c Config) String() string {
@@ -74,7 +74,7 @@ func (p Plan) String() string {
 	return text.String()
 }
 
-// written is a fault with times as they are written.
+// written truncates a fault's times to the precision of the schedule format.
 func (f Fault) written() Fault {
 	f.At = f.At.Truncate(time.Millisecond)
 	if f.For != ForGood {
@@ -83,7 +83,7 @@ func (f Fault) written() Fault {
 	return f
 }
 
-// Read reads a schedule, one plan for each of its seeds.
+// Read parses a schedule, and returns one plan for each of its seeds.
 func Read(text string) ([]Plan, error) {
 	var p Plan
 	var from, to uint64

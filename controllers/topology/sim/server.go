@@ -18,22 +18,23 @@ type entry struct {
 type volume struct {
 	// owner is the Pod whose manager locked it last.
 	owner *instance
-	// log is the binary log. The last of it may not be committed, see server.waiting.
+	// log is the binary log. Its last entries may be uncommitted; see server.waiting.
 	log   []entry
 	relay []entry
-	// configured tells that replication is, from source. met tells that the source has answered since the server was pointed at
-	// it, received what has come since the relay log was last made anew.
+	// configured is true if replication from source is configured. met is true if that source has responded since.
+	// received is what has arrived since the relay log was last recreated.
 	configured bool
 	source     int
 	met        bool
 	received   numbers
-	// blank tells that the instance does not have its data yet.
+	// blank is true until the instance has its data.
 	blank bool
-	// full tells that there is no room: commits wait, and nothing more is received or applied.
+	// full is true if there is no disk space: commits wait, and nothing more is received or applied.
 	full bool
-	// hangs tells that its disk does not answer, which is more than that it is full: the kernel lets no process end that waits for it.
+	// hangs is true if the disk does not respond. That is worse than a full disk, because a process that waits for it
+	// cannot exit.
 	hangs bool
-	// ever is all content that was in this log at any time.
+	// ever is every transaction that this log has ever held.
 	ever content
 	mariadbVolume
 	flushVolume
@@ -47,26 +48,28 @@ type server struct {
 	n   int
 	pod *instance
 	p   *proc
-	// lingers tells that the process was killed and the kernel does not let it end.
+	// lingers is true if the process was killed but is blocked in the kernel.
 	lingers bool
 
-	// ready tells that it accepts connections, readySince from when on, by its machine's date.
+	// ready is true if it accepts connections, and readySince is when that began, by its machine's wall clock.
 	ready      bool
 	readySince time.Time
-	// waiting is how many of the last in the binary log are not committed: they wait for acknowledgements.
+	// waiting is how many transactions at the end of the binary log are uncommitted, because they wait for
+	// acknowledgements.
 	waiting int
-	// clients tells which of those still have a client that would be answered.
+	// clients is how many of those still have a connected client.
 	clients int
 
 	readOnly, offline bool
-	// closing tells that SET GLOBAL super_read_only=ON waits for commits: no new one begins.
+	// closing is true while SET GLOBAL super_read_only=ON waits for commits. No new commit starts.
 	closing   bool
 	sourceOn  bool
 	replicaOn bool
-	// waitFor is how many replicas have to acknowledge, timeout how long a commit waits for them. lapsed tells that the source side
-	// goes on without, movedAt is when a commit last ended its waiting, or the first began to wait, and done how many have.
+	// waitFor is how many replicas must acknowledge, and timeout how long a commit waits for them. lapsed is true while
+	// the source continues without them. movedAt is when a waiting commit last completed, or the first began to wait.
+	// done counts the completed ones.
 	waitFor int
-	// outsider tells that a server that is no instance acknowledges, outside up to where one has.
+	// external is true while an external replica acknowledges. outside is the log position that it has acknowledged.
 	outsider bool
 	outside  int
 	timeout  time.Duration
@@ -75,31 +78,31 @@ type server struct {
 	done     uint64
 	// skipsFlush is set while sync_relay_log is not 1.
 	skipsFlush bool
-	// bare tells that it has no plugins of semi-synchronous replication.
+	// bare is true if the server has no semi-sync plugins.
 	bare bool
-	// attached is when the receiver was last started on purpose.
+	// attached is when the manager last started the receiver.
 	attached time.Duration
 	io, sql  bool
 	// connected is the number of the connection to upstream, 0 for none; connections counts them.
 	connected, connections int
 	upstream               *server
 	ioErrno                int
-	// pos is up to where the source's log was looked through on this connection, heard when the source last sent
-	// anything, acked up to where each replica has acknowledged this log.
+	// pos is how far this connection has read the source's log. heard is when the source last sent anything. acked is
+	// how far each replica has acknowledged this server's log.
 	pos      int
 	heard    time.Duration
 	acked    [MaxInstances]int
 	applying bool
-	// stuck tells that a commit waits for room on the volume, which keeps the server from becoming read-only.
+	// stuck is true while a commit waits for disk space, which keeps the server from becoming read-only.
 	stuck bool
-	// lateApply and lateReceive are how late an applier and a receiver may be that are slow.
+	// lateApply and lateReceive are the maximum delays of a slow applier and a slow receiver.
 	lateApply, lateReceive time.Duration
 	// On MariaDB: replaying is set while the applier runs alone on the relay log, and wrote counts this run's commits.
 	replaying       bool
 	sqlErrno, wrote int
 }
 
-// established is a server as an orderly start leaves it.
+// established puts the server in the state after a normal start.
 func (s *server) established() {
 	w := s.w
 	s.p.start()
@@ -122,7 +125,7 @@ func (s *server) established() {
 	s.connect()
 }
 
-// accepting tells that an ordinary client can write now.
+// accepting reports whether an ordinary client can write now.
 func (s *server) accepting() bool {
 	return s.p.alive && s.ready && !s.p.paused && !s.readOnly && !s.closing
 }
@@ -137,10 +140,10 @@ func (s *server) numbers(log []entry) numbers {
 
 func (s *server) executed() numbers { return s.numbers(s.log[:len(s.log)-s.waiting]) }
 
-// held is everything that is in its logs.
+// held returns everything in the binary log and the relay log.
 func (s *server) held() numbers { return s.numbers(s.log).union(s.numbers(s.relay)) }
 
-// contents is the same by content.
+// contents returns the same transactions by identity, not by number.
 func (s *server) contents() content {
 	var c content
 	for _, e := range s.log {
@@ -159,7 +162,7 @@ func (s *server) append(e entry) {
 	s.pod.mgr.progress()
 }
 
-// write is a client's transaction.
+// write runs a client's transaction.
 func (s *server) write() {
 	if s.full {
 		s.stuck = true
@@ -185,7 +188,7 @@ func (s *server) write() {
 	s.kick()
 }
 
-// fill takes the room away, empty gives it back.
+// fill fills the volume. empty frees the space again.
 func (s *server) fill() {
 	s.full = true
 	s.pod.mgr.noticed()
@@ -204,7 +207,7 @@ func (s *server) empty() {
 	s.apply()
 }
 
-// kill ends the process alone.
+// kill kills only the server's process.
 func (s *server) kill(lost int) {
 	if s.p.alive {
 		s.crash(lost)
@@ -212,7 +215,7 @@ func (s *server) kill(lost int) {
 	}
 }
 
-// crash ends the process. What the logs hold is kept, but for the last lost entries of the binary log.
+// crash kills the process. The logs survive, except for the last lost entries of the binary log.
 func (s *server) crash(lost int) {
 	s.lingers = false
 	if !s.p.alive {
@@ -228,13 +231,13 @@ func (s *server) crash(lost int) {
 	s.log = s.log[:len(s.log)-min(lost, len(s.log))]
 	s.tail = max(s.tail-lost, 0)
 	if lost > 0 && !s.w.cfg.MariaDB || s.w.rules.LoseRelayLog {
-		// What was received last was written last.
+		// The relay log's latest entries were written last, so they are lost too.
 		s.relay, s.received = nil, numbers{}
 	}
 	s.w.disconnected(s)
 }
 
-// boot starts the process: read-only, refusing clients, replicating from nobody.
+// boot starts the process read-only, in offline mode, and with replication stopped.
 func (s *server) boot(ready func()) {
 	s.w.begun(s)
 	s.p.start()
@@ -252,7 +255,7 @@ func (s *server) boot(ready func()) {
 	})
 }
 
-// facts is what the server answers.
+// facts returns the state that the manager reads from the server.
 func (s *server) facts() *protocol.MySQL {
 	w := s.w
 	m := &protocol.MySQL{
@@ -302,7 +305,7 @@ func (s *server) replication() *protocol.Replication {
 	return r
 }
 
-// notBehind is never changed.
+// notBehind is never modified.
 var notBehind = new(int64(0))
 
 var hosts = [MaxInstances]string{"c1-1.ns.svc", "c1-2.ns.svc", "c1-3.ns.svc", "c1-4.ns.svc", "c1-5.ns.svc"}

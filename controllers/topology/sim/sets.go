@@ -8,14 +8,14 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// MaxInstances is the largest world.
+// MaxInstances is the maximum number of instances in a world.
 const MaxInstances = 5
 
-// maxTxns is how many transactions a run can tell apart.
+// maxTxns is how many transactions a run can distinguish.
 const maxTxns = 256
 
-// txn is a transaction: its content, whatever number it has. A server that lost the end of its binary log
-// gives the same number to another one.
+// txn identifies a transaction by its content, not by its GTID. A server that lost the end of its binary log reuses
+// GTIDs for other transactions.
 type txn uint8
 
 // content is a set of transactions by content.
@@ -24,7 +24,7 @@ type content [maxTxns / 64]uint64
 func (c *content) add(t txn)      { c[t/64] |= 1 << (t % 64) }
 func (c *content) has(t txn) bool { return c[t/64]&(1<<(t%64)) != 0 }
 
-// minus is what c has and d has not.
+// minus returns the transactions that are in c and not in d.
 func (c *content) minus(d *content) content {
 	var out content
 	for n := range c {
@@ -33,7 +33,7 @@ func (c *content) minus(d *content) content {
 	return out
 }
 
-// plus is what either has.
+// plus returns the union.
 func (c content) plus(d content) content {
 	for n := range c {
 		c[n] |= d[n]
@@ -51,11 +51,11 @@ func (c *content) count() int {
 	return n
 }
 
-// numbers is a set of transactions by number: for each server the first so many. A server sends its log in
-// order, so there are no gaps. The last is a server that is none of the Cluster's.
+// numbers is a GTID set: the last sequence number of each server. A server sends its log in order, so there are no
+// gaps. The last entry is for a server outside the Cluster.
 type numbers [MaxInstances + 1]uint8
 
-// foreign is who numbered what a person replays through the primary.
+// foreign is the server whose transactions the user replays through the primary.
 const foreign = MaxInstances
 
 func (n numbers) union(m numbers) numbers {
@@ -84,8 +84,7 @@ var uuid = [MaxInstances + 1]string{
 	"ffffffff-0000-4000-8000-000000000006",
 }
 
-// Sets makes GTID sets of numbers. It remembers them, since a set never changes; one is not for use by two
-// goroutines at once.
+// Sets converts numbers to GTID sets. It caches them, because a set is immutable. It is not safe for concurrent use.
 type Sets struct {
 	known     map[numbers]gtid.Set
 	positions map[position]gtid.Set

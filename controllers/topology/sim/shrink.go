@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Shrink takes faults away from a plan, and makes those that stay short, as long as the same invariant is
-// violated. A plan without a violation comes back as it is.
+// Shrink removes faults from a plan and shortens the remaining ones, as long as the same invariant is violated. It
+// returns a plan without a violation unchanged.
 func Shrink(p Plan) Plan {
 	sets := &Sets{}
 	first := Run(p, sets, nil).Violation

@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
-// schedules is how many random ones each test of many runs.
+// schedules is the number of random schedules in each test that runs many.
 const schedules = 270
 
 func TestRandomSchedulesViolateNothing(t *testing.T) {
@@ -43,8 +43,8 @@ func TestAPlanAlwaysRunsTheSameWay(t *testing.T) {
 	}
 }
 
-// Breadth first: no fault, then every single fault on every instance at every moment of a grid that is finer than
-// each of the shipped periods.
+// Breadth first: no fault, then each single fault on each instance at each point of a time grid that is finer than
+// every shipped period.
 func TestEverySingleFaultAtEveryMomentViolatesNothing(t *testing.T) {
 	sets := &Sets{}
 	n := 0
@@ -72,10 +72,10 @@ func TestEverySingleFaultAtEveryMomentViolatesNothing(t *testing.T) {
 	t.Logf("%d schedules", n)
 }
 
-// step is the grid of moments.
+// step is the spacing of the time grid.
 const step = 1250 * time.Millisecond
 
-// Every pair of faults takes minutes (make sim PAIRS=1); each run of the tests takes some of them, evenly spread.
+// Running every pair of faults takes minutes (make sim PAIRS=1), so this test runs an evenly spread sample.
 func TestPairsOfFaultsViolateNothing(t *testing.T) {
 	sets := &Sets{}
 	n, ran := 0, 0
@@ -120,9 +120,9 @@ func TestEveryMutantIsFound(t *testing.T) {
 		})
 	}
 	if finds < len(Mutants) {
-		return // some were left out
+		return // not all mutants ran
 	}
-	// A check that never speaks would let everything pass.
+	// A check that never fails would let everything pass.
 	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "A1", "F1", "F2", "R1", "R2", "R3", "R4", "C1", "C2", "C3", "C4"} {
 		if !found[invariant] {
 			t.Errorf("no mutant violates %s", invariant)
@@ -130,7 +130,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 	}
 }
 
-// killWithin is in how many schedules each mutant must be found.
+// killWithin is the number of schedules within which each mutant must be found.
 const killWithin = 5000
 
 func TestAStoryIsNumberedAndNamesTimeAndActor(t *testing.T) {
@@ -178,8 +178,8 @@ func TestAnActionThatIsNotModelledFailsLoudly(t *testing.T) {
 	w.op.do(core.Action{Kind: "something new"}, func(error) {})
 }
 
-// A single instance resumes after everything that does not take its data, with a lease that is renewed and with one that
-// it keeps; and the API server hears of no renewal of the latter.
+// A single instance resumes after every fault that leaves its data, both with a renewed lease and with one that it
+// keeps without renewals.
 func TestASingleInstanceResumesWithAndWithoutRenewals(t *testing.T) {
 	sets := &Sets{}
 	kinds := slices.DeleteFunc(slices.Clone(Kinds), func(k FaultKind) bool {
@@ -195,8 +195,9 @@ func TestASingleInstanceResumesWithAndWithoutRenewals(t *testing.T) {
 	}
 }
 
-// The lease was not renewed for nearly all of its time when a person asks for a switchover. That is one change of primary, and no more.
-// It is no failover, and loses nothing also where commits wait for nobody and the target is behind.
+// The user requests a switchover when the lease has not been renewed for almost its whole duration. The result must be
+// exactly one change of primary, and not a failover. Nothing is lost, even without semi-sync and with a target that
+// lags.
 func TestASwitchoverWithAnOldLeaseIsOneChange(t *testing.T) {
 	askedAt := func(at time.Duration, more ...Fault) []Fault {
 		return append(more, Fault{Kind: CutAPI, A: 0, At: time.Second, For: at - time.Second}, Fault{Kind: AskSwitchover, A: 1, At: at})
@@ -206,7 +207,8 @@ func TestASwitchoverWithAnOldLeaseIsOneChange(t *testing.T) {
 	for _, p := range []Plan{
 		{Config: Config{Instances: 3, SemiSync: 1}, Faults: askedAt(15 * time.Second)},
 		{Config: Config{Instances: 3, Lossless: true}, Faults: askedAt(15*time.Second, slow)},
-		// The handoff waits for the renewal that is under way, and the target catches up meanwhile. Here that one is about to be given up.
+		// The handoff waits for the renewal in flight, and the target catches up meanwhile. Here that renewal is about
+		// to time out.
 		{Config: Config{Instances: 3, Lossless: true}, Faults: askedAt(13500*time.Millisecond, slow)},
 	} {
 		for p.Seed = range 20 {

@@ -7,7 +7,7 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// carryOut does one step as the agent does it.
+// carryOut runs one step, as the agent does.
 func (m *manager) carryOut(mo *moment, d role.Decision) {
 	m.step.enter(func() {
 		m.stepping = true
@@ -15,7 +15,7 @@ func (m *manager) carryOut(mo *moment, d role.Decision) {
 	})
 }
 
-// stepped lets in who waits for the end of a step.
+// stepped ends a step, and admits the next caller that waits for the gate.
 func (m *manager) stepped() {
 	if m.stepping {
 		m.stepping = false
@@ -82,7 +82,7 @@ func (m *manager) take(mo *moment, d role.Decision) {
 	}
 }
 
-// take carries out a step that concerns semi-synchronous replication alone.
+// take runs a step that concerns only semi-sync.
 func (s *server) take(mo *moment, step role.StepKind) {
 	switch step {
 	case role.TuneSemiSync:
@@ -100,7 +100,7 @@ func (s *server) take(mo *moment, step role.StepKind) {
 	}
 }
 
-// statement runs something in the server. One that does not answer in time may run it later all the same.
+// statement runs a statement in the server. A server that does not respond in time may still run it later.
 func (m *manager) statement(timeout time.Duration, do func() bool, done func(bool)) {
 	s := m.srv()
 	answered := false
@@ -125,7 +125,7 @@ func (m *manager) statement(timeout time.Duration, do func() bool, done func(boo
 	sboot := s.p.boot
 	m.w.after(m.p, 50*time.Millisecond, func() {
 		if s.p.boot != sboot {
-			// The connection went with the server.
+			// The connection closed when the server exited.
 			finish(false)
 		}
 	})
@@ -133,7 +133,7 @@ func (m *manager) statement(timeout time.Duration, do func() bool, done func(boo
 
 func (m *manager) follow(d role.Decision, done func(bool)) {
 	s, source := m.srv(), ordinal(d.Step.Source)
-	// What was compared is a set; the model knows it by its text.
+	// The decision compared this GTID set. The source changes only if the server holds nothing more.
 	known := *d.Step.Executed
 	moved := true
 	m.statement(pace.StepTimeout, func() bool {
@@ -151,7 +151,8 @@ func (m *manager) follow(d role.Decision, done func(bool)) {
 	})
 }
 
-// demote makes the server read-only in the shipped order: no new commits, then no clients, then no waiting.
+// demote makes the server read-only in the shipped order: it blocks new commits, kills the client sessions, and then
+// releases the waiting commits.
 func (m *manager) demote(drain, timeout time.Duration, done func(bool)) {
 	s := m.srv()
 	if m.w.rules.AnswerWaiters {
@@ -181,10 +182,10 @@ func (m *manager) demote(drain, timeout time.Duration, done func(bool)) {
 	})
 }
 
-// closed ends the sessions of clients, after which the waiting commits may go on: nobody is answered.
+// closed kills the client sessions and then completes the waiting commits, so that no client sees a success.
 func (s *server) closed() {
 	if s.stuck {
-		// What waits for room does not end.
+		// A commit that waits for disk space cannot be killed.
 		return
 	}
 	s.clients = 0
@@ -194,8 +195,8 @@ func (s *server) closed() {
 	s.readOnly, s.closing, s.offline = true, false, true
 }
 
-// takeClosingBack ends a statement that still waits to make the server read-only. One that stands still hears of that when it goes
-// on, and by then the statement has taken effect if it can.
+// cancelClosing cancels a statement that still waits to make the server read-only. A paused server gets the
+// cancellation when it resumes, and by then the statement has taken effect if it can.
 func (s *server) takeClosingBack() {
 	if !s.p.paused {
 		s.closing = false
@@ -222,7 +223,7 @@ func (m *manager) confirmReadOnly(patience time.Duration, done func(bool)) {
 	}
 }
 
-// open opens the server for writes while the lease has time to spare.
+// open makes the server writable, if enough of the lease is left.
 func (m *manager) open(done func(bool)) {
 	if m.keeper.state.Remaining(m.now()) <= pace.OpenTimeout {
 		m.staleState()
@@ -240,7 +241,7 @@ func (m *manager) open(done func(bool)) {
 	}, done)
 }
 
-// claim writes this instance into the Cluster as its primary, if the Cluster is what the claim was decided for.
+// claim writes this instance into the status as the primary, if the Cluster still matches the decision.
 func (m *manager) claim(mo *moment, d role.Decision, try int) {
 	if try >= 4 {
 		m.staleState()
@@ -296,7 +297,7 @@ func (m *manager) claimable(decided role.Intent, now *stored, d role.Decision) b
 	return m.w.rules.ClaimBlindly || role.Claimable(m.me(), decided, m.intentOf(now), d, m.keeper.state.Remaining(m.now())) == ""
 }
 
-// remember keeps what the next decisions need to know of this one.
+// remember stores what later decisions need to know of this one.
 func (m *manager) remember(mo *moment, d role.Decision) {
 	now := m.now()
 	switch d.Step.Kind {

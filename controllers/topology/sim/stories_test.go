@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A schedule that once showed a violation stays in testdata/schedules. Chance decides how exactly things meet, so it has several
-// seeds.
+// A schedule that once found a violation stays in testdata/schedules. It has several seeds, because the exact timing is
+// random.
 func TestSchedulesThatOnceShowedAViolation(t *testing.T) {
 	files, err := filepath.Glob("testdata/schedules/*.txt")
 	if err != nil || len(files) == 0 {
@@ -30,7 +30,7 @@ func TestSchedulesThatOnceShowedAViolation(t *testing.T) {
 	}
 }
 
-// What shows that a guard is missing shows nothing while it is there.
+// The faults that expose a missing guard must be harmless with the guard in place.
 func TestScenesOfMutantsViolateNothing(t *testing.T) {
 	for _, m := range Mutants {
 		if m.scene == nil {
@@ -59,12 +59,12 @@ func harmless(t *testing.T, plans []Plan) {
 	}
 }
 
-// A primary that cannot write gives its role to one that can, before its volume has room again.
+// A primary that cannot write is replaced before its volume has free space again.
 func TestAPrimaryOnAFullVolumeIsReplaced(t *testing.T) {
 	for _, kind := range []FaultKind{FillVolume, HangDisk} {
 		p := Plan{
 			Config: Config{Instances: 3, SemiSync: 1},
-			// The second does nothing, and keeps the first from being repaired.
+			// The second fault has no effect, and only delays the repair of the first.
 			Faults: []Fault{{Kind: kind, A: 0, At: 2 * time.Second, For: time.Minute}, {Kind: CancelAsked, At: 40 * time.Second}},
 		}
 		for p.Seed = range 20 {
@@ -77,7 +77,7 @@ func TestAPrimaryOnAFullVolumeIsReplaced(t *testing.T) {
 	}
 }
 
-// A fence moves the role while it lasts, and the instance comes back as a replica.
+// The primary changes while the fence lasts, and the fenced instance returns as a replica.
 func TestAFencedPrimaryIsReplacedWhileItIsFenced(t *testing.T) {
 	for _, semiSync := range []int{0, 1} {
 		p := Plan{

@@ -8,14 +8,14 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
-// say adds a line to the story, if one is told.
+// say adds a line to the story, if one is recorded.
 func (w *World) say(who, format string, args ...any) {
 	if w.tell != nil {
 		w.tell(w.t, who, fmt.Sprintf(format, args...))
 	}
 }
 
-// moved says what of a status about the primary has changed.
+// moved describes the changes between two statuses that concern the primary.
 func moved(a, b *api.ClusterStatus) string {
 	var all []string
 	if a.CurrentPrimary != b.CurrentPrimary || a.CurrentPrimaryGeneration != b.CurrentPrimaryGeneration {

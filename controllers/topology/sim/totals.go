@@ -10,7 +10,7 @@ import (
 // Totals sums up many runs.
 type Totals struct {
 	Schedules, Events, Passes, Turns int
-	// Excused are the schedules that left nobody who may be promoted.
+	// Excused counts the schedules that left no instance that may be promoted.
 	Excused    int
 	Promotions int64
 	// Background are the schedules that start with the background flush. Forgot, Elected and TargetForgot count those that
@@ -18,12 +18,12 @@ type Totals struct {
 	Background, Forgot, Elected, TargetForgot, LetGo int
 	Faults                                           map[FaultKind]int
 	Violations                                       map[string]int
-	// Slowest is the longest time from the repair of everything until clients could write, and Seed whose.
+	// Slowest is the longest time from the repair of all faults until clients could write, and Seed is that schedule's.
 	Slowest time.Duration
 	Seed    uint64
 }
 
-// Add takes the result of one run.
+// Add adds the result of one run.
 func (t *Totals) Add(p Plan, r Result) {
 	if t.Faults == nil {
 		t.Faults, t.Violations = map[FaultKind]int{}, map[string]int{}
@@ -58,7 +58,7 @@ func oneIf(b bool) int {
 	return 0
 }
 
-// String is a report for people.
+// String returns a readable summary.
 func (t *Totals) String() string {
 	var b strings.Builder
 	faults, violations := 0, 0

@@ -7,16 +7,16 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// An instance may be well and refuse to be the primary: nobody would kill its server if its manager stood still, or its commits
-// would wait for no acknowledgement. Then somebody else has to take the role.
+// A healthy instance may refuse promotion: it has no watchdog to kill its server if its manager stalls, or its commits
+// could not wait for acknowledgements. Another instance must then be promoted.
 
-// trusted is for how long a server may be writable without a watchdog, closed after how long it is not any more.
+// trusted is how long a server may stay writable without a watchdog. After closed, it has become read-only.
 const (
 	trusted = 4 * time.Second
 	closed  = 15 * time.Second
 )
 
-// guard starts the watchdog, where it can run.
+// guard starts the watchdog, if the node can run one.
 func (i *instance) guard() {
 	if i.w.nodes[i.n].unguarded {
 		i.watchdog.kill()
@@ -26,18 +26,18 @@ func (i *instance) guard() {
 	i.watchdog.start()
 }
 
-// unwatched tells that the watchdog has been missing for too long.
+// unwatched reports whether the watchdog has been missing for too long.
 func (i *instance) unwatched() bool {
 	return !i.watchdog.alive && i.w.now(i.watchdog)-i.alone >= trusted
 }
 
-// exposed tells that the manager alone stands between the server and a second writer: that it stands still, too, is more than the
-// product stands.
+// exposed reports whether only the manager prevents a second writer. The product does not tolerate a stall of the
+// manager at such a time.
 func (i *instance) exposed() bool {
 	return i.watchdog.paused || !i.watchdog.alive && (i.w.now(i.watchdog)-i.alone < closed || i.srv.full || i.srv.p.paused)
 }
 
-// loseWatchdog ends an instance's watchdog, and no other can be started.
+// loseWatchdog kills an instance's watchdog, and prevents the start of a new one.
 func (w *World) loseWatchdog(n int) func() {
 	node := &w.nodes[n]
 	if node.unguarded || node.paused || slices.ContainsFunc(w.on(n), func(i *instance) bool { return i.mgr.p.paused }) {
@@ -56,7 +56,7 @@ func (w *World) loseWatchdog(n int) func() {
 	return func() { turn(false) }
 }
 
-// losePlugins has an instance's server started anew without the plugins of semi-synchronous replication; and later with them.
+// losePlugins restarts an instance's server without the semi-sync plugins. The repair restarts it with them.
 func (w *World) losePlugins(n int) func() {
 	node := &w.nodes[n]
 	if node.unplugged {
@@ -70,8 +70,8 @@ func (w *World) losePlugins(n int) func() {
 	return func() { turn(false) }
 }
 
-// refuses tells that an instance takes the role from nobody, or only when a person has freed the lease: its holder, which is lost for
-// good, was last heard before the instance was made.
+// refuses reports whether an instance refuses every promotion, or does so until the user releases the lease. The latter
+// happens if the lease holder is lost for good, and its last report predates the instance.
 func (w *World) refuses(n int) bool {
 	holder, known := ordinal(api.HolderInstance(w.api.lease.holder)), w.api.cluster.c.Status.PrimaryKnows
 	if holder >= 0 && w.nodes[holder].lost && len(known) > 0 && !slices.Contains(known, name(n)) {

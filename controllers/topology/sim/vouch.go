@@ -7,7 +7,7 @@ import (
 	"cnmsql.co/operator/instance/lease"
 )
 
-// vouch is one round of questions to every other instance.
+// confirm asks every other instance to confirm the lease, in one round.
 func (k *keeper) vouch() {
 	m := k.m
 	if m.cluster == nil {
@@ -32,7 +32,7 @@ func (k *keeper) vouch() {
 	})
 }
 
-// ask asks everybody that the lists name, those of the answers included.
+// ask queries every instance that is known, including those that the answers name.
 func (k *keeper) ask(q lease.Question, done func(lease.Verdict)) {
 	m, w := k.m, k.w()
 	known, attached := m.cluster.c.Status.InstanceNames, m.attached()
@@ -87,12 +87,12 @@ func (k *keeper) answer(q lease.Question) lease.Answer {
 	return a
 }
 
-// wordEnds tells the operator in time that nobody can write any more by this instance's word.
+// reportPromiseEnd schedules a report for the time when this instance's confirmation no longer lets any holder write.
 func (k *keeper) wordEnds() {
 	k.w().later(k.m.p, k.w().rules.Times.Word+time.Millisecond, func() { k.m.publish(k.m.decision) })
 }
 
-// attached are the instances that the own server sends its binary log to.
+// attached returns the instances to which this manager's server sends its binary log.
 func (m *manager) attached() []string {
 	var all []string
 	for _, i := range m.w.all {

@@ -13,35 +13,38 @@ import (
 
 // Config is a world without its faults.
 type Config struct {
-	// Instances is how many there are, up to MaxInstances. Random schedules have two or more: of one there is little to decide.
+	// Instances is the number of instances, up to MaxInstances. Random schedules have at least two, because one leaves
+	// little to decide.
 	Instances int
 	// MariaDB runs MariaDB servers, which wait for one acknowledgement at most.
 	MariaDB bool
-	// Kept has the primary lease not renewed, which is for one instance.
+	// Kept disables lease renewals. It is for a single instance.
 	Kept bool
 	// SemiSync makes commits wait for that many acknowledgements; 0 is asynchronous replication.
 	SemiSync int
-	// Preferred has commits wait for fewer while there are fewer replicas, and goes on with a failover that may lose an
-	// acknowledged commit, and says so.
+	// Preferred is dataDurability: preferred. Commits wait for fewer acknowledgements while there are fewer replicas,
+	// and a failover that may lose an acknowledged commit proceeds and reports that.
 	Preferred bool
 	// Background starts with relayLogFlush: background.
 	Background bool
-	// Lossless has every loss of what a client was told of count, also where commits wait for nobody.
+	// Lossless treats the loss of any successful commit as a violation, even without semi-sync.
 	Lossless bool
-	// Unwaited has semi-synchronous replication just been asked for: no commit waits yet, and no replica acknowledges.
+	// Unwaited starts just after semi-sync was enabled: no commit waits yet, and no replica acknowledges.
 	Unwaited bool
-	// AckTimeout is mysql.semiSync.timeoutMillis in seconds, after which the primary goes on without acknowledgements; 0 for the default, for ever.
+	// AckTimeout is mysql.semiSync.timeoutMillis in seconds, after which the primary continues without
+	// acknowledgements; 0 for the default, which is to wait indefinitely.
 	AckTimeout int
-	// Archiving has the binary log archived, and the operator told what is disowned.
+	// Archiving archives the binary log, and reports the disowned transactions to the operator.
 	Archiving bool
-	// Drift is by how much the rate of a machine's clock may differ from that of the world, in parts per million.
+	// Drift is the maximum difference between the rate of a machine's clock and world time, in parts per million.
 	Drift int
 	// FailoverDelay is spec.failoverDelay, in seconds.
 	FailoverDelay int32
-	// SwitchoverDelay is spec.maxSwitchoverDelay, in seconds; 0 for the default of an hour, which no run lives to see.
+	// SwitchoverDelay is spec.maxSwitchoverDelay, in seconds; 0 for the default of an hour, which is longer than any
+	// run.
 	SwitchoverDelay int32
-	// Brake is failoverPolicy.minTimeBetweenFailovers in seconds, Choice the number of the instance that preferredPrimary names; 0
-	// for none.
+	// Brake is the failover cooldown, failoverPolicy.minTimeBetweenFailovers, in seconds. Choice is the number of the
+	// instance that preferredPrimary names. Each is 0 for none.
 	Brake, Choice int
 	// Rollouts runs the rollout reconciler, with the strategy unsupervised. RestartPrimary is primaryUpdateMethod restart.
 	Rollouts, RestartPrimary bool
@@ -55,7 +58,7 @@ type World struct {
 	rules *Rules
 	rng   *rand.Rand
 	sets  *Sets
-	// t is the time of the world; no process knows it.
+	// t is the world time. No process can read it.
 	t      time.Duration
 	q      timed.Queue[event]
 	seq    int
@@ -64,7 +67,8 @@ type World struct {
 
 	// nodes are the machines of the instances by number, then the operator's.
 	nodes [MaxInstances + 1]node
-	// inst is the present Pod of each instance, all these and then the former ones whose processes go on: see former.go.
+	// inst has the current Pod of each instance. all has those, followed by the former Pods whose processes still run;
+	// see former.go.
 	inst, all []*instance
 	api       apiServer
 	op        *operator
@@ -80,34 +84,34 @@ type World struct {
 	healedAt time.Duration
 	passes   int
 	turns    int
-	// letGo counts acknowledged transactions that a promotion did without, and said so.
+	// letGo counts the acknowledged transactions that a promotion lost and reported.
 	letGo int
 	flush FlushCases
-	// replays is the server through which a person replays the log of another, until it ends or is not the primary any more; nil
-	// while nobody does. What is written then has the numbers of that other. replayBoot is its life.
+	// replays is the server through which the user replays another server's log, until it exits or is no longer the
+	// primary; nil if there is none. Its writes then have the other server's GTIDs. replayBoot is its boot number.
 	replays    *proc
 	replayBoot int
 }
 
 // node is a machine.
 type node struct {
-	// ppm is how much faster than the world its clock runs, offset what its uptime was at the start, and wall
-	// how wrong its date is.
+	// ppm is how much faster than world time its clock runs, offset its uptime at the start, and wall the error of its
+	// wall clock.
 	ppm    int64
 	offset time.Duration
 	wall   time.Duration
-	// awake is when it last went on after a pause, until when its processes have the time to notice.
+	// awake is when it last resumed from a pause. Its processes get a moment after that to notice.
 	awake time.Duration
 	down  bool
 	// boots counts its crashes, and so is its boot ID.
 	boots int
-	// lost tells that it never comes back.
+	// lost is true if it never returns.
 	lost bool
-	// cordoned tells that it takes no more Pods.
+	// cordoned is true if it is unschedulable.
 	cordoned bool
-	// unguarded tells that no watchdog can run here, unplugged that servers start without the plugins of semi-synchronous replication.
+	// unguarded is true if no watchdog can run here, and unplugged if servers start without the semi-sync plugins.
 	unguarded, unplugged bool
-	// paused tells that the machine stands still: its clock goes on.
+	// paused is true while the machine is paused. Its clock keeps running.
 	paused bool
 }
 
@@ -116,7 +120,7 @@ func (n *node) local(t time.Duration) time.Duration {
 	return n.offset + t + time.Duration(int64(t)/1_000_000*n.ppm)
 }
 
-// real is how long the world waits until d has passed on this machine.
+// real returns the world time in which d passes on this machine.
 func (n *node) real(d time.Duration) time.Duration {
 	return time.Duration(int64(d)*1_000_000/(1_000_000+n.ppm) + 1)
 }
@@ -124,7 +128,7 @@ func (n *node) real(d time.Duration) time.Duration {
 // now is the monotonic clock of a process's machine.
 func (w *World) now(p *proc) time.Duration { return w.nodes[p.node].local(w.t) }
 
-// epoch is the date at the start, for those whose clocks are right.
+// epoch is the correct wall clock time at the start.
 var epoch = time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
 
 // date is the wall clock of a process's machine.
@@ -133,7 +137,7 @@ func (w *World) date(p *proc) time.Time {
 	return epoch.Add(n.local(w.t) - n.offset + n.wall)
 }
 
-// newWorld is a Cluster that was established a while ago: the first instance is the primary in generation 1.
+// newWorld returns a Cluster that was established a while ago. The first instance is the primary in generation 1.
 func newWorld(cfg Config, rng *rand.Rand, sets *Sets, tell func(time.Duration, string, string)) *World {
 	if cfg.MariaDB {
 		cfg.SemiSync = min(cfg.SemiSync, 1)
@@ -160,7 +164,7 @@ func newWorld(cfg Config, rng *rand.Rand, sets *Sets, tell func(time.Duration, s
 	return w
 }
 
-// newNode is a machine whose clock is its own.
+// newNode initializes a machine with its own clock.
 func (w *World) newNode(n int) {
 	w.nodes[n] = node{offset: time.Duration(w.rng.Int64N(int64(24 * time.Hour))), awake: -time.Hour}
 	if drift := int64(w.cfg.Drift); drift > 0 {
@@ -169,7 +173,7 @@ func (w *World) newNode(n int) {
 	}
 }
 
-// begin brings everything to life as it was left by an orderly start.
+// begin starts every process in the state after a normal start.
 func (w *World) begin() {
 	for _, i := range w.inst {
 		i.srv.established()
@@ -181,7 +185,7 @@ func (w *World) begin() {
 	w.after(nil, w.between(100*time.Millisecond, time.Second), w.client)
 }
 
-// between is a random time.
+// between returns a random duration from a to b.
 func (w *World) between(a, b time.Duration) time.Duration {
 	return a + time.Duration(w.rng.Int64N(int64(b-a)+1))
 }

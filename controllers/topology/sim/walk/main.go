@@ -1,4 +1,5 @@
-// Walk runs many random schedules, or every pair of faults, against the shipped rules; or it replays one, found or written, as a story.
+// Walk runs many random schedules, or every pair of faults, against the shipped rules. It can also replay one schedule,
+// from a seed or a file, and print its story.
 package main
 
 import (
@@ -34,7 +35,7 @@ func main() {
 	flavor := flag.String("flavor", "mysql", "the server to model: mysql or mariadb")
 	mode := flag.String("mode", string(api.ReplicationAsync), "the replication mode: async or groupReplication")
 	flag.Parse()
-	debug.SetGCPercent(1600) // what is alive is small
+	debug.SetGCPercent(1600) // the live heap is small
 	w := &walk{next: *seed, until: time.Now().Add(*duration), stop: *stop}
 	if *mode != string(api.ReplicationAsync) {
 		w.last = *seed + uint64(max(*schedules, 0)) // #nosec G115 -- not negative
@@ -128,7 +129,7 @@ func onFlavor(flavor string, plan func(uint64) sim.Plan, again string) (func(uin
 	return plan, again
 }
 
-// tell replays a plan, then what is left of it when needless faults are taken away.
+// tell replays a plan, and then the same plan without the faults that the violation does not need.
 func tell(out io.Writer, p sim.Plan) int {
 	story, r := sim.Tell(p)
 	_, _ = fmt.Fprint(out, story)
@@ -144,7 +145,7 @@ func tell(out io.Writer, p sim.Plan) int {
 	return 1
 }
 
-// kept replays what is written in a file, by the shipped rules if none are given.
+// replayFile replays the schedule in a file. With nil rules, it uses the shipped ones.
 func kept(out io.Writer, file string, rules *sim.Rules) int {
 	text, err := os.ReadFile(file)
 	if err == nil {
@@ -169,7 +170,7 @@ type schedule func(seed uint64) (violation string, count func())
 type walk struct {
 	until time.Time
 	stop  int
-	// again is how to replay a schedule, by its seed.
+	// again is the format of the command that replays a seed.
 	again string
 
 	mu               sync.Mutex

@@ -5,15 +5,15 @@ import "time"
 
 // Queue orders events by time, then by sequence number. The zero value is empty.
 type Queue[E any] struct {
-	// order has the next event last: most new ones are due soon, so that few others have to move. It is free of
-	// pointers, which cost more to move.
+	// order has the next event last: most new events are due soon, so few entries have to move. It has no pointers,
+	// which cost more to move.
 	order []ticket
-	// events stay in their place until they are due; free are the places that can be used again.
+	// events stay in their slot until they are due. free lists the slots that can be reused.
 	events []E
 	free   []int
 }
 
-// ticket stands for the event in a place.
+// ticket refers to the event in a slot.
 type ticket struct {
 	at         time.Duration
 	seq, place int
