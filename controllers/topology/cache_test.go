@@ -23,7 +23,7 @@ func (u unlisted) List(ctx context.Context, list client.ObjectList, opts ...clie
 	return u.Client.List(ctx, list, opts...)
 }
 
-func TestWhatWasJustMadeAndIsNotInTheCacheYetIsNoTrouble(t *testing.T) {
+func TestObjectsNotYetCachedCauseNoWarning(t *testing.T) {
 	b := newBench(t, aCluster(), aLease(""))
 	b.say = core.Decide
 	b.r.Client = unlisted{b.Server}
@@ -34,7 +34,7 @@ func TestWhatWasJustMadeAndIsNotInTheCacheYetIsNoTrouble(t *testing.T) {
 	for range 3 {
 		b.clock = b.clock.Add(refusalShown)
 		if wait := b.must().RequeueAfter; wait <= core.Soon {
-			t.Errorf("looked at again after %s", wait)
+			t.Errorf("requeued after %s", wait)
 		}
 		// The same objects are requested again, and the status does not change.
 		b.wrote("create *v1.PersistentVolumeClaim c1-1", "create *v1.Pod c1-1")
@@ -50,13 +50,13 @@ func TestWhatWasJustMadeAndIsNotInTheCacheYetIsNoTrouble(t *testing.T) {
 			t.Errorf("after pass %d: %s (%s), instances %v", n+1, st.Phase, st.PhaseReason, st.InstanceNames)
 		}
 	}
-	told := b.told()
+	told := b.takeEvents()
 	if n := strings.Count(strings.Join(told, "\n"), "created Pod c1-1"); n != 1 {
-		t.Errorf("the Pod was created once, which was told %d times", n)
+		t.Errorf("the Pod was created once, with %d events", n)
 	}
 	for _, e := range told {
 		if strings.HasPrefix(e, "Warning") {
-			t.Errorf("told: %s", e)
+			t.Errorf("unexpected event: %s", e)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func (r *Reconciler) carryOut(ctx context.Context, read *api.Cluster, d core.Dec
 	if result.FirstOnly {
 		r.log(ctx, read, d)
 	}
-	r.tell(read, result.Events)
+	r.emit(read, result.Events)
 	var errs []error
 	byInstance := map[string]refusal{}
 	for _, f := range result.Failures {

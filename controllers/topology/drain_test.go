@@ -13,7 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-func TestTheBudgetFollowsTheInstancesAndIsLeftAloneWhenItIsRight(t *testing.T) {
+func TestBudgetFollowsInstancesWithoutNeedlessWrites(t *testing.T) {
 	c := aCluster()
 	c.Status.InstanceNames = []string{"c1-1", "c1-2", "c1-3"}
 	b := newBench(t, c)
@@ -91,6 +91,6 @@ func TestACordonedNodeIsSeenAndWakesItsClusters(t *testing.T) {
 	before := node.DeepCopy()
 	before.Spec.Unschedulable = false
 	if !cordoned.Update(event.UpdateEvent{ObjectOld: before, ObjectNew: node}) || cordoned.Update(event.UpdateEvent{ObjectOld: node, ObjectNew: client.Object(node)}) {
-		t.Error("only that it is cordoned or uncordoned matters")
+		t.Error("the predicate must pass exactly the changes of spec.unschedulable")
 	}
 }

@@ -16,19 +16,21 @@ import (
 )
 
 // failingClient is a client whose status writes fail.
-type deaf struct {
+type failingClient struct {
 	client.Client
 	err error
 }
 
-func (d deaf) Status() client.SubResourceWriter { return deafStatus{d.Client.Status(), d.err} }
+func (d failingClient) Status() client.SubResourceWriter {
+	return failingStatus{d.Client.Status(), d.err}
+}
 
-type deafStatus struct {
+type failingStatus struct {
 	client.SubResourceWriter
 	err error
 }
 
-func (d deafStatus) Patch(context.Context, client.Object, client.Patch, ...client.SubResourcePatchOption) error {
+func (d failingStatus) Patch(context.Context, client.Object, client.Patch, ...client.SubResourcePatchOption) error {
 	return d.err
 }
 
@@ -65,24 +67,24 @@ func TestTheLastFailoverIsWrittenIntoTheAnnotationsInOnePatch(t *testing.T) {
 	}
 }
 
-func TestTheSecondCopyOfTheHistoryIsWrittenAlsoWhenTheFirstCannotBe(t *testing.T) {
+func TestFailoverIsAnnotatedWhenStatusWriteFails(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
 	b.does("new", core.Action{Kind: core.DeletePod, Instance: "c1-1", PodUID: "pod-c1-1"}, recording())
-	b.r.Client = deaf{b.Server, errors.New("a webhook is down")}
+	b.r.Client = failingClient{b.Server, errors.New("a webhook is down")}
 	if _, err := b.reconcile(); err == nil {
-		t.Error("the failure is not told")
+		t.Error("the failure is not returned")
 	}
 	b.wrote("patch *v1alpha1.Cluster c1")
 	if len(b.annotations()) != 3 {
 		t.Errorf("annotations %v", b.annotations())
 	}
 	// A decision from an outdated Cluster is not written anywhere.
-	b.r.Client = deaf{b.Server, apierrors.NewConflict(schema.GroupResource{Resource: "clusters"}, "c1", errors.New("changed"))}
+	b.r.Client = failingClient{b.Server, apierrors.NewConflict(schema.GroupResource{Resource: "clusters"}, "c1", errors.New("changed"))}
 	b.must()
 	b.wrote()
 }
 
-func TestAnAcceptedLossIsRemovedOnlyIfItIsTheOneThatWasAnswered(t *testing.T) {
+func TestAcceptLossIsRemovedOnlyIfUnchanged(t *testing.T) {
 	for _, tc := range []struct {
 		there, answered string
 		stays           bool

@@ -29,7 +29,7 @@ var (
 	blocked = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "cnmsql_failover_blocked", Help: "1 while a failed primary may not be replaced, by the reason of the condition FailoverBlocked.",
 	}, []string{"namespace", "cluster", "reason"})
-	brake = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+	cooldown = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "cnmsql_failover_brake_remaining_seconds", Help: "Time left in the failover cooldown, failoverPolicy.minTimeBetweenFailovers.",
 	}, []string{"namespace", "cluster"})
 	divergent = prometheus.NewGaugeVec(prometheus.GaugeOpts{
@@ -45,7 +45,7 @@ var measures = []interface {
 	prometheus.Collector
 	DeletePartialMatch(prometheus.Labels) int
 }{
-	clusterReady, unacknowledged, instancesAsked, instancesReady, generationReached, promotions, failoverDuration, blocked, brake, divergent, lastFailover, certificateEnd,
+	clusterReady, unacknowledged, instancesAsked, instancesReady, generationReached, promotions, failoverDuration, blocked, cooldown, divergent, lastFailover, certificateEnd,
 	groupQuorum, groupBootstrapped, groupViewSize, groupMembers,
 }
 
@@ -97,7 +97,7 @@ func measure(c *api.Cluster, d core.Decision, committed bool) {
 	if is := meta.FindStatusCondition(d.Status.Conditions, api.ConditionFailoverBlocked); is != nil && is.Status == metav1.ConditionTrue {
 		blocked.WithLabelValues(c.Namespace, c.Name, is.Reason).Set(1)
 	}
-	brake.With(labels).Set(d.Brake.Seconds())
+	cooldown.With(labels).Set(d.Brake.Seconds())
 	var failedOver time.Time
 	if at := d.Status.LastFailoverTimestamp; at != nil {
 		failedOver = at.Time

@@ -58,7 +58,7 @@ func TestMetricsShowWhatWasDecided(t *testing.T) {
 	meta.SetStatusCondition(&d.Status.Conditions, metav1.Condition{Type: api.ConditionFailoverBlocked, Status: metav1.ConditionTrue, Reason: api.ReasonWitnessesMissing})
 	measure(c, d, false)
 	if n, is := shown(t, "measured")["cnmsql_promotions_total failed"]; n != 0 || !is {
-		t.Errorf("before the promotion is written down it counts as %v (shown: %v)", n, is)
+		t.Errorf("before the promotion is committed it counts as %v (shown: %v)", n, is)
 	}
 	measure(c, d, true)
 	got := shown(t, "measured")
@@ -75,7 +75,7 @@ func TestMetricsShowWhatWasDecided(t *testing.T) {
 	asleep := core.Decision{}
 	meta.SetStatusCondition(&asleep.Status.Conditions, metav1.Condition{Type: api.ConditionHibernated, Status: metav1.ConditionTrue, Reason: api.ReasonHibernated})
 	if measure(c, asleep, true); shown(t, "measured")["cnmsql_cluster_instances"] != 0 {
-		t.Error("a hibernated Cluster is to have instances")
+		t.Error("a hibernated Cluster has desired instances")
 	}
 	c.Status.Certificates = nil
 	measure(c, core.Decision{}, true)
@@ -83,7 +83,7 @@ func TestMetricsShowWhatWasDecided(t *testing.T) {
 		name, _, _ := strings.Cut(sample, " ")
 		switch name {
 		case "cnmsql_failover_blocked", "cnmsql_divergent_transactions", "cnmsql_last_failover_timestamp_seconds", "cnmsql_certificate_expiration_timestamp_seconds":
-			t.Errorf("what is over is still shown: %s", sample)
+			t.Errorf("an obsolete series is still exported: %s", sample)
 		case "cnmsql_failover_brake_remaining_seconds", "cnmsql_cluster_ready":
 			if value != 0 {
 				t.Errorf("%s is still %v", sample, value)
@@ -92,6 +92,6 @@ func TestMetricsShowWhatWasDecided(t *testing.T) {
 	}
 	unmeasure(types.NamespacedName{Namespace: c.Namespace, Name: c.Name})
 	if got := shown(t, "measured"); len(got) != 0 {
-		t.Errorf("of a Cluster that is gone: %v", got)
+		t.Errorf("series of a deleted Cluster: %v", got)
 	}
 }

@@ -31,7 +31,7 @@ type mortal struct {
 	between func()
 }
 
-var errDead = errors.New("the operator has ended")
+var errDead = errors.New("the operator has crashed")
 
 func (m *mortal) write(do func() error) error {
 	if m.writes++; m.writes == m.dies {
@@ -44,7 +44,7 @@ func (m *mortal) write(do func() error) error {
 }
 
 // runPasses runs passes, each with a new operator that has no state from the earlier ones.
-func (b *bench) live(m *mortal, passes int) {
+func (b *bench) runPasses(m *mortal, passes int) {
 	b.t.Helper()
 	inner, ok := b.Server.Client.(client.WithWatch)
 	if !ok {
@@ -90,7 +90,7 @@ func (b *bench) live(m *mortal, passes int) {
 		if _, err := b.reconcile(); err != nil && !errors.Is(err, errDead) {
 			b.t.Fatal(err)
 		}
-		b.told()
+		b.takeEvents()
 		if m.between != nil {
 			m.between()
 		}
@@ -175,7 +175,7 @@ func (b *bench) play() {
 }
 
 // A change of primary completes even if the operator that began it crashes at any of its writes.
-func TestAChangeOfPrimaryIsFinishedAtWhicheverWriteTheOperatorEnds(t *testing.T) {
+func TestPrimaryChangeSurvivesCrashAtEveryWrite(t *testing.T) {
 	for name, begin := range map[string]func(*bench){
 		"a switchover": func(b *bench) {
 			c := b.cluster()
@@ -196,20 +196,20 @@ func TestAChangeOfPrimaryIsFinishedAtWhicheverWriteTheOperatorEnds(t *testing.T)
 			m.between = func() {
 				b.play()
 				if one, two := b.pod("c1-1").Labels[api.LabelRole], b.pod("c1-2").Labels[api.LabelRole]; one == api.RolePrimary && two == api.RolePrimary {
-					t.Errorf("%s, ends at write %d: two Pods have the primary's label", name, dies)
+					t.Errorf("%s, crash at write %d: two Pods have the primary's label", name, dies)
 				}
 			}
-			b.live(m, 12)
+			b.runPasses(m, 12)
 			c := b.cluster()
 			if s := c.Status; s.CurrentPrimary != "c1-2" || s.CurrentPrimaryGeneration != 2 || s.PrimaryTransition != nil || s.TargetPrimary != "c1-2" {
-				t.Errorf("%s, ends at write %d: %s in generation %d, transition %+v, %s is to be it: %s",
+				t.Errorf("%s, crash at write %d: %s in generation %d, transition %+v, target %s: %s",
 					name, dies, s.CurrentPrimary, s.CurrentPrimaryGeneration, s.PrimaryTransition, s.TargetPrimary, s.PhaseReason)
 			}
 			if one, two := b.pod("c1-1").Labels[api.LabelRole], b.pod("c1-2").Labels[api.LabelRole]; one != api.RoleReplica || two != api.RolePrimary {
-				t.Errorf("%s, ends at write %d: c1-1 has the label %q, c1-2 %q", name, dies, one, two)
+				t.Errorf("%s, crash at write %d: c1-1 has the label %q, c1-2 %q", name, dies, one, two)
 			}
 			if recorded := c.Status.LastFailoverTarget == "c1-2" && c.Annotations[api.AnnotationLastFailoverTarget] == "c1-2"; recorded != (name == "a failover") {
-				t.Errorf("%s, ends at write %d: recorded as a failover: %t", name, dies, recorded)
+				t.Errorf("%s, crash at write %d: recorded as a failover: %t", name, dies, recorded)
 			}
 			return m
 		}

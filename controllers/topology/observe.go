@@ -85,7 +85,7 @@ func (r *Reconciler) observe(ctx context.Context, read *api.Cluster, asked *answ
 		f.Refusals[name] = facts.Refusal{Text: text, Reason: reason}
 	}
 	for name, pod := range f.Pods() {
-		f.Sights[name] = r.hear(key, pod, asked)
+		f.Sights[name] = r.sight(key, pod, asked)
 	}
 	f.ReplacementsRefused = r.replacementsRefused(ctx, f)
 	return f.Snapshot(), nil
@@ -149,9 +149,9 @@ func (r *Reconciler) storageClasses(ctx context.Context) *storagev1.StorageClass
 	return list
 }
 
-// hear returns what is known from an instance's manager. If the instance was queried and did not answer in time, the
+// sight returns what is known from an instance's manager. If the instance was queried and did not answer in time, the
 // process state from its stream still counts, but the facts read from mysqld do not.
-func (r *Reconciler) hear(cluster types.NamespacedName, pod *corev1.Pod, asked *answers) facts.Sight {
+func (r *Reconciler) sight(cluster types.NamespacedName, pod *corev1.Pod, asked *answers) facts.Sight {
 	seen := r.Instances.Look(cluster, pod.Name)
 	s := facts.Sight{Report: seen.Report, Age: seen.Age, Asked: seen.Asked, Silence: seen.Silence, Unread: seen.Unread}
 	if asked == nil {
@@ -161,9 +161,9 @@ func (r *Reconciler) hear(cluster types.NamespacedName, pod *corev1.Pod, asked *
 		return facts.Sight{Report: answer, Age: min(s.Age, time.Second), Asked: true, Unread: seen.Unread}
 	}
 	if s.Report != nil && s.Report.MySQL != nil {
-		silent := *s.Report
-		silent.MySQL = nil
-		s.Report = &silent
+		partial := *s.Report
+		partial.MySQL = nil
+		s.Report = &partial
 	}
 	return s
 }

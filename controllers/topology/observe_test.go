@@ -31,7 +31,7 @@ func claims(c *api.Cluster, instance string) []client.Object {
 	return all
 }
 
-func TestInstancesAreAllThatAnythingNames(t *testing.T) {
+func TestInstancesComeFromStatusPodsAndPVCs(t *testing.T) {
 	c := aCluster()
 	c.Status.InstanceNames = []string{"c1-1", "c1-2"}
 	foreign := aPod("c1-7")
@@ -59,7 +59,7 @@ func TestInstancesAreAllThatAnythingNames(t *testing.T) {
 	}
 }
 
-func TestChangedSpecificationMakesPodsOutdated(t *testing.T) {
+func TestChangedSpecMakesPodsOutdated(t *testing.T) {
 	c := aCluster()
 	c.Spec.ImageName = "mysql:8.4"
 	b := newBench(t, c, aPod("c1-1"))
@@ -69,7 +69,7 @@ func TestChangedSpecificationMakesPodsOutdated(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotThereYetIsNamed(t *testing.T) {
+func TestMissingPrerequisitesAreNamed(t *testing.T) {
 	c := aCluster()
 	c.Status.Conditions[0].Status, c.Status.Conditions[0].Message = metav1.ConditionFalse, "the Secret mine has no password"
 	b := newBench(t, c)
@@ -87,7 +87,7 @@ func TestWhatIsNotThereYetIsNamed(t *testing.T) {
 	}
 }
 
-func TestBadSpecificationIsNamedByItsField(t *testing.T) {
+func TestInvalidSpecIsReportedWithItsField(t *testing.T) {
 	c := aCluster()
 	c.Spec.MySQL.Parameters = map[string]string{"super_read_only": "OFF"}
 	b := newBench(t, c)
@@ -134,7 +134,7 @@ func TestLeaseAgesFromWhenItsChangeWasSeen(t *testing.T) {
 	}
 }
 
-func TestRenewalsAreNotedAndWakeNobody(t *testing.T) {
+func TestRenewalsAreRecordedWithoutReconcile(t *testing.T) {
 	before, renewed, released := aLease("c1-1/x"), aLease("c1-1/x"), aLease("")
 	renewed.Spec.RenewTime = &metav1.MicroTime{Time: start.Add(time.Hour)}
 	if holderChanged(before, renewed) || !holderChanged(before, released) {
@@ -143,7 +143,7 @@ func TestRenewalsAreNotedAndWakeNobody(t *testing.T) {
 	handed := aLease("")
 	handed.Annotations = map[string]string{api.AnnotationHandoffGTID: "x"}
 	if !holderChanged(released, handed) {
-		t.Error("a handoff wakes nobody")
+		t.Error("a handoff causes no reconcile")
 	}
 	r := &Reconciler{Now: func() time.Time { return start }}
 	h := r.leaseHandler()
@@ -160,11 +160,11 @@ func TestTheEndOfALapseWakesTheReconciler(t *testing.T) {
 	after := before.DeepCopy()
 	after.Status.SemiSync.Lapse = nil
 	if !clusterChanged.Update(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
-		t.Error("it goes on being shown")
+		t.Error("the end of the lapse causes no reconcile")
 	}
 }
 
-func TestOwnStatusWritesWakeNobody(t *testing.T) {
+func TestOwnStatusWritesCauseNoReconcile(t *testing.T) {
 	before := aCluster()
 	for name, tc := range map[string]struct {
 		change func(*api.Cluster)
@@ -181,9 +181,9 @@ func TestOwnStatusWritesWakeNobody(t *testing.T) {
 		"a lapse": {func(c *api.Cluster) {
 			c.Status.SemiSync = &api.SemiSyncStatus{Lapse: &api.SemiSyncLapse{Generation: 1}}
 		}, true},
-		"specification": {func(c *api.Cluster) { c.Generation++ }, true},
-		"annotation":    {func(c *api.Cluster) { c.Annotations = map[string]string{"a": "b"} }, true},
-		"deletion":      {func(c *api.Cluster) { c.DeletionTimestamp = &metav1.Time{Time: start} }, true},
+		"spec":       {func(c *api.Cluster) { c.Generation++ }, true},
+		"annotation": {func(c *api.Cluster) { c.Annotations = map[string]string{"a": "b"} }, true},
+		"deletion":   {func(c *api.Cluster) { c.DeletionTimestamp = &metav1.Time{Time: start} }, true},
 	} {
 		after := before.DeepCopy()
 		tc.change(after)
@@ -192,7 +192,7 @@ func TestOwnStatusWritesWakeNobody(t *testing.T) {
 		}
 	}
 	if !clusterChanged.Create(event.CreateEvent{Object: before}) {
-		t.Error("a Cluster that is there when the operator starts is not looked at")
+		t.Error("a Cluster that exists when the operator starts is not reconciled")
 	}
 }
 
@@ -208,7 +208,7 @@ func (u unclassed) List(ctx context.Context, list client.ObjectList, opts ...cli
 }
 
 // Storage classes only explain why a PVC is not bound. A failover must not wait for them.
-func TestAPassGoesOnWithoutTheStorageClasses(t *testing.T) {
+func TestPassContinuesWithoutStorageClasses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pending := objects.PVCs(aCluster(), "c1-2")[0]
 		pending.Status.Phase = corev1.ClaimPending
@@ -223,7 +223,7 @@ func TestAPassGoesOnWithoutTheStorageClasses(t *testing.T) {
 }
 
 // The executed GTID sets change with every commit, but are written to the status only twice a minute.
-func TestAWriteLoadIsRecordedEveryNowAndThen(t *testing.T) {
+func TestGTIDSetsAreRecordedPeriodically(t *testing.T) {
 	b := replicated(t)
 	b.change(func(c *api.Cluster) { c.Annotations = nil })
 	b.must()
@@ -246,13 +246,13 @@ func TestAWriteLoadIsRecordedEveryNowAndThen(t *testing.T) {
 	}
 }
 
-func TestWhatIsWaitedForIsLookedAtInTime(t *testing.T) {
+func TestPendingPodIsRecheckedAtItsDeadline(t *testing.T) {
 	pending := aPod("c1-1")
 	pending.CreationTimestamp, pending.Status = metav1.NewTime(start), corev1.PodStatus{Phase: corev1.PodPending}
 	b := newBench(t, aCluster(), aLease(""), pending)
 	b.clock = start.Add(time.Minute - 3*time.Second)
 	b.say = core.Decide
 	if result := b.must(); result.RequeueAfter != 3*time.Second {
-		t.Errorf("looked at again after %s", result.RequeueAfter)
+		t.Errorf("requeued after %s", result.RequeueAfter)
 	}
 }

@@ -139,7 +139,7 @@ func sooner(a, b time.Duration) time.Duration {
 	return a
 }
 
-func (r *Reconciler) tell(c *api.Cluster, list []core.Event) {
+func (r *Reconciler) emit(c *api.Cluster, list []core.Event) {
 	for _, e := range list {
 		kind := corev1.EventTypeNormal
 		if e.Warning {

@@ -148,7 +148,7 @@ func (b *bench) must() ctrl.Result {
 
 func (b *bench) last() snapshot.Snapshot { return b.seen[len(b.seen)-1] }
 
-func (b *bench) told() (all []string) {
+func (b *bench) takeEvents() (all []string) {
 	for {
 		select {
 		case e := <-b.events.Events:
@@ -175,7 +175,7 @@ func (b *bench) wrote(want ...string) {
 	}
 }
 
-func TestRulesMakeAClusterAndThenLeaveItAlone(t *testing.T) {
+func TestRulesCreateClusterAndThenIdle(t *testing.T) {
 	b := newBench(t, aCluster(), aLease(""))
 	b.say = core.Decide
 	b.must()
@@ -186,7 +186,7 @@ func TestRulesMakeAClusterAndThenLeaveItAlone(t *testing.T) {
 	b.wrote("patch status *v1alpha1.Cluster c1")
 	for range 3 {
 		if result := b.must(); result.RequeueAfter <= 0 {
-			t.Error("never looked at again")
+			t.Error("not requeued")
 		}
 		b.wrote()
 	}
@@ -199,7 +199,7 @@ func TestStatusIsCommittedBeforeAnythingIsDone(t *testing.T) {
 		t.Errorf("result %+v", result)
 	}
 	b.wrote("patch status *v1alpha1.Cluster c1", "create *v1.PersistentVolumeClaim c1-1", "create *v1.Pod c1-1")
-	if got := b.told(); len(got) != 1 {
+	if got := b.takeEvents(); len(got) != 1 {
 		t.Errorf("events %q", got)
 	}
 }
@@ -217,7 +217,7 @@ func TestConflictMeansThatNothingIsDone(t *testing.T) {
 		t.Errorf("result %+v", result)
 	}
 	b.wrote("patch status *v1alpha1.Cluster c1")
-	if got := b.told(); len(got) != 0 {
+	if got := b.takeEvents(); len(got) != 0 {
 		t.Errorf("events %q", got)
 	}
 }
@@ -236,7 +236,7 @@ func (b *bench) touchCluster() {
 	b.Taken()
 }
 
-func TestNothingIsDoneByAnOldCopyOfTheCluster(t *testing.T) {
+func TestOutdatedClusterCausesNoAction(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
 	b.does("", core.Action{Kind: core.DeletePod, Instance: "c1-1", PodUID: "pod-c1-1"})
 	decide := b.say
@@ -264,7 +264,7 @@ func (l lagging) Get(ctx context.Context, key client.ObjectKey, o client.Object,
 	return l.Client.Get(ctx, key, o, options...)
 }
 
-func TestADecisionFollowsFromTheOneBeforeAlsoWhereTheCacheDoesNotShowIt(t *testing.T) {
+func TestDecisionSeesOwnWriteDespiteLaggingCache(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
 	old := &api.Cluster{}
 	if err := b.Live.Get(t.Context(), shop, old); err != nil {
@@ -280,7 +280,7 @@ func TestADecisionFollowsFromTheOneBeforeAlsoWhereTheCacheDoesNotShowIt(t *testi
 	}
 }
 
-func TestActionsOfOneInstanceAreDoneInOrderUpToTheFirstThatFails(t *testing.T) {
+func TestActionsOfOneInstanceStopAtFirstFailure(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
 	b.Fail("c1-1", errors.New("the network is down"))
 	label := core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RoleReplica, Routable: true}
@@ -290,19 +290,19 @@ func TestActionsOfOneInstanceAreDoneInOrderUpToTheFirstThatFails(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 	b.wrote("patch status *v1alpha1.Cluster c1", "patch *v1.Pod c1-1")
-	if got := b.told(); len(got) != 1 {
+	if got := b.takeEvents(); len(got) != 1 {
 		t.Errorf("the events of what was committed: %q", got)
 	}
 	b.does("", label)
 	if _, err := b.reconcile(); err == nil {
 		t.Error("no error")
 	}
-	if got := b.told(); len(got) != 0 {
+	if got := b.takeEvents(); len(got) != 0 {
 		t.Errorf("the events of what was neither committed nor done: %q", got)
 	}
 }
 
-func TestWhatFailsForOneInstanceDoesNotKeepAnotherFromBeingHelped(t *testing.T) {
+func TestFailureOfOneInstanceDoesNotBlockOthers(t *testing.T) {
 	for name, failure := range map[string]error{"refused": forbidden("exceeded quota: q"), "failed": errors.New("the network is down")} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t, aCluster(), aPod("c1-1"))
@@ -315,14 +315,14 @@ func TestWhatFailsForOneInstanceDoesNotKeepAnotherFromBeingHelped(t *testing.T) 
 				t.Errorf("error %v", err)
 			}
 			b.wrote("create *v1.PersistentVolumeClaim c1-2", "create *v1.Pod c1-3")
-			if got := b.told(); !slices.Equal(got, []string{"Normal Done c1-3"}) {
+			if got := b.takeEvents(); !slices.Equal(got, []string{"Normal Done c1-3"}) {
 				t.Errorf("events %q: only of what was done", got)
 			}
 		})
 	}
 }
 
-func TestNoPrimarysLabelIsGivenAfterALabelThatCouldNotBeTaken(t *testing.T) {
+func TestPrimaryLabelWaitsAfterFailedLabelChange(t *testing.T) {
 	take := core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1"}
 	give := core.Action{Kind: core.LabelPod, Instance: "c1-2", PodUID: "pod-c1-2", Role: api.RolePrimary, Routable: true}
 	create := core.Action{Kind: core.CreatePod, Instance: "c1-3"}
@@ -348,7 +348,7 @@ func TestNoPrimarysLabelIsGivenAfterALabelThatCouldNotBeTaken(t *testing.T) {
 	}
 }
 
-func TestOnlyThePodThatWasMeantIsTouched(t *testing.T) {
+func TestActionsSkipPodWithAnotherUID(t *testing.T) {
 	for _, kind := range []core.ActionKind{core.DeletePod, core.LabelPod} {
 		b := newBench(t, aCluster(), aPod("c1-1"))
 		b.does("", core.Action{Kind: kind, Instance: "c1-1", PodUID: "pod-before", Role: api.RolePrimary})
@@ -365,7 +365,7 @@ func TestOnlyThePodThatWasMeantIsTouched(t *testing.T) {
 	}
 }
 
-func TestTheLeaseIsFreedOnlyForTheManagerThatWasMeant(t *testing.T) {
+func TestLeaseIsReleasedOnlyForTheNamedManager(t *testing.T) {
 	held := aLease("c1-1/pod-c1-1")
 	held.Annotations = map[string]string{api.AnnotationLeaseBoot: "boot-2"}
 	b := newBench(t, aCluster(), aPod("c1-1"), held)
@@ -389,7 +389,7 @@ func TestTheLeaseIsFreedOnlyForTheManagerThatWasMeant(t *testing.T) {
 	}
 }
 
-func TestLabelsAreSetAndTaken(t *testing.T) {
+func TestLabelsAreSetAndRemoved(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
 	b.does("", core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true})
 	b.must()
@@ -405,7 +405,7 @@ func TestLabelsAreSetAndTaken(t *testing.T) {
 	}
 }
 
-func TestARequestForTheLabelThatArrivesLateIsRefused(t *testing.T) {
+func TestLateLabelPatchIsRejected(t *testing.T) {
 	for name, before := range map[string]map[string]string{"": {api.AnnotationRoleGeneration: "1"}, ", of an earlier version": nil} {
 		pod := aPod("c1-1")
 		pod.Annotations = before
@@ -432,7 +432,7 @@ func TestARequestForTheLabelThatArrivesLateIsRefused(t *testing.T) {
 	}
 }
 
-func TestThePrimarysLabelDoesNotWaitForTheStatus(t *testing.T) {
+func TestPrimaryLabelPrecedesStatusWrite(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
 	b.does("new")
 	decide := b.say
@@ -450,13 +450,13 @@ func TestThePrimarysLabelDoesNotWaitForTheStatus(t *testing.T) {
 		d.First = []core.Action{{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true}}
 		return d
 	}
-	b.told()
+	b.takeEvents()
 	b.Fail("c1-1", errors.New("a policy forbids it"))
 	if _, err := b.reconcile(); err == nil {
-		t.Error("the failure is not told")
+		t.Error("the failure is not returned")
 	}
 	b.wrote("patch *v1.Pod c1-1", "patch status *v1alpha1.Cluster c1")
-	if got := b.told(); len(got) == 0 {
+	if got := b.takeEvents(); len(got) == 0 {
 		t.Error("the events of what was committed are lost")
 	}
 	b.Fail("c1-1", nil)
@@ -486,7 +486,7 @@ func TestThePrimarysLabelDoesNotWaitForTheStatus(t *testing.T) {
 	b.wrote("patch *v1.Pod c1-1", "patch status *v1alpha1.Cluster c1")
 }
 
-func TestPrimarysLabelIsNotGivenWhileAnotherPodHasIt(t *testing.T) {
+func TestPrimaryLabelWaitsWhileAnotherPodHasIt(t *testing.T) {
 	other := aPod("c1-2")
 	other.Labels[api.LabelRole] = api.RolePrimary
 	b := newBench(t, aCluster(), aPod("c1-1"), other)
@@ -497,7 +497,7 @@ func TestPrimarysLabelIsNotGivenWhileAnotherPodHasIt(t *testing.T) {
 	b.wrote()
 }
 
-func TestPrimarysLabelIsNotGivenWhileAnEarlierRequestMayGiveItToAnotherPod(t *testing.T) {
+func TestPrimaryLabelWaitsForPodsOfEarlierGeneration(t *testing.T) {
 	foreign := aPod("c1-9") // a foreign Pod with the Cluster's label
 	foreign.OwnerReferences, foreign.Annotations = nil, nil
 	b := newBench(t, aCluster(), aPod("c1-1"), aPod("c1-2"), foreign)
@@ -512,7 +512,7 @@ func TestPrimarysLabelIsNotGivenWhileAnEarlierRequestMayGiveItToAnotherPod(t *te
 	b.wrote("patch *v1.Pod c1-2", "patch *v1.Pod c1-1")
 }
 
-func TestWhatExistsAlreadyIsRightIfItIsOurs(t *testing.T) {
+func TestExistingObjectIsAcceptedOnlyIfOwned(t *testing.T) {
 	foreign := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-2"}}
 	b := newBench(t, aCluster(), aPod("c1-1"), foreign)
 	b.does("", core.Action{Kind: core.CreatePod, Instance: "c1-1"})
@@ -523,13 +523,13 @@ func TestWhatExistsAlreadyIsRightIfItIsOurs(t *testing.T) {
 	b.clock = b.clock.Add(refusalShown)
 	b.must()
 	if i := b.last().Instances[len(b.last().Instances)-1]; i.Name == "c1-2" {
-		t.Errorf("somebody else's claim makes an instance: %+v", i)
+		t.Errorf("a foreign PVC counts as an instance: %+v", i)
 	}
 	if got, reason := b.r.refusals.shown(shop, "c1-2"); !strings.Contains(got, "PersistentVolumeClaim c1-2 exists and does not belong") || reason != api.ReasonForeignObject {
 		t.Errorf("refusal %q, %q", got, reason)
 	}
 	if _, reason := b.r.refusals.shown(shop, "c1-1"); reason != "" {
-		t.Errorf("our own Pod counts as somebody else's: %q", reason)
+		t.Errorf("the Cluster's own Pod counts as foreign: %q", reason)
 	}
 }
 
@@ -561,7 +561,7 @@ func TestVanishedClusterIsForgotten(t *testing.T) {
 	}
 }
 
-func TestFreshFactsAreAskedForOnce(t *testing.T) {
+func TestInstancesAreQueriedOncePerPass(t *testing.T) {
 	facts := &protocol.MySQL{}
 	said := func(name string) *protocol.Report {
 		return &protocol.Report{Instance: name, PodUID: "pod-" + name, Server: protocol.Server{State: protocol.ServerRunning}, MySQL: facts}
@@ -578,11 +578,11 @@ func TestFreshFactsAreAskedForOnce(t *testing.T) {
 		t.Fatalf("refreshed %d times, decided %d times", b.instances.refreshed, len(b.seen))
 	}
 	if s := b.last(); s.Instances[0].Report == nil || s.Instances[0].Report.MySQL != nil || s.Instances[1].Report.MySQL == nil {
-		t.Errorf("of who did not answer the server's facts must go, and only those: %+v", s.Instances)
+		t.Errorf("only the unreachable instance must lose its server facts: %+v", s.Instances)
 	}
 	b.instances.onRefresh = func() { b.clock = b.clock.Add(snapshot.AnswersHold) }
 	if result := b.must(); result.RequeueAfter != core.Soon || b.last().Fresh {
-		t.Errorf("the operator stood still: result %+v, fresh %t", result, b.last().Fresh)
+		t.Errorf("the operator stalled: result %+v, fresh %t", result, b.last().Fresh)
 	}
 	b.instances.onRefresh = func() {
 		lease := aLease("c1-2/y")

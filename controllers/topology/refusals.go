@@ -29,7 +29,7 @@ type refusal struct {
 	// since and last are the times of the first and the latest of this instance's consecutive refusals.
 	since, last time.Time
 	// newlyShown is true if the latest refusal is the first that the status shows.
-	ripe bool
+	newlyShown bool
 }
 
 // lasts reports whether the refusals have gone on for long enough to be shown.
@@ -48,7 +48,7 @@ func (r *refusals) note(cluster types.NamespacedName, refused map[string]refusal
 		old, known := before[name]
 		if known {
 			now.since = old.since
-			now.ripe = now.lasts() && !old.lasts()
+			now.newlyShown = now.lasts() && !old.lasts()
 			refused[name] = now
 		}
 		if old.text != now.text {
@@ -78,7 +78,7 @@ func (r *refusals) again(cluster types.NamespacedName, now time.Time) (wait time
 	last, _ := r.of.Get(cluster)
 	for _, f := range last {
 		next := min(max(now.Sub(f.since), scope.FirstRetry), scope.LongestRetry)
-		if f.ripe {
+		if f.newlyShown {
 			next = scope.FirstRetry
 		}
 		wait = sooner(wait, next)
@@ -101,8 +101,8 @@ func refused(a core.Action, err error, now time.Time) (refusal, bool) {
 		return refusal{}, false
 	}
 	code := status.Status().Code
-	judged := code >= http.StatusBadRequest && code < http.StatusInternalServerError && code != http.StatusTooManyRequests && code != http.StatusConflict
-	if !judged && !apierrors.IsInternalError(err) { // an unreachable admission webhook is an internal error
+	rejected := code >= http.StatusBadRequest && code < http.StatusInternalServerError && code != http.StatusTooManyRequests && code != http.StatusConflict
+	if !rejected && !apierrors.IsInternalError(err) { // an unreachable admission webhook is an internal error
 		return refusal{}, false
 	}
 	text := fmt.Sprintf("the API server refuses to %s: %s", request(a), strings.TrimSuffix(err.Error(), "."))

@@ -43,12 +43,12 @@ func refusing(t *testing.T, why error) *bench {
 	b.say = core.Decide
 	b.Fail("c1-1", why)
 	b.must()
-	b.told()
+	b.takeEvents()
 	b.Taken()
 	return b
 }
 
-func TestWhatTheAPIServerRefusesIsShownAndToldOnce(t *testing.T) {
+func TestRefusalSetsConditionAndEmitsOneEvent(t *testing.T) {
 	b := refusing(t, forbidden("exceeded quota: small, requested: pods=1, used: pods=1, limited: pods=1"))
 	b.clock = b.clock.Add(refusalShown)
 	if wait := b.must().RequeueAfter; wait != scope.FirstRetry {
@@ -61,7 +61,7 @@ func TestWhatTheAPIServerRefusesIsShownAndToldOnce(t *testing.T) {
 			t.Errorf("the condition lacks %q: %s", word, c.Message)
 		}
 	}
-	if got := b.told(); c.Reason != api.ReasonApplyFailed || len(got) != 1 || got[0] != "Warning "+api.EventProvisioningFailed+" "+c.Message {
+	if got := b.takeEvents(); c.Reason != api.ReasonApplyFailed || len(got) != 1 || got[0] != "Warning "+api.EventProvisioningFailed+" "+c.Message {
 		t.Errorf("reason %s, events %q", c.Reason, got)
 	}
 	b.Taken()
@@ -70,18 +70,18 @@ func TestWhatTheAPIServerRefusesIsShownAndToldOnce(t *testing.T) {
 		b.must()
 		b.wrote("create *v1.PersistentVolumeClaim c1-1")
 	}
-	if got := b.told(); len(got) != 0 {
-		t.Errorf("told again: %q", got)
+	if got := b.takeEvents(); len(got) != 0 {
+		t.Errorf("repeated events: %q", got)
 	}
 	b.Fail("c1-1", nil)
 	b.must()
 	b.must()
 	if c := b.ready(); strings.Contains(c.Message, "refuses") {
-		t.Errorf("shown although it is refused no more: %s", c.Message)
+		t.Errorf("still shown after the refusal ended: %s", c.Message)
 	}
 }
 
-func TestWhatIsRefusedForAMomentIsNotShown(t *testing.T) {
+func TestBriefRefusalIsNotShown(t *testing.T) {
 	b := refusing(t, forbidden(`error looking up service account shop/c1: serviceaccount "c1" not found`))
 	for range 3 {
 		b.clock = b.clock.Add(refusalShown / 4)
@@ -95,14 +95,14 @@ func TestWhatIsRefusedForAMomentIsNotShown(t *testing.T) {
 			t.Errorf("shown: %s", c.Message)
 		}
 	}
-	for _, e := range b.told() {
+	for _, e := range b.takeEvents() {
 		if strings.HasPrefix(e, "Warning") {
-			t.Errorf("told: %s", e)
+			t.Errorf("unexpected event: %s", e)
 		}
 	}
 }
 
-func TestWhatIsRefusedIsTriedAgainInGrowingIntervalsThatDelayNothingElse(t *testing.T) {
+func TestRefusalBacksOffWithoutDelayingRules(t *testing.T) {
 	b := refusing(t, forbidden("exceeded quota: small"))
 	wait, tries := time.Duration(0), 0
 	for end := b.clock.Add(time.Minute); b.clock.Before(end); tries++ {
@@ -120,11 +120,11 @@ func TestWhatIsRefusedIsTriedAgainInGrowingIntervalsThatDelayNothingElse(t *test
 		return d
 	}
 	if result := b.must(); result.RequeueAfter != time.Second {
-		t.Errorf("what the rules wait for is delayed by %s", result.RequeueAfter)
+		t.Errorf("the rules' recheck is delayed to %s", result.RequeueAfter)
 	}
 }
 
-func TestWhatIsSomebodyElsesIsShownAndTold(t *testing.T) {
+func TestForeignObjectSetsConditionAndEmitsEvent(t *testing.T) {
 	foreign := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-1"}}
 	b := newBench(t, aCluster(), aLease(""), foreign)
 	b.say = core.Decide
@@ -136,7 +136,7 @@ func TestWhatIsSomebodyElsesIsShownAndTold(t *testing.T) {
 	if c := b.ready(); c.Message != want || c.Reason != api.ReasonForeignObject {
 		t.Errorf("condition %+v", c)
 	}
-	if got := b.told(); len(got) != 1 || got[0] != "Warning "+api.EventForeignObject+" "+want {
+	if got := b.takeEvents(); len(got) != 1 || got[0] != "Warning "+api.EventForeignObject+" "+want {
 		t.Errorf("events %q", got)
 	}
 }
@@ -186,8 +186,8 @@ func TestRefusalsNameWhatToCorrect(t *testing.T) {
 func TestEventsFitIntoTheAPI(t *testing.T) {
 	const longestNote = 1024
 	b := newBench(t, aCluster())
-	b.r.tell(aCluster(), []core.Event{{Reason: "Long", Message: strings.Repeat("ä", longestNote)}})
-	got := strings.TrimPrefix(b.told()[0], "Normal Long ")
+	b.r.emit(aCluster(), []core.Event{{Reason: "Long", Message: strings.Repeat("ä", longestNote)}})
+	got := strings.TrimPrefix(b.takeEvents()[0], "Normal Long ")
 	if len(got) > longestNote || len(got) < longestNote-4 || !strings.HasSuffix(got, "ä…") {
 		t.Errorf("%d bytes", len(got))
 	}

@@ -65,32 +65,32 @@ func (b *bench) claim(name string) *corev1.PersistentVolumeClaim {
 	return claim
 }
 
-func TestAnOrderIsFollowedOnceAtWhicheverWriteTheOperatorEnds(t *testing.T) {
+func TestReinitRunsOnceDespiteCrashAtEveryWrite(t *testing.T) {
 	whole := &mortal{}
-	replicated(t).live(whole, 8)
+	replicated(t).runPasses(whole, 8)
 	if whole.grace == nil || *whole.grace != 10 {
 		t.Errorf("the Pod may take %v s", whole.grace)
 	}
 	for dies := range whole.writes + 2 {
 		b, m := replicated(t), &mortal{dies: dies}
-		b.live(m, 10)
+		b.runPasses(m, 10)
 		if !slices.Equal(m.deleted, []string{"pod-c1-2", "claim-2"}) {
-			t.Errorf("ends at write %d: deleted %q", dies, m.deleted)
+			t.Errorf("crash at write %d: deleted %q", dies, m.deleted)
 		}
 		c := b.cluster()
 		if _, asked := c.Annotations[api.AnnotationReinit]; asked || c.Status.Reinit != nil {
-			t.Errorf("ends at write %d: annotations %v, remembered %+v", dies, c.Annotations, c.Status.Reinit)
+			t.Errorf("crash at write %d: annotations %v, remembered %+v", dies, c.Annotations, c.Status.Reinit)
 		}
 		if pod, claim := b.pod("c1-2"), b.claim("c1-2"); pod.UID == "pod-c1-2" || claim.UID == "claim-2" {
-			t.Errorf("ends at write %d: Pod %s, claim %s", dies, pod.UID, claim.UID)
+			t.Errorf("crash at write %d: Pod %s, claim %s", dies, pod.UID, claim.UID)
 		}
 		if b.claim("c1-1").UID != "claim-1" || b.pod("c1-1").UID != "pod-c1-1" {
-			t.Errorf("ends at write %d: the primary was touched", dies)
+			t.Errorf("crash at write %d: the primary was touched", dies)
 		}
 	}
 }
 
-func TestWhatGoesIsInTheStatusBeforeItGoes(t *testing.T) {
+func TestReinitIsCommittedBeforeDeletions(t *testing.T) {
 	b := replicated(t)
 	b.must()
 	writes := b.Taken()
@@ -104,7 +104,7 @@ func TestWhatGoesIsInTheStatusBeforeItGoes(t *testing.T) {
 
 // The API server may reject what the current spec requires. The instance then keeps running, with its data, until that
 // is fixed.
-func TestNothingIsTakenAwayThatCouldNotBeMadeAgain(t *testing.T) {
+func TestReinitWaitsWhileReplacementIsRejected(t *testing.T) {
 	b := replicated(t)
 	b.DryRun = apierrors.NewInvalid(corev1.SchemeGroupVersion.WithKind("Pod").GroupKind(), "c1-2", field.ErrorList{
 		field.Invalid(field.NewPath("spec", "affinity"), "", "unknown operator"),
@@ -116,7 +116,7 @@ func TestNothingIsTakenAwayThatCouldNotBeMadeAgain(t *testing.T) {
 	}
 	c := b.cluster()
 	if b.pod("c1-2").UID != "pod-c1-2" || b.claim("c1-2").UID != "claim-2" || c.Status.Reinit != nil || c.Annotations[api.AnnotationReinit] == "" {
-		t.Fatalf("it is begun: %+v", c.Status.Reinit)
+		t.Fatalf("the re-clone has started: %+v", c.Status.Reinit)
 	}
 	for _, word := range []string{"could not be recreated", "refuses to create its Pod", "unknown operator", "correct spec.affinity"} {
 		if !strings.Contains(c.Status.PhaseReason, word) {
@@ -128,11 +128,11 @@ func TestNothingIsTakenAwayThatCouldNotBeMadeAgain(t *testing.T) {
 	b.clock = b.clock.Add(nextPodHolds)
 	b.must()
 	if b.cluster().Status.Reinit == nil {
-		t.Error("it is not begun")
+		t.Error("the re-clone has not started")
 	}
 }
 
-func TestNoClaimIsDeletedThatTheStatusDoesNotName(t *testing.T) {
+func TestOnlyPVCsListedInStatusAreDeleted(t *testing.T) {
 	remembered := func(uid string) []api.ReinitStatus {
 		return []api.ReinitStatus{{Instance: "c1-2", Claims: []api.DiscardedClaim{{Name: "c1-2", UID: uid}}}}
 	}
@@ -143,7 +143,7 @@ func TestNoClaimIsDeletedThatTheStatusDoesNotName(t *testing.T) {
 		first      bool
 		deleted    bool
 	}{
-		"nobody asked":              {nil, core.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "claim-2"}, false, false},
+		"no request":                {nil, core.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "claim-2"}, false, false},
 		"another claim":             {named, core.Action{Instance: "c1-1", Volume: "c1-1", VolumeUID: "claim-1"}, false, false},
 		"another of that name":      {named, core.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "claim-1"}, false, false},
 		"for another instance":      {named, core.Action{Instance: "c1-1", Volume: "c1-2", VolumeUID: "claim-2"}, false, false},
@@ -175,7 +175,7 @@ func TestNoClaimIsDeletedThatTheStatusDoesNotName(t *testing.T) {
 }
 
 // Even with a defect in the rules, the API server is checked at the time of the deletion.
-func TestOnlyAClaimThatNeverHadAVolumeIsMadeAgain(t *testing.T) {
+func TestOnlyNeverBoundPVCIsRecreated(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change  func(*corev1.PersistentVolumeClaim)
 		first   bool
@@ -187,7 +187,7 @@ func TestOnlyAClaimThatNeverHadAVolumeIsMadeAgain(t *testing.T) {
 		"one that has lost it":              {func(c *corev1.PersistentVolumeClaim) { c.Spec.VolumeName, c.Status.Phase = "pv", corev1.ClaimLost }, false, false},
 		"one of which nothing is known yet": {func(c *corev1.PersistentVolumeClaim) { c.Status.Phase = "" }, false, false},
 		"another of its name":               {func(c *corev1.PersistentVolumeClaim) { c.UID = "claim-0" }, false, false},
-		"somebody else's":                   {func(c *corev1.PersistentVolumeClaim) { c.OwnerReferences[0].UID = "uid-before" }, false, false},
+		"a foreign one":                     {func(c *corev1.PersistentVolumeClaim) { c.OwnerReferences[0].UID = "uid-before" }, false, false},
 		"one before the status is written":  {func(*corev1.PersistentVolumeClaim) {}, true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -215,7 +215,7 @@ func TestOnlyAClaimThatNeverHadAVolumeIsMadeAgain(t *testing.T) {
 }
 
 // A storage class that does not exist can be corrected. The pending PVC holds no data, and is recreated.
-func TestAClaimThatWaitsForAnotherClassThanIsWantedIsMadeAgain(t *testing.T) {
+func TestPendingPVCIsRecreatedAfterClassChange(t *testing.T) {
 	c := aCluster()
 	c.Spec.Storage.StorageClass = new("fsat")
 	c.Status.InstanceNames, c.Status.LatestGeneratedNode = []string{"c1-1"}, 1
@@ -228,7 +228,7 @@ func TestAClaimThatWaitsForAnotherClassThanIsWantedIsMadeAgain(t *testing.T) {
 	b.Taken()
 	b.must()
 	if claim := b.claim("c1-1"); claim.UID != "claim-1" {
-		t.Fatalf("it was made again for nothing: %q", b.Taken())
+		t.Fatalf("the PVC was needlessly recreated: %q", b.Taken())
 	}
 
 	now := b.cluster()
@@ -243,14 +243,14 @@ func TestAClaimThatWaitsForAnotherClassThanIsWantedIsMadeAgain(t *testing.T) {
 	if claim := b.claim("c1-1"); *claim.Spec.StorageClassName != "fast" {
 		t.Errorf("class %s", *claim.Spec.StorageClassName)
 	}
-	if got := b.told(); !slices.ContainsFunc(got, func(e string) bool {
+	if got := b.takeEvents(); !slices.ContainsFunc(got, func(e string) bool {
 		return strings.Contains(e, "recreating PVC c1-1 from the current spec")
 	}) {
 		t.Errorf("events %q", got)
 	}
 }
 
-func TestWhatIsLeftOfAnAnnotationIsWrittenOnlyOverWhatWasRead(t *testing.T) {
+func TestReinitAnnotationIsRewrittenOnlyIfUnchanged(t *testing.T) {
 	for _, tc := range []struct{ there, read, next, want string }{
 		{"c1-2,c1-3", "c1-2,c1-3", "c1-3", "c1-3"},
 		{"c1-2", "c1-2", "", ""},
@@ -273,7 +273,7 @@ func TestWhatIsLeftOfAnAnnotationIsWrittenOnlyOverWhatWasRead(t *testing.T) {
 	}
 }
 
-func TestARightThatIsMissingIsSaidToBeSo(t *testing.T) {
+func TestMissingPermissionIsReported(t *testing.T) {
 	b := replicated(t)
 	why := forbidden(`User "operator" cannot delete resource "persistentvolumeclaims" in API group ""`)
 	b.must()

@@ -28,7 +28,7 @@ func (i informed) GetInformer(context.Context, client.Object, ...cache.InformerG
 func (informed) WaitForCacheSync(context.Context) bool { return true }
 
 // The first Pod waits for these Secrets, and nothing polls for them.
-func TestEachSecretThatIsIssuedForAClusterWakesIt(t *testing.T) {
+func TestIssuedSecretsWakeTheirCluster(t *testing.T) {
 	informer := controllertest.NewFakeInformer(controllertest.Synced)
 	queue := workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
 	defer queue.ShutDown()
@@ -42,7 +42,7 @@ func TestEachSecretThatIsIssuedForAClusterWakesIt(t *testing.T) {
 	appears := func(name string, labels map[string]string) {
 		informer.Add(&metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Labels: labels}})
 	}
-	if appears("somebody-elses", nil); queue.Len() != 0 {
+	if appears("foreign", nil); queue.Len() != 0 {
 		t.Fatal("a Secret of no Cluster wakes one")
 	}
 	c := aCluster()

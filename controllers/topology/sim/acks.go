@@ -19,7 +19,7 @@ type acks struct {
 }
 
 // maxRereads is how often it rereads the Cluster after a conflict, before it must wait.
-const readAnew = 5
+const maxRereads = 5
 
 // wakeAcks wakes the semisync reconciler if the Cluster has semi-sync.
 func (o *operator) wakeAcks() {
@@ -62,7 +62,7 @@ func (o *operator) decideAcks(read *stored, doubted []string, answers map[string
 	f := o.acksFacts(read.c)
 	f.Answered(doubted, answers)
 	o.settleAcks(read, o.w.rules.Acks(f), func() {
-		if tries == readAnew {
+		if tries == maxRereads {
 			o.acks.pause = 0
 			o.acks.rest(scope.StaleAgain)
 			return

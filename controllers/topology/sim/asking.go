@@ -20,7 +20,7 @@ func (m *manager) live(then func(*stored)) {
 			then(nil)
 			return
 		}
-		m.keeper.saw(l)
+		m.leaseHolder.saw(l)
 		m.sawCluster(c)
 		then(c)
 	})
@@ -29,10 +29,10 @@ func (m *manager) live(then func(*stored)) {
 // askPeers queries the instances that the decision concerns.
 func (m *manager) askPeers(mo *moment, then func()) {
 	m.asked = m.now()
-	whom := m.whom(mo)
+	peersToAsk := m.peersToAsk(mo)
 	var answers []role.Peer
 	var silent []string
-	left := len(whom)
+	left := len(peersToAsk)
 	finish := func() {
 		m.peers = &role.Peers{Answers: answers, Silent: silent}
 		mo.facts.Peers = m.answers()
@@ -43,7 +43,7 @@ func (m *manager) askPeers(mo *moment, then func()) {
 		finish()
 		return
 	}
-	for _, n := range whom {
+	for _, n := range peersToAsk {
 		var answer *protocol.Report
 		peer := m.w.named(n)
 		m.w.call(m.p, m.n, n, peer.mgr.p, pace.AskTimeout, func() bool {
@@ -76,7 +76,7 @@ func marked(st *api.ClusterStatus, instance string) gtid.Set {
 }
 
 // peersToAsk returns all other instances for a primary or the target of a transition, and the primary for a replica.
-func (m *manager) whom(mo *moment) []int {
+func (m *manager) peersToAsk(mo *moment) []int {
 	i := mo.intent
 	t := i.Transition
 	if i.CurrentPrimary == m.me() || t != nil && t.To == m.me() {

@@ -8,7 +8,7 @@ import (
 // Some faults may last indefinitely: a hung server, a full volume, a disk that keeps a killed server from exiting, a
 // partition between two instances. Another instance must then be promoted, or the old primary must resume, because no
 // client can write until then.
-func TestAChangeOfPrimaryEndsHoweverLongAFaultLasts(t *testing.T) {
+func TestPrimaryChangeEndsDespitePermanentFault(t *testing.T) {
 	for _, c := range changesOfPrimary {
 		var plans []Plan
 		for _, at := range append(c.moments(t), pairBegins) {

@@ -41,7 +41,7 @@ func (c change) moments(t *testing.T) []time.Duration {
 	return all
 }
 
-func TestClientsAreLedToANewPrimaryWithinASecondOfItsOpening(t *testing.T) {
+func TestNewPrimaryIsRoutedWithinASecond(t *testing.T) {
 	for _, c := range changesOfPrimary {
 		moments := c.moments(t)
 		opened, labelled := moments[len(moments)-2], moments[len(moments)-1]
@@ -52,7 +52,7 @@ func TestClientsAreLedToANewPrimaryWithinASecondOfItsOpening(t *testing.T) {
 }
 
 // The partitions start at times across the whole interval between two lease renewals.
-func TestAnIsolatedPrimaryIsReplacedWithinFiveSecondsMoreThanItsLeaseLasts(t *testing.T) {
+func TestIsolatedPrimaryIsReplacedWithinTTLPlusFiveSeconds(t *testing.T) {
 	const limit = api.PrimaryLeaseTTL + 5*time.Second
 	sets := &Sets{}
 	for n := range 11 {

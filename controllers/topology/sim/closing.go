@@ -19,7 +19,7 @@ type closing struct {
 func (m *manager) closedByOther(facts *protocol.MySQL) *role.Closed {
 	c, boot := &m.closing, m.srv().p.boot
 	if c.opened != 0 && facts != nil && !facts.Writable() {
-		if c.opened == boot && m.keeper.fence == c.fences {
+		if c.opened == boot && m.leaseHolder.fence == c.fences {
 			c.byOther, c.recorded = boot, false
 		}
 		c.opened = 0
@@ -29,7 +29,7 @@ func (m *manager) closedByOther(facts *protocol.MySQL) *role.Closed {
 		return nil
 	}
 	wait := time.Duration(0)
-	if l := m.keeper.seen; l != nil && !l.reasserted.IsZero() {
+	if l := m.leaseHolder.seen; l != nil && !l.reasserted.IsZero() {
 		if since := m.w.date(m.p).Sub(l.reasserted); since >= -pace.ClockError {
 			wait = max(0, pace.ReassertPause-max(0, since))
 		}
@@ -40,7 +40,7 @@ func (m *manager) closedByOther(facts *protocol.MySQL) *role.Closed {
 func (m *manager) rememberOpening(done role.StepKind) {
 	switch done {
 	case role.OpenWrites:
-		m.closing = closing{opened: m.srv().p.boot, fences: m.keeper.fence}
+		m.closing = closing{opened: m.srv().p.boot, fences: m.leaseHolder.fence}
 	case role.RecordReassert:
 		m.closing.recorded = true
 	case role.Claim, role.Follow:

@@ -158,16 +158,16 @@ func (m *manager) acksOverdue(facts *protocol.MySQL, millis int64, now time.Dura
 }
 
 // lapseReported is the minimum time for which a manager reports that commits continued without acknowledgements.
-const lapseTold = 10 * time.Second
+const lapseReported = 10 * time.Second
 
 // lapseUnrecorded reports whether the manager released waiting commits and the status may not record that yet.
-func (m *manager) untold() bool {
+func (m *manager) lapseUnrecorded() bool {
 	if m.letFor == 0 || m.cluster == nil {
 		return false
 	}
 	st := &m.cluster.c.Status
 	if st.CurrentPrimaryGeneration != m.letFor || st.SemiSync == nil ||
-		lapsed(st) && st.SemiSync.Lapse.Generation == m.letFor && m.now()-m.let >= lapseTold {
+		lapsed(st) && st.SemiSync.Lapse.Generation == m.letFor && m.now()-m.let >= lapseReported {
 		m.letFor = 0
 	}
 	return m.letFor != 0

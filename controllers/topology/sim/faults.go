@@ -124,7 +124,7 @@ func (w *World) strike(f Fault) (repair func()) {
 	case CrashMachine, TearDisk, LoseMachine, LosePower:
 		return w.strikeNode(f)
 	case PauseServer, PauseManager, PauseWatchdog, PauseMachine, PauseOperator:
-		return w.strikeStill(f)
+		return w.strikePause(f)
 	case KillOperator:
 		w.op.p.kill()
 		w.after(nil, min(f.For, 20*time.Second), w.startOperator)
@@ -137,7 +137,7 @@ func (w *World) strike(f Fault) (repair func()) {
 	case Hibernate:
 		return w.hibernate()
 	case AdmitOutsider:
-		return w.admitOutsider(f.A)
+		return w.attachExternal(f.A)
 	case LoseWatchdog:
 		return w.loseWatchdog(f.A)
 	case LosePlugins:
@@ -148,7 +148,7 @@ func (w *World) strike(f Fault) (repair func()) {
 		return w.collect(f)
 	case StopContainer, DeletePod, MakeReadOnly, AskSwitchover, CancelAsked, FenceInstance, MoveClock, ScaleDown, ScaleUp, FlushTables, ReplayLog, SwitchAcksOff, CordonNode, HurryCommits,
 		ChangeFlush, ChangePod, ChangeDynamic, ChangeStatic, BreakPod, BreakParameters, RevertChange, RetryRollout:
-		return w.meddle(f)
+		return w.userAction(f)
 	default:
 		return w.strikeNetwork(f)
 	}
@@ -156,7 +156,7 @@ func (w *World) strike(f Fault) (repair func()) {
 }
 
 // strikePause pauses a process or a machine, and returns the function that resumes it.
-func (w *World) strikeStill(f Fault) func() {
+func (w *World) strikePause(f Fault) func() {
 	switch f.Kind {
 	case PauseServer:
 		return w.pause(f.A, w.inst[f.A].srv.p)
@@ -209,7 +209,7 @@ func (w *World) replaceOperator() func() {
 }
 
 // userAction injects an action of the user.
-func (w *World) meddle(f Fault) (repair func()) {
+func (w *World) userAction(f Fault) (repair func()) {
 	i := w.inst[f.A]
 	switch f.Kind {
 	case StopContainer:
@@ -365,7 +365,7 @@ func (w *World) pause(n int, p *proc) func() {
 		if p.boot == boot && p.paused && !w.nodes[n].paused {
 			w.noteFlows()
 			w.resume(p)
-			w.mendFlows()
+			w.resumeFlows()
 		}
 	}
 }
@@ -445,10 +445,10 @@ func (w *World) pauseMachine(n int) func() {
 		}
 		for _, pod := range pods {
 			if pod.watchdog.alive {
-				pod.bark()
+				pod.watchdogFires()
 			}
 		}
-		w.mendFlows()
+		w.resumeFlows()
 		w.rewatch(n)
 	}
 }

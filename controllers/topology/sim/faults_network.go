@@ -23,11 +23,11 @@ func (w *World) strikeNetwork(f Fault) func() {
 		return w.cut([][2]int{{op, server}, {server, op}})
 	case Isolate:
 		w.gone(a)
-		return w.cut(w.ways(a, 0))
+		return w.cut(w.links(a, 0))
 	case IsolatePod:
-		return w.cutPod(a, w.ways(a, 0))
+		return w.cutPod(a, w.links(a, 0))
 	case HidePod:
-		return w.cutPod(a, w.ways(a, op))
+		return w.cutPod(a, w.links(a, op))
 	case APIOutage:
 		w.net.apiDown = true
 		return func() {
@@ -49,7 +49,7 @@ func (w *World) strikeNetwork(f Fault) func() {
 }
 
 // links returns the links, in both directions, between an instance and every endpoint numbered from or higher.
-func (w *World) ways(instance, from int) [][2]int {
+func (w *World) links(instance, from int) [][2]int {
 	var all [][2]int
 	for n := from; n <= w.net.api; n++ {
 		if n != instance {
@@ -60,9 +60,9 @@ func (w *World) ways(instance, from int) [][2]int {
 }
 
 // cutPod cuts a Pod's links while its node still reaches the API server, so the kubelet keeps reporting its readiness.
-func (w *World) cutPod(n int, ways [][2]int) func() {
+func (w *World) cutPod(n int, links [][2]int) func() {
 	w.net.podOnly[n]++
-	repair := w.cut(ways)
+	repair := w.cut(links)
 	return func() {
 		w.net.podOnly[n]--
 		repair()
@@ -120,8 +120,8 @@ func (w *World) often(percent *int) func() {
 }
 
 // cut cuts links. Its repair restores them and delivers what was missed.
-func (w *World) cut(ways [][2]int) func() {
-	for _, c := range ways {
+func (w *World) cut(links [][2]int) func() {
+	for _, c := range links {
 		w.net.cut[c[0]][c[1]]++
 		for _, end := range c {
 			if end < w.net.operator && (c[0] == w.net.operator || c[1] == w.net.operator) {
@@ -131,10 +131,10 @@ func (w *World) cut(ways [][2]int) func() {
 	}
 	return func() {
 		w.noteFlows()
-		for _, c := range ways {
+		for _, c := range links {
 			w.net.cut[c[0]][c[1]]--
 		}
-		for _, c := range ways {
+		for _, c := range links {
 			switch {
 			case c[0] == w.net.api && c[1] <= w.net.operator:
 				w.rewatch(c[1])
@@ -142,7 +142,7 @@ func (w *World) cut(ways [][2]int) func() {
 				w.rewatch(c[0])
 			}
 		}
-		w.mendFlows()
+		w.resumeFlows()
 	}
 }
 
@@ -165,7 +165,7 @@ func (w *World) brokenFlows() {
 }
 
 // resumeFlows delivers the transactions that were held up.
-func (w *World) mendFlows() {
+func (w *World) resumeFlows() {
 	for _, i := range w.all {
 		if s := i.srv; s.receives() {
 			s.receive()

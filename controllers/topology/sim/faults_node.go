@@ -58,7 +58,7 @@ func (w *World) crashMachine(n, torn int) func() {
 
 // gone makes the node controller mark the Pod of an unreachable node as not ready.
 func (w *World) gone(n int) {
-	w.after(nil, nodeSilent, func() {
+	w.after(nil, nodeTimeout, func() {
 		if w.nodes[n].down || w.nodes[n].paused || !w.net.kubelet(n) {
 			if p := w.api.pods[n]; p != nil {
 				w.api.patchPod(n, p.uid, func(p *podObject) { p.ready = false })

@@ -63,7 +63,7 @@ func TestEveryInstanceIsFencedAndUnfencedInEveryOrder(t *testing.T) {
 	t.Logf("%d schedules", runs)
 }
 
-func TestTheOrdersAreAllThereAre(t *testing.T) {
+func TestFenceOrdersAreComplete(t *testing.T) {
 	seen := map[string]bool{}
 	for _, o := range orders(3) {
 		seen[fmt.Sprint(o)] = true

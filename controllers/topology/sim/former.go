@@ -30,7 +30,7 @@ func (w *World) forceDelete(n int) (end func()) {
 		w.inst[n] = newPod(w, n, old.srv.volume, old.kubelet)
 		w.all = append(slices.Clone(w.inst), append(w.all[len(w.inst):], old)...)
 		old.named = w.t + w.between(0, nameLasts)
-		w.after(nil, w.between(0, tokenLasts), func() { old.mgr.p.barred = true })
+		w.after(nil, w.between(0, tokenLasts), func() { old.mgr.p.unauthorized = true })
 		end = func() { w.after(old.kubelet, w.hop(), old.abandon) }
 	}
 	w.say(name(n), "the Pod is gone from the API server")

@@ -8,7 +8,7 @@ import (
 
 // The primary's Pod is removed from the API server. The peers keep confirming its manager's lease, while the new Pod's
 // manager waits for the volume. That lasts until the operator makes it step down, so that another instance is elected.
-func TestAFormerPodOfThePrimaryWritesOnUntilItsRoleIsMoved(t *testing.T) {
+func TestForceDeletedPrimaryWritesUntilItStepsDown(t *testing.T) {
 	p := Plan{Config: Config{Instances: 3, SemiSync: 1}, Faults: []Fault{{Kind: ForceDelete, At: 2 * time.Second, For: 25 * time.Second}}}
 	for p.Seed = range 20 {
 		story, r := Tell(p)

@@ -7,7 +7,7 @@ import (
 )
 
 // hibernation is a plan that switches over to the second instance, and then hibernates the Cluster for a while.
-func night(semiSync int, during ...Fault) Plan {
+func hibernation(semiSync int, during ...Fault) Plan {
 	return Plan{
 		Config: Config{Instances: 3, SemiSync: semiSync},
 		Faults: append([]Fault{{Kind: AskSwitchover, A: 1, At: time.Second}, {Kind: Hibernate, At: 6 * time.Second, For: 25 * time.Second}}, during...),
@@ -21,7 +21,7 @@ func TestAHibernatedClusterWakesWithTheSamePrimary(t *testing.T) {
 		for _, kind := range []FaultKind{CancelAsked, KillOperator, PauseOperator, StaleOperator, KillServer, KillContainer, CrashMachine, DeletePod, ForceDelete} {
 			for at := 7 * time.Second; at < 30*time.Second; at += 2900 * time.Millisecond {
 				for a := range 3 {
-					p := night(semiSync, Fault{Kind: kind, A: a, At: at, For: 3 * time.Second})
+					p := hibernation(semiSync, Fault{Kind: kind, A: a, At: at, For: 3 * time.Second})
 					r := Run(p, sets, nil)
 					if r.Violation != nil || r.Promotions != 1 {
 						story, _ := Tell(p)
@@ -31,7 +31,7 @@ func TestAHibernatedClusterWakesWithTheSamePrimary(t *testing.T) {
 			}
 		}
 	}
-	if story, _ := Tell(night(1)); strings.Count(story, "the Pod is gone") != 3 {
+	if story, _ := Tell(hibernation(1)); strings.Count(story, "the Pod is gone") != 3 {
 		t.Errorf("not every instance was stopped:\n%s", story)
 	}
 }
@@ -44,7 +44,7 @@ func TestAnyFaultAroundAHibernationViolatesNothing(t *testing.T) {
 			continue
 		}
 		for at := 5 * time.Second; at < 34*time.Second; at += 2300 * time.Millisecond {
-			p := night(1, Fault{Kind: kind, A: 1, B: 2, At: at, For: 10 * time.Second})
+			p := hibernation(1, Fault{Kind: kind, A: 1, B: 2, At: at, For: 10 * time.Second})
 			p.Seed = uint64(at)
 			if r := Run(p, sets, nil); r.Violation != nil {
 				story, _ := Tell(p)

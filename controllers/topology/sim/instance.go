@@ -64,13 +64,13 @@ func (i *instance) arm(by time.Duration, due bool) {
 	timer := i.timer
 	i.w.later(i.watchdog, max(0, by-i.w.now(i.watchdog)), func() {
 		if i.timer == timer {
-			i.bark()
+			i.watchdogFires()
 		}
 	})
 }
 
-// bark kills the server if the deadline has passed.
-func (i *instance) bark() {
+// watchdogFires kills the server if the deadline has passed.
+func (i *instance) watchdogFires() {
 	switch {
 	case !i.armed || i.w.rules.NoWatchdog || !i.srv.p.alive:
 	case i.w.now(i.watchdog) < i.killAt:
@@ -86,7 +86,7 @@ func (i *instance) bark() {
 func (m *manager) adopt() {
 	m.list()
 	if m.n == 0 {
-		m.keeper.acquire(func(bool) { m.wake() })
+		m.leaseHolder.acquire(func(bool) { m.wake() })
 		m.srv().readOnly = false
 	}
 }
@@ -279,7 +279,7 @@ const fencedTooLong = 30 * time.Second
 // probeLife schedules the liveness probe that checks, after fencedTooLong, whether a new fence has ended.
 func (i *instance) probeLife() {
 	i.w.after(i.kubelet, i.w.between(fencedTooLong+time.Second, fencedTooLong+10*time.Second), func() {
-		if d, fenced := i.mgr.keeper.state.Fenced(i.mgr.now()); fenced && d >= fencedTooLong && i.mgr.p.alive && !i.mgr.p.paused && !i.stopping {
+		if d, fenced := i.mgr.leaseHolder.state.Fenced(i.mgr.now()); fenced && d >= fencedTooLong && i.mgr.p.alive && !i.mgr.p.paused && !i.stopping {
 			i.w.say(name(i.n), "the kubelet kills the container: its server has been fenced for %s", d.Round(time.Second))
 			i.containerDied()
 		}
@@ -408,11 +408,11 @@ func (m *manager) shutdown() {
 		wait = min(wait, pace.Unannounced)
 	}
 	m.until(m.now()+wait, func() bool {
-		return m.srv().full || m.cluster != nil && (m.cluster.c.Hibernated() || m.cluster.c.RestartsInPlace(m.me()) || failoverWaits(m.cluster.c)) || !m.mayWrite() && !m.keeper.state.Mine()
+		return m.srv().full || m.cluster != nil && (m.cluster.c.Hibernated() || m.cluster.c.RestartsInPlace(m.me()) || failoverWaits(m.cluster.c)) || !m.mayWrite() && !m.leaseHolder.state.Mine()
 	}, func() {
 		m.stepDownDue = true
 		m.wake()
-		m.until(m.now()+min(pace.CloseBound(m.srv().full), (end-m.now())/2), func() bool { return !m.mayWrite() && (!m.keeper.state.Mine() || !m.srv().p.alive) }, func() {
+		m.until(m.now()+min(pace.CloseBound(m.srv().full), (end-m.now())/2), func() bool { return !m.mayWrite() && (!m.leaseHolder.state.Mine() || !m.srv().p.alive) }, func() {
 			m.pod.stopServer()
 		})
 	})
@@ -439,7 +439,7 @@ func (i *instance) stopServer() {
 	i.srv.kill(0)
 	i.mgr.wake()
 	deadline := i.mgr.now() + pace.HandoffBound
-	i.mgr.until(deadline, func() bool { return !i.mgr.keeper.state.Mine() }, func() {
+	i.mgr.until(deadline, func() bool { return !i.mgr.leaseHolder.state.Mine() }, func() {
 		boot := i.mgr.p.boot
 		i.w.after(i.kubelet, 0, func() {
 			if i.mgr.p.boot == boot { // otherwise the kubelet killed it first

@@ -11,10 +11,10 @@ import (
 const ForGood = time.Duration(math.MaxInt64)
 
 // nodeTimeout is how long a node must be unreachable before its Pods are marked not Ready.
-const nodeSilent = 40 * time.Second
+const nodeTimeout = 40 * time.Second
 
 // propagation is how much longer it takes until every process has seen that.
-const shown = 10 * time.Second
+const propagation = 10 * time.Second
 
 // lastingCuts are the partitions of which one may be permanent while clients are still served: between an instance and
 // the operator or the API server.
@@ -43,7 +43,7 @@ func (f Fault) lasts() time.Duration {
 	case f.For != ForGood:
 		return min(f.For, 25*time.Second)
 	case slices.Contains(lastingCuts, f.Kind):
-		return nodeSilent + shown
+		return nodeTimeout + propagation
 	}
 	return 0
 }

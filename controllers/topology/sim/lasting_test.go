@@ -6,7 +6,7 @@ import (
 )
 
 // A Cluster with one partition has a primary that clients reach, however long the partition lasts.
-func TestACutThatLastsLeavesAPrimaryThatClientsReach(t *testing.T) {
+func TestPermanentPartitionLeavesReachablePrimary(t *testing.T) {
 	sets := &Sets{}
 	n := 0
 	for _, cfg := range []Config{{Instances: 2, SemiSync: 1}, {Instances: 3, SemiSync: 1}, {Instances: 3}} {
@@ -27,7 +27,7 @@ func TestACutThatLastsLeavesAPrimaryThatClientsReach(t *testing.T) {
 }
 
 // The primary keeps its role while no other instance would do better, or the operator cannot decide.
-func TestNobodyIsPromotedWhileTheAPIServerIsAwayForTheOperatorToo(t *testing.T) {
+func TestNoPromotionWhileOperatorCannotReachAPIServer(t *testing.T) {
 	const long = 2 * time.Minute
 	for name, faults := range map[string][]Fault{
 		"for everybody":                          {{Kind: APIOutage, At: 2 * time.Second, For: long}},

@@ -25,8 +25,8 @@ type manager struct {
 	// waitsFrom is the world time at which it learned that commits must wait for acknowledgements.
 	waitsFrom time.Duration
 	// startedAt is when this process started.
-	startedAt time.Duration
-	keeper    keeper
+	startedAt   time.Duration
+	leaseHolder leaseHolder
 
 	// backoff is the delay before the next restart of the server.
 	backoff time.Duration
@@ -103,8 +103,8 @@ func (m *manager) boot() {
 	p, w := m.p, m.w
 	*m = manager{w: w, n: m.n, pod: m.pod, p: p, stale: m.stale, startedAt: m.now(), backoff: pace.FirstRestart, silentAt: -1, unclosedAt: -1, steppedAt: -1, killedAt: -1, leavingAt: -1, waitsAt: -1}
 	p.start()
-	m.keeper = keeper{m: m, state: lease.New(m.pod.holder(), w.rules.Times)}
-	m.keeper.wordEnds()
+	m.leaseHolder = leaseHolder{m: m, state: lease.New(m.pod.holder(), w.rules.Times)}
+	m.leaseHolder.reportPromiseEnd()
 	w.after(p, w.between(time.Millisecond, 50*time.Millisecond), m.list)
 	m.wake()
 }
@@ -117,7 +117,7 @@ func (m *manager) say(format string, args ...any) { m.w.say(m.me(), format, args
 
 // list reloads the Cluster and the Lease, as a new watch does.
 func (m *manager) list() {
-	if !m.w.net.both(m.n, m.w.net.api) || m.stale || m.p.barred {
+	if !m.w.net.both(m.n, m.w.net.api) || m.stale || m.p.unauthorized {
 		return
 	}
 	m.sawCluster(m.w.api.cluster)
@@ -138,7 +138,7 @@ func (m *manager) sawCluster(c *stored) {
 	m.wake()
 }
 
-func (m *manager) sawLease(l *leaseObject) { m.keeper.saw(l) }
+func (m *manager) sawLease(l *leaseObject) { m.leaseHolder.saw(l) }
 
 // wake starts a turn of the role loop.
 func (m *manager) wake() {
@@ -277,7 +277,7 @@ func (m *manager) answers() *role.Peers {
 		m.peers = nil
 		return nil
 	}
-	acquired, holding := m.keeper.state.AcquiredAt()
+	acquired, holding := m.leaseHolder.state.AcquiredAt()
 	return &role.Peers{SinceLease: holding && m.asked >= acquired, Answers: m.peers.Answers, Silent: m.peers.Silent}
 }
 
@@ -353,7 +353,7 @@ func (m *manager) idle(d role.Decision) {
 	if now-m.waitSince > pace.LongWait {
 		pause = pace.RestPause
 	}
-	if left := m.keeper.state.UntilExpiry(now); left > 0 {
+	if left := m.leaseHolder.state.UntilExpiry(now); left > 0 {
 		pause = min(pause, left)
 	}
 	if d.Again > 0 {

@@ -23,7 +23,7 @@ var flushMutants = []Mutant{
 	{Name: "the record is removed after the last flush", change: func(r *Rules) { r.UnmarkEarly = true }, config: Config{Instances: 2, Background: true}, scene: changedBeforeOutage(5 * time.Second)},
 	{Name: "a possible loss is reported after another restart", change: func(r *Rules) { r.ForgetDebt = true }, config: background, scene: restartedAfterOutage},
 	{Name: "a possible loss is reported until the replica has caught up", change: func(r *Rules) { r.ClearDebtEarly = true }, config: background, scene: lostWhileCatchingUp},
-	{Name: "the primary is awaited after a replica lost its relay log", change: awaitNobody, config: backgroundPreferred, scene: outageWithBacklog},
+	{Name: "the primary is awaited after a replica lost its relay log", change: skipAckerWait, config: backgroundPreferred, scene: outageWithBacklog},
 	{Name: "an elected replica still holds what it was elected with", change: forgetElected, config: background, scene: crashedWhenElected},
 	{Name: "a replica that lost its relay log is removed when others have caught up", config: background, scene: crashedWhenLeaving, change: ignoreDebts(func(s *snapshot.Snapshot) bool {
 		return s.Cluster.Status.LeavingInstance != "" && s.Cluster.Status.PrimaryFailingSince == nil

@@ -43,7 +43,7 @@ func freeNext(r *Rules) {
 	}
 }
 
-func forgetWords(r *Rules) {
+func forgetConfirmations(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		return core.Decide(withReports(s, func(r *protocol.Report) { r.Lease.Vouching = false }))
 	}
@@ -296,8 +296,8 @@ func ignoreLapse(r *Rules) {
 	withLapse(r, func(api.SemiSyncLapse) *api.SemiSyncLapse { return nil })
 }
 
-// trustOutsiders elects as if the acknowledgements of external replicas had come from the Cluster's own.
-func trustOutsiders(r *Rules) {
+// trustExternalReplicas elects as if the acknowledgements of external replicas had come from the Cluster's own.
+func trustExternalReplicas(r *Rules) {
 	withLapse(r, func(l api.SemiSyncLapse) *api.SemiSyncLapse { l.Outsiders = false; return &l })
 }
 
@@ -325,14 +325,14 @@ func withDurability(c *api.Cluster, d api.DataDurability) *api.Cluster {
 	return &out
 }
 
-func noWitnesses(r *Rules) {
+func ignoreMissingAckers(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		s.Cluster = withDurability(s.Cluster, api.DurabilityPreferred)
 		return core.Decide(longAway(s))
 	}
 }
 
-func awaitNobody(r *Rules) {
+func skipAckerWait(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision { return core.Decide(longAway(s)) }
 }
 

@@ -11,11 +11,11 @@ import (
 // In these, a replica returns after a partition and is still far behind when the primary is lost. Only the other
 // replica has acknowledged commits meanwhile. The user has just scaled down, or flushed tables on that other replica.
 var (
-	soleWitnessLeaves   = soleWitness(ScaleDown)
-	soleWitnessDiverges = soleWitness(FlushTables)
+	soleAckerLeaves   = soleAcker(ScaleDown)
+	soleAckerDiverges = soleAcker(FlushTables)
 )
 
-func soleWitness(then FaultKind) []Fault {
+func soleAcker(then FaultKind) []Fault {
 	return []Fault{
 		{Kind: CutInstances, A: 0, B: 1, At: time.Second, For: 9 * time.Second},
 		{Kind: SlowReceiver, A: 1, At: 2 * time.Second, For: 30 * time.Second},
@@ -115,7 +115,7 @@ var promotedAndTorn = []Fault{
 // In confirmedAndLost, the primary c1-2 is partitioned from the API server, and keeps writing on its peers'
 // confirmation while a switchover is requested. It is lost together with the replica that acknowledged its last
 // commits.
-var vouchedAndLost = []Fault{
+var confirmedAndLost = []Fault{
 	{Kind: AskSwitchover, A: 1, At: time.Second},
 	{Kind: CutAPI, A: 1, At: 3 * time.Second, For: time.Minute},
 	{Kind: AskSwitchover, A: 0, At: 22 * time.Second},

@@ -64,7 +64,7 @@ func (w *World) call(p *proc, from, to int, server *proc, timeout time.Duration,
 	if s := w.net.slow[from]; s > 0 && w.chance(30) {
 		late += w.between(0, s)
 	}
-	if to == w.net.api && p.barred {
+	if to == w.net.api && p.unauthorized {
 		w.after(p, late, func() { finish(false) })
 		return
 	}

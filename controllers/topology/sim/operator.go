@@ -175,7 +175,7 @@ func (o *operator) dial(i int) {
 		if s.stream != stream {
 			return
 		}
-		news := ok || !s.asked
+		wakeAll := ok || !s.asked
 		s.asked = true
 		if ok && o.pods[i] != nil && r.PodUID == o.pods[i].uid {
 			s.open = true
@@ -196,14 +196,14 @@ func (o *operator) dial(i int) {
 				}
 			})
 		}
-		if news {
-			o.news()
+		if wakeAll {
+			o.wakeAll()
 		}
 	})
 }
 
 // wakeAll wakes the reconcilers after a change in what is known of an instance.
-func (o *operator) news() {
+func (o *operator) wakeAll() {
 	o.wake()
 	o.wakeAcks()
 	o.wakeRollout()
@@ -218,7 +218,7 @@ func (o *operator) heard(i int, r *protocol.Report) {
 	wake := worthAPass(s.report, r)
 	s.took(r, o.now())
 	if wake {
-		o.news()
+		o.wakeAll()
 	}
 }
 
@@ -254,7 +254,7 @@ func (o *operator) streamLost(pod *instance) {
 		}
 		s.open, s.report = false, nil
 		o.say("%s is silent", name(i))
-		o.news()
+		o.wakeAll()
 		o.dial(i)
 	})
 }

@@ -10,7 +10,7 @@ import (
 
 // The manual lists each rule's phases. A phase may also stay unchanged, because an operator that has just started
 // reports nothing yet.
-func TestEachRuleShowsThePhasesThatItIsSaidTo(t *testing.T) {
+func TestRulesShowOnlyDocumentedPhases(t *testing.T) {
 	phases := map[string][]string{}
 	for _, r := range core.PrimaryRules {
 		for _, p := range r.Phases {

@@ -48,7 +48,7 @@ func (w *World) lacks() string {
 // needed returns how many replicas must be available for commits to complete.
 func (w *World) needed() int {
 	switch {
-	case ackTimeout(w.api.cluster.c) < patience/2:
+	case ackTimeout(w.api.cluster.c) < progressTimeout/2:
 		return 0
 	case w.cfg.Preferred && w.net.both(w.net.operator, w.primaryNow()):
 		return min(w.cfg.SemiSync, 1)

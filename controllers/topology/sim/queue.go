@@ -11,7 +11,7 @@ type proc struct {
 	alive  bool
 	paused bool
 	// unauthorized is true if the API server rejects its requests.
-	barred bool
+	unauthorized bool
 	// resumed is when it last resumed from a pause.
 	resumed time.Duration
 	held    []event

@@ -7,10 +7,10 @@ import (
 )
 
 // lateMessages are the faults that deliver a message long after it was sent.
-var lateWords = []FaultKind{SlowOperator, TardyOperator, TwiceOperator, TardyInstance, StaleInstance, ReplaceOperator}
+var lateMessages = []FaultKind{SlowOperator, TardyOperator, TwiceOperator, TardyInstance, StaleInstance, ReplaceOperator}
 
 // besideRaises adds the faults that make a primary writable again or make a replica fall behind.
-var besideRaises = append(slices.Clone(lateWords),
+var besideRaises = append(slices.Clone(lateMessages),
 	KillServer, KillContainer, CrashMachine, MakeReadOnly, AskSwitchover, PauseServer, PauseManager, PauseOperator, KillOperator,
 	StaleOperator, SlowInstance, SlowReceiver, CutInstances, CutOperator, HurryCommits, SwitchAcksOff, ScaleDown,
 )
@@ -26,7 +26,7 @@ func Raising(seed uint64, rules *Rules) Plan {
 	c.SemiSync, c.Preferred = c.Instances-1, true
 	within := func(d time.Duration) time.Duration { return time.Duration(r.Int64N(int64(d))) }
 	away := Fault{Kind: PauseServer, A: c.Instances - 1, At: within(p.Faults[0].At), For: within(5 * time.Second)}
-	late := Fault{Kind: lateWords[r.IntN(len(lateWords))], At: away.At + within(5*time.Second), For: within(30 * time.Second)}
+	late := Fault{Kind: lateMessages[r.IntN(len(lateMessages))], At: away.At + within(5*time.Second), For: within(30 * time.Second)}
 	p.Faults = append(p.Faults, away.written(), late.written())
 	slices.SortStableFunc(p.Faults, func(a, b Fault) int { return int(a.At - b.At) })
 	return p

@@ -39,8 +39,8 @@ type configOutline struct {
 
 // The volume states of a report. They are never modified.
 var (
-	roomy = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 1 << 29}}
-	full  = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, Full: true}}
+	spacious = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 1 << 29}}
+	full     = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, Full: true}}
 )
 
 // noAttempt is reported by a manager that knows of no transition. It is never modified.
@@ -54,8 +54,8 @@ func (m *manager) report() *protocol.Report { return m.complete(m.draft()) }
 
 // complete adds the fields that only others read to a draft.
 func (m *manager) complete(r protocol.Report) *protocol.Report {
-	if _, holding := m.keeper.state.RenewedAt(); holding && m.cluster != nil {
-		r.Lease.Peers = lease.Tally(m.me(), slices.Concat(m.cluster.c.Status.InstanceNames, m.keeper.peers), nil, nil).Peers
+	if _, holding := m.leaseHolder.state.RenewedAt(); holding && m.cluster != nil {
+		r.Lease.Peers = lease.Tally(m.me(), slices.Concat(m.cluster.c.Status.InstanceNames, m.leaseHolder.peers), nil, nil).Peers
 	}
 	return &r
 }
@@ -71,13 +71,13 @@ func (m *manager) draft() protocol.Report {
 			Name: d.Role, Doing: d.Why, ResumeRefused: d.ResumeRefused, PromotionRefused: d.PromotionRefused,
 			PromotionRefusedAttempt: d.PromotionRefusedAttempt, Errant: d.Errant,
 		},
-		Lease: protocol.Lease{Held: m.keeper.state.InForce(m.now()), Vouching: m.keeper.state.Vouching(m.startedAt, m.now())},
+		Lease: protocol.Lease{Held: m.leaseHolder.state.InForce(m.now()), Vouching: m.leaseHolder.state.Vouching(m.startedAt, m.now())},
 	}
 	if r.Role.Name == "" {
 		r.Role.Name = role.None
 	}
 	r.Role.Attempt = noAttempt
-	r.Volumes = roomy
+	r.Volumes = spacious
 	r.Stopping = m.stopping
 	if s.full {
 		r.Volumes = full
@@ -108,7 +108,7 @@ func (m *manager) draft() protocol.Report {
 		if !s.p.paused {
 			r.MySQL = s.facts()
 			r.MySQL.SemiSync.Stalled = m.stalled
-			r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.untold()
+			r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.lapseUnrecorded()
 		}
 	}
 	m.reportConfiguration(&r)

@@ -78,7 +78,7 @@ func Shipped() *Rules {
 }
 
 // expired reports whether an instance considers another instance's lease expired.
-func (r *Rules) expired(k *keeper, now time.Duration) bool {
+func (r *Rules) expired(k *leaseHolder, now time.Duration) bool {
 	if k.seen.holder == k.identity() || k.seen.holder == "" {
 		return false
 	}

@@ -31,7 +31,7 @@ func (p Plan) instances() int {
 // Bounds of a run.
 const (
 	// progressTimeout is how long the Cluster may take to recover after all faults are repaired.
-	patience = 150 * time.Second
+	progressTimeout = 150 * time.Second
 	// settle is how long a run continues after the last fault, before all faults are repaired.
 	settle = 2 * time.Second
 )
@@ -113,13 +113,13 @@ func (w *World) repair(repairs map[int]func(), n int, f Fault) {
 
 // recover runs until clients can write again or the timeout has passed, and reports whether they can.
 func (w *World) recover(end time.Duration) bool {
-	limit := patience
+	limit := progressTimeout
 	if w.recoverBetween(end, end+limit) {
 		return true
 	}
 	if w.violation == nil && !w.excused() && w.mayAwaitBoot() {
 		limit += bootWait
-		if w.recoverBetween(end+patience, end+limit) {
+		if w.recoverBetween(end+progressTimeout, end+limit) {
 			return true
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestAnInstanceMoreGetsItsDataAndFollowsThePrimary(t *testing.T) {
+func TestNewInstanceClonesAndReplicates(t *testing.T) {
 	p := Plan{Config: Config{Instances: 2, SemiSync: 1}, Faults: []Fault{
 		{Kind: ScaleUp, At: time.Second},
 		// This fault has no effect, and only gives the clone time.

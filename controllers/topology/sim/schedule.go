@@ -158,10 +158,10 @@ func readFault(line string, instances int) (f Fault, err error) {
 	at, rest, _ := strings.Cut(line, " ")
 	who, rest, _ := strings.Cut(rest, ": ")
 	what, length, _ := strings.Cut(rest, ", for ")
-	what, whom, two := strings.Cut(strings.TrimSuffix(what, ")"), " (")
+	what, peersToAsk, two := strings.Cut(strings.TrimSuffix(what, ")"), " (")
 	f.Kind, f.A, f.For = FaultKind(what), ordinal(who), ForGood
 	if two {
-		f.B = ordinal(whom)
+		f.B = ordinal(peersToAsk)
 	}
 	if f.At, err = time.ParseDuration(at); err != nil {
 		return f, fmt.Errorf("reading when: %w", err)

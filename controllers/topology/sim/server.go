@@ -70,7 +70,7 @@ type server struct {
 	// done counts the completed ones.
 	waitFor int
 	// external is true while an external replica acknowledges. outside is the log position that it has acknowledged.
-	outsider bool
+	external bool
 	outside  int
 	timeout  time.Duration
 	lapsed   bool
@@ -247,7 +247,7 @@ func (s *server) boot(ready func()) {
 	s.waitFor, s.timeout, s.lapsed = 1, time.Duration(api.DefaultSemiSyncTimeout)*time.Millisecond, false
 	s.bare = s.w.nodes[s.n].unplugged
 	s.ioErrno, s.heard = 0, -1
-	s.acked, s.outsider, s.outside = [MaxInstances]int{}, false, 0
+	s.acked, s.external, s.outside = [MaxInstances]int{}, false, 0
 	s.w.after(s.p, s.w.between(500*time.Millisecond, 2*time.Second), func() {
 		s.ready, s.readySince = true, s.w.date(s.p)
 		s.w.say(name(s.n), "mysqld accepts connections, read-only")
@@ -263,7 +263,7 @@ func (s *server) facts() *protocol.MySQL {
 		Executed: w.sets.of(s.executed()),
 		SemiSync: protocol.SemiSync{
 			SourceEnabled: s.sourceOn, ReplicaEnabled: s.replicaOn, SourceActive: s.sourceOn && !s.lapsed,
-			ReplicaActive: s.replicaOn && s.connected > 0, WaitFor: s.waitFor, Outsiders: s.outsiders(), Clients: len(s.outsiders()), TimeoutMillis: s.timeout.Milliseconds(),
+			ReplicaActive: s.replicaOn && s.connected > 0, WaitFor: s.waitFor, Outsiders: s.externalReplicas(), Clients: len(s.externalReplicas()), TimeoutMillis: s.timeout.Milliseconds(),
 			Waiting: s.waiting, Done: s.done, SourceMissing: s.bare, ReplicaMissing: s.bare, RelayLogUnsynced: s.skipsFlush,
 		},
 	}

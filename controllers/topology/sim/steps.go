@@ -44,9 +44,9 @@ func (m *manager) take(mo *moment, d role.Decision) {
 		m.closing.opened = 0
 		m.demote(pace.StepDownDrain, pace.DemoteTimeout, done)
 	case role.AcquireLease:
-		m.keeper.acquire(done)
+		m.leaseHolder.acquire(done)
 	case role.ReleaseLease:
-		m.keeper.release(d.Step.Executed, d.Step.Attempt, done)
+		m.leaseHolder.release(d.Step.Executed, d.Step.Attempt, done)
 	case role.StopReceiver:
 		m.statement(pace.StepTimeout, func() bool { s.stopReceiver(); return true }, done)
 	case role.StopReplica:
@@ -69,7 +69,7 @@ func (m *manager) take(mo *moment, d role.Decision) {
 		m.keepStopped(d.Step.Kind)
 		done(true)
 	case role.RecordReassert:
-		m.keeper.recordReassert(done)
+		m.leaseHolder.recordReassert(done)
 	case role.Claim:
 		m.w.claims(&mo.facts, mo.intent.Transition)
 		m.claim(mo, d, 0)
@@ -197,7 +197,7 @@ func (s *server) closed() {
 
 // cancelClosing cancels a statement that still waits to make the server read-only. A paused server gets the
 // cancellation when it resumes, and by then the statement has taken effect if it can.
-func (s *server) takeClosingBack() {
+func (s *server) cancelClosing() {
 	if !s.p.paused {
 		s.closing = false
 		return
@@ -210,22 +210,22 @@ func (s *server) takeClosingBack() {
 	})
 }
 
-func (m *manager) confirmReadOnly(patience time.Duration, done func(bool)) {
+func (m *manager) confirmReadOnly(timeout time.Duration, done func(bool)) {
 	s := m.srv()
 	switch {
-	case !s.p.alive || !s.ready || patience <= 0:
-		s.takeClosingBack()
+	case !s.p.alive || !s.ready || timeout <= 0:
+		s.cancelClosing()
 		done(false)
 	case !s.p.paused && s.readOnly:
 		done(true)
 	default:
-		m.w.later(m.p, 20*time.Millisecond, func() { m.confirmReadOnly(patience-20*time.Millisecond, done) })
+		m.w.later(m.p, 20*time.Millisecond, func() { m.confirmReadOnly(timeout-20*time.Millisecond, done) })
 	}
 }
 
 // open makes the server writable, if enough of the lease is left.
 func (m *manager) open(done func(bool)) {
-	if m.keeper.state.Remaining(m.now()) <= pace.OpenTimeout {
+	if m.leaseHolder.state.Remaining(m.now()) <= pace.OpenTimeout {
 		m.staleState()
 		return
 	}
@@ -294,7 +294,7 @@ func (m *manager) claim(mo *moment, d role.Decision, try int) {
 }
 
 func (m *manager) claimable(decided role.Intent, now *stored, d role.Decision) bool {
-	return m.w.rules.ClaimBlindly || role.Claimable(m.me(), decided, m.intentOf(now), d, m.keeper.state.Remaining(m.now())) == ""
+	return m.w.rules.ClaimBlindly || role.Claimable(m.me(), decided, m.intentOf(now), d, m.leaseHolder.state.Remaining(m.now())) == ""
 }
 
 // remember stores what later decisions need to know of this one.

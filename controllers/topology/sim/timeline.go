@@ -39,7 +39,7 @@ func (m *manager) resolve(mo *moment, f *role.Facts) {
 
 // leaseFacts is the state of the lease with its handoff resolved.
 func (m *manager) leaseFacts() role.LeaseFacts {
-	f := m.keeper.facts()
+	f := m.leaseHolder.facts()
 	if f.Handoff != nil && !m.timeline.IsZero() {
 		f.Handoff = new(m.timeline.Resolve(*f.Handoff))
 	}

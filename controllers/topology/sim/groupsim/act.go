@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// apiTimeout is when a request to the API server is given up.
+// apiTimeout is the timeout of a request to the API server.
 const apiTimeout = 10 * time.Second
 
 // errTimeout is a request to the API server that got no answer.

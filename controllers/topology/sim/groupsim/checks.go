@@ -54,7 +54,7 @@ func (w *world) violate(check, format string, args ...any) {
 	}
 }
 
-// excuse ends a run about which nothing more is promised.
+// excuse ends a run that has left the scope of the guarantees.
 func (w *world) excuse(why string) {
 	if !w.over() {
 		w.result.Excuse = why
@@ -99,7 +99,7 @@ func (w *world) checkAttempt(v *volume, attempt string) {
 	v.ran = append(v.ran, attempt)
 }
 
-// checkBootstrap looks at a new group. A group never regains a majority and never drops a transaction, so this is the
+// checkBootstrap checks a new group. A group never regains a majority and never drops a transaction, so this is the
 // only moment at which a second group can arise or a write can be lost.
 func (w *world) checkBootstrap(g *group) {
 	w.result.Bootstraps++
@@ -122,7 +122,7 @@ func (w *world) checkBootstrap(g *group) {
 	})
 }
 
-// checkLoss looks at an acknowledged write that a new group lacks. That is allowed if it was on a volume that was given
+// checkLoss checks an acknowledged write that a new group lacks. That is allowed if it was on a volume that was given
 // up, and is on no other volume of the Cluster.
 func (w *world) checkLoss(x write, first *seat) {
 	givenUp := false
@@ -175,7 +175,7 @@ func (w *world) checkDiscard(i *instance) {
 	}
 }
 
-// statusWritten looks at a status that the API server is about to store.
+// statusWritten checks a status that the API server is about to store.
 func (w *world) statusWritten(old *api.Cluster, s *api.ClusterStatus) {
 	w.ledger.wrote(w, "a status write")
 	if s.CurrentPrimaryGeneration != old.Status.CurrentPrimaryGeneration {
@@ -219,7 +219,7 @@ func (w *world) checkMirror(s *api.ClusterStatus) {
 	w.violate(checkStatus, "%s becomes currentPrimary in view %s, where no majority knew it as a later primary", s.CurrentPrimary, id)
 }
 
-// wasGivenUp reports whether the user agreed to go on without a volume of this instance.
+// wasGivenUp reports whether the user agreed to continue without a volume of this instance.
 func (w *world) wasGivenUp(name string) bool {
 	return slices.ContainsFunc(w.ledger.volumes, func(v *volume) bool { return v.owner.name == name && v.givenUp })
 }
@@ -234,7 +234,7 @@ func newlyExcluded(old, s *api.ClusterStatus) []string {
 	return names
 }
 
-// checkDecision holds a decision that excludes instances to what the operator saw when it decided.
+// checkDecision checks a decision that excludes instances against the snapshot that it was made from.
 func (w *world) checkDecision(s *snapshot.Snapshot, d *core.Decision) {
 	excluded := newlyExcluded(&s.Cluster.Status, &d.Status)
 	if len(excluded) == 0 || s.Cluster.Annotations[api.AnnotationAcceptLoss] != "" {
@@ -244,7 +244,8 @@ func (w *world) checkDecision(s *snapshot.Snapshot, d *core.Decision) {
 	if !slices.ContainsFunc(excluded, func(name string) bool { return !w.wasGivenUp(name) || !s.Instance(name).Running() }) {
 		return
 	}
-	// One that was not admitted yet, or has answered with errant transactions, is excluded without being named.
+	// An instance that was not admitted yet, or has reported errant transactions, is excluded even if the request does
+	// not name it.
 	excluded = slices.DeleteFunc(excluded, func(name string) bool {
 		return !s.Cluster.Status.GroupReplication.Admits(name) || s.Instance(name).Running()
 	})

@@ -1,11 +1,12 @@
 // Package groupsim checks the rules of Group Replication against a modelled world.
 //
-// The decisions are shipped code: core.Decide for the operator and member.Decide for the instance managers. All else is
-// modelled: the API server, kubelets, volumes, the network, the loops that carry decisions out, and the group itself.
-// The group has views, expulsion, elections and one ordered log that needs a majority; it does not run Paxos.
+// The decisions are shipped code: core.Decide for the operator and member.Decide for the instance managers. So is the
+// operator's commit-before-act step. Everything else is modelled: the API server, kubelets, volumes, the network, the
+// loops around the decisions, and the group itself. The group has views, expulsion, elections and one ordered log that
+// needs a majority; it does not run Paxos.
 //
 // Every run creates its Cluster from nothing, injects the faults of a Plan, repairs them, and waits until the Cluster
 // has converged. checks.go lists what must hold throughout. The same Plan always runs the same way.
 //
-// The package is test support. It uses no clock, file or goroutine; all chance comes from the seed.
+// The package is test support. It uses no clock, file or goroutine, and all randomness comes from the seed.
 package groupsim

@@ -46,7 +46,7 @@ type view struct {
 	voters, installed uint64
 }
 
-// seat is one stay of a server in a group.
+// seat is one membership of a server in a group, from its join until it leaves.
 type seat struct {
 	g   *group
 	srv *server

@@ -10,7 +10,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(800) // little stays alive
+	debug.SetGCPercent(800) // the live heap is small
 	os.Exit(m.Run())
 }
 

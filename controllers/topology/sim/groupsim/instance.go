@@ -7,13 +7,13 @@ import (
 )
 
 const (
-	// nodeGrace is how long a kubelet may be silent before its Pods are marked as not Ready.
+	// nodeGrace is how long a kubelet may be unreachable before its Pods are marked as not Ready.
 	nodeGrace = 40 * time.Second
 	// podGrace is the Pods' termination grace period, in seconds.
 	podGrace = 120
 )
 
-// instance is a node of its own with a kubelet, and all that carries one instance's name.
+// instance is a dedicated node with its kubelet, and the objects and processes of one instance.
 type instance struct {
 	w       *world
 	name    string
@@ -129,7 +129,7 @@ func (i *instance) terminate(grace time.Duration) {
 	}
 }
 
-// killContainer ends the manager, which is process 1, and so the server.
+// killContainer kills the manager, which is process 1, and with it the server.
 func (i *instance) killContainer() {
 	if i.manager == nil {
 		return

@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// manager is one life of an instance manager: its watch, its loop and its reporter.
+// manager is one instance manager process: its watch, its loop and its reporter.
 type manager struct {
 	w            *world
 	i            *instance

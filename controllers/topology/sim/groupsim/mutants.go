@@ -62,7 +62,7 @@ var Mutants = []Mutant{
 	}},
 }
 
-// forgetAttempt loses the record of a bootstrap with the manager's process.
+// forgetAttempt loses the record of a bootstrap when the manager's process exits.
 func forgetAttempt(r *Rules) {
 	r.Member = func(m *member.Memory, f member.Facts, i member.Intent) member.Decision {
 		f.Recorded = ""
@@ -78,7 +78,7 @@ func forgetHistory(r *Rules) {
 	}
 }
 
-// ignoreSilent restarts the group as soon as the instances that report have answered.
+// ignoreSilent restarts the group without waiting for unreachable instances.
 func ignoreSilent(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		if transitionOf(&s.Cluster.Status).Kind != api.TransitionBootstrap || s.Cluster.Status.CurrentPrimary == "" {

@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// operator is one life of the topology reconciler: its caches, its report streams, and one pass at a time.
+// operator is one process of the topology reconciler: its caches, its report streams, and one pass at a time.
 type operator struct {
 	w *world
 	p *process
@@ -112,7 +112,7 @@ func (o *operator) tick() {
 	}
 }
 
-// hear takes a report from a stream, or as an answer.
+// hear handles a report from a stream or a query.
 func (o *operator) hear(m *manager, r *protocol.Report, shape int) {
 	s := &o.sights[m.i.ordinal]
 	if s.source != m || s.report != nil && r.Sequence < s.report.Sequence {
@@ -236,8 +236,8 @@ func (o *operator) snapshot(read *api.Cluster, a *answers) snapshot.Snapshot {
 	return s
 }
 
-// describe adds the Pod and the report to an instance. Of one that did not answer a query, the server's facts are left
-// out.
+// describe adds the Pod and the report to an instance. It omits the server's facts if the instance did not answer a
+// query.
 func (s *sight) describe(in *snapshot.Instance, now time.Duration, a *answers) {
 	in.Pod, in.Report, in.Asked = s.pod, s.report, s.asked
 	if s.report != nil {

@@ -12,17 +12,17 @@ import (
 
 // Bounds of a run.
 const (
-	// patience is how long a Cluster may take to converge after the last repair or the user's last help. It covers a
+	// convergeTimeout is how long a Cluster may take to converge after the last repair or the user's last help. It covers a
 	// restart of five instances, or a switchover's timeout followed by a failed join and its backoff.
-	patience = 8 * time.Minute
-	// attendEvery is how often the user looks at a Cluster that has not converged, and maxHelp how often they act.
+	convergeTimeout = 8 * time.Minute
+	// attendEvery is how often the user checks a Cluster that has not converged, and maxHelp how often they act.
 	attendEvery = 30 * time.Second
 	maxHelp     = 12
 	// quietFor spans two of the operator's periodic passes.
 	quietFor = 65 * time.Second
 )
 
-// Result is what came of a run.
+// Result is the outcome of a run.
 type Result struct {
 	// Violation is the first check that failed; nil for none.
 	Violation *Violation
@@ -101,9 +101,9 @@ func (w *world) inject(list []Fault) {
 	w.say("REPAIR", "everything is repaired")
 }
 
-// converge runs until the Cluster is whole, and reports whether it became so.
+// converge runs until the Cluster has converged, and reports whether it did.
 func (w *world) converge() bool {
-	deadline, attendAt, pause := w.now+patience, w.now+attendEvery, time.Duration(0)
+	deadline, attendAt, pause := w.now+convergeTimeout, w.now+attendEvery, time.Duration(0)
 	for w.runFor(time.Second) {
 		lacks, s := w.lacks(), &w.api.cluster.Status
 		if s.Failback != nil {
@@ -118,14 +118,14 @@ func (w *world) converge() bool {
 		case w.now >= attendAt:
 			if attendAt = w.now + attendEvery; w.attend() {
 				w.result.Helped++
-				deadline = w.now + patience
+				deadline = w.now + convergeTimeout
 			}
 		}
 	}
 	return false
 }
 
-// lacks returns what keeps the Cluster from being whole; empty for nothing.
+// lacks returns what keeps the Cluster from converging; empty for nothing.
 func (w *world) lacks() string {
 	c, g := w.api.cluster, w.liveGroup()
 	s := &c.Status
@@ -177,7 +177,7 @@ func (w *world) awaitQuiet() {
 	began := w.now
 	w.ledger.wroteAt = began
 	for w.runFor(5*time.Second) && w.now-w.ledger.wroteAt < quietFor {
-		if w.now-began > patience {
+		if w.now-began > convergeTimeout {
 			w.violate(checkQuiet, "the writes do not end; the last was %s", w.ledger.lastWrite)
 		}
 	}
@@ -195,7 +195,7 @@ type Totals struct {
 	Seed    uint64
 }
 
-// Add takes the result of one run.
+// Add adds the result of one run.
 func (t *Totals) Add(p Plan, r Result) {
 	t.Schedules++
 	t.Faults += len(p.Faults)

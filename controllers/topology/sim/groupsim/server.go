@@ -15,7 +15,7 @@ const (
 	rejoinPause = 5 * time.Minute
 )
 
-// server is one life of mysqld. It starts read-only, in offline mode and outside a group.
+// server is one mysqld process. It starts read-only, in offline mode and outside a group.
 type server struct {
 	w      *world
 	i      *instance
@@ -143,7 +143,7 @@ func (w *world) runClient() {
 	w.after(nil, w.between(50*time.Millisecond, 2*time.Second), w.runClient)
 }
 
-// vacate ends the server's part in its group without telling the others.
+// vacate ends the server's membership without notifying the other members.
 func (s *server) vacate() {
 	if s.seat != nil {
 		s.seat.gone, s.seat = true, nil

@@ -19,7 +19,7 @@ func Tell(p Plan) (story string, r Result) {
 	return b.String(), r
 }
 
-// tellDecision tells what a stored decision has changed.
+// tellDecision adds the changes of a committed decision to the story.
 func (w *world) tellDecision(old *api.ClusterStatus, d *core.Decision) {
 	if w.tell == nil {
 		return

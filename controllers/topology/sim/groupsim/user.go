@@ -49,7 +49,7 @@ var userActions = map[FaultKind]effect{
 	RecoverWrongly: repeatedly((*world).recoverWrongly),
 }
 
-// repeatedly is a user who looks at the Cluster every few seconds.
+// repeatedly models a user who checks the Cluster every few seconds.
 func repeatedly(look func(*world)) effect {
 	return func(t target) func() {
 		w, user := t.w, &process{node: &node{}}
@@ -131,13 +131,13 @@ func (w *world) recoverWrongly() {
 			return
 		}
 	}
-	// The situation may change so that the request fits. Nothing is promised then.
+	// The situation may change so that the request becomes valid. The guarantees then do not apply.
 	w.ledger.falseRequest = api.FormatGroupRecover(attempt, awaited)
 	w.requestRecovery(w.ledger.falseRequest)
 }
 
-// attend does what the rules leave to the user, if the facts justify the Cluster's call for it. It reports whether it
-// did anything.
+// attend does what the rules leave to the user, if the Cluster's request for it is justified. It reports whether it did
+// anything.
 func (w *world) attend() bool {
 	if g := w.liveGroup(); g != nil {
 		return w.recloneDiverged(g)

@@ -48,7 +48,7 @@ type volume struct {
 	ran     []string
 	// history is the record of the recoveries; nil for none.
 	history *protocol.GroupHistory
-	// givenUp is set if a fault destroyed the volume, or the user agreed to go on without it.
+	// givenUp is set if a fault destroyed the volume, or the user agreed to continue without it.
 	givenUp bool
 }
 

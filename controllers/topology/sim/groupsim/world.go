@@ -61,7 +61,7 @@ type node struct {
 	held []event
 }
 
-// process is one life of a program. Its events are dropped once it is dead.
+// process is one run of a program. Its events are dropped once it is dead.
 type process struct {
 	node *node
 	dead bool
@@ -100,7 +100,7 @@ func (w *world) after(p *process, d time.Duration, do func()) {
 	w.queue.Push(w.now+d, w.next(), event{at: w.now + d, p: p, do: do})
 }
 
-// runFor advances the world, and reports whether the run goes on.
+// runFor advances the world, and reports whether the run continues.
 func (w *world) runFor(d time.Duration) bool {
 	for until := w.now + d; !w.over(); {
 		e, due := w.queue.Pop(until)
@@ -203,7 +203,7 @@ func (w *world) chance(percent int) bool { return w.rng.IntN(100) < percent }
 
 func (w *world) date() time.Time { return epoch.Add(w.now) }
 
-// say adds a line to the story, if one is told.
+// say adds a line to the story, if one is recorded.
 func (w *world) say(who, format string, args ...any) {
 	if w.tell != nil {
 		w.tell(w.now, who, fmt.Sprintf(format, args...))

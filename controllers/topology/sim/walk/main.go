@@ -60,7 +60,7 @@ func main() {
 	}
 	plan, again = onFlavor(*flavor, plan, again)
 	if *file != "" {
-		os.Exit(kept(os.Stdout, *file, rules))
+		os.Exit(replayFile(os.Stdout, *file, rules))
 	}
 	if *replay {
 		os.Exit(tell(os.Stdout, plan(*seed)))
@@ -146,7 +146,7 @@ func tell(out io.Writer, p sim.Plan) int {
 }
 
 // replayFile replays the schedule in a file. With nil rules, it uses the shipped ones.
-func kept(out io.Writer, file string, rules *sim.Rules) int {
+func replayFile(out io.Writer, file string, rules *sim.Rules) int {
 	text, err := os.ReadFile(file)
 	if err == nil {
 		var plans []sim.Plan

@@ -12,7 +12,7 @@ import (
 )
 
 // leaseHolder runs the shipped lease rules for one manager.
-type keeper struct {
+type leaseHolder struct {
 	m     *manager
 	state lease.State
 	seen  *leaseObject
@@ -27,10 +27,10 @@ type keeper struct {
 	fence int
 }
 
-func (k *keeper) w() *World { return k.m.w }
+func (k *leaseHolder) w() *World { return k.m.w }
 
 // saw records a version of the Lease, unless a newer one is known.
-func (k *keeper) saw(l *leaseObject) {
+func (k *leaseHolder) saw(l *leaseObject) {
 	if k.seen != nil && l.version <= k.seen.version {
 		return
 	}
@@ -47,7 +47,7 @@ func record(l *leaseObject) lease.Record {
 	return lease.Record{Version: strconv.Itoa(l.version), Holder: l.holder, TTL: api.PrimaryLeaseTTL, Kept: l.kept}
 }
 
-func (k *keeper) facts() role.LeaseFacts {
+func (k *leaseHolder) facts() role.LeaseFacts {
 	if k.seen == nil {
 		return role.LeaseFacts{}
 	}
@@ -62,7 +62,7 @@ func (k *keeper) facts() role.LeaseFacts {
 }
 
 // tick does what is due now, and schedules itself for the next deadline.
-func (k *keeper) tick() {
+func (k *leaseHolder) tick() {
 	now := k.m.now()
 	d := k.state.Due(now)
 	if d.Kill {
@@ -77,7 +77,7 @@ func (k *keeper) tick() {
 		k.renew()
 	}
 	if d.Vouch && !k.asking && k.w().rules.Vouch {
-		k.vouch()
+		k.confirm()
 	}
 	k.arm()
 	k.timer++
@@ -94,13 +94,13 @@ func (k *keeper) tick() {
 }
 
 // arm gives the watchdog the deadline until which the server may run.
-func (k *keeper) arm() {
+func (k *leaseHolder) arm() {
 	by, due := k.state.KillBy()
 	k.m.pod.arm(by, due)
 }
 
 // write changes the last seen Lease with one conditional update. After a conflict, seen is the current version.
-func (k *keeper) write(change func(*leaseObject), done func(stored *leaseObject, conflict, answered bool)) {
+func (k *leaseHolder) write(change func(*leaseObject), done func(stored *leaseObject, conflict, answered bool)) {
 	w, m := k.w(), k.m
 	next := *k.seen
 	read := k.seen.version
@@ -129,7 +129,7 @@ func (k *keeper) write(change func(*leaseObject), done func(stored *leaseObject,
 
 // recordReassert records on the Lease that the manager makes its server writable again after something else made it
 // read-only.
-func (k *keeper) recordReassert(done func(bool)) {
+func (k *leaseHolder) recordReassert(done func(bool)) {
 	k.enter(func() {
 		k.write(func(l *leaseObject) { l.reasserted = k.w().date(k.m.p) }, func(stored *leaseObject, _, _ bool) {
 			if stored != nil {
@@ -141,14 +141,14 @@ func (k *keeper) recordReassert(done func(bool)) {
 	})
 }
 
-func (k *keeper) leave() {
+func (k *leaseHolder) leave() {
 	if !k.gate.leave() {
 		k.tick()
 	}
 }
 
 // took handles the response to the manager's own update.
-func (k *keeper) took(l *leaseObject, change func(lease.State) lease.State) {
+func (k *leaseHolder) took(l *leaseObject, change func(lease.State) lease.State) {
 	if l.version < k.seen.version && l.holder != k.seen.holder {
 		return
 	}
@@ -160,7 +160,7 @@ func (k *keeper) took(l *leaseObject, change func(lease.State) lease.State) {
 	k.arm()
 }
 
-func (k *keeper) acquire(done func(bool)) {
+func (k *leaseHolder) acquire(done func(bool)) {
 	k.enter(func() {
 		now := k.m.now()
 		if k.seen == nil || !k.state.MayAcquire(now) && !k.w().rules.expired(k, now) {
@@ -183,12 +183,12 @@ func (k *keeper) acquire(done func(bool)) {
 }
 
 // keeps reports whether the lease is held without renewals.
-func (k *keeper) keeps() bool {
+func (k *leaseHolder) keeps() bool {
 	c := k.m.cluster
 	return c != nil && !c.c.LeaseEnabled() && len(c.c.Status.InstanceNames) == 1
 }
 
-func (k *keeper) identity() string { return k.m.pod.holder() }
+func (k *leaseHolder) identity() string { return k.m.pod.holder() }
 
 // holder returns the identity under which a Pod holds the lease.
 func (i *instance) holder() string {
@@ -198,7 +198,7 @@ func (i *instance) holder() string {
 	return api.LeaseHolder(name(i.n), i.uid)
 }
 
-func (k *keeper) release(executed *gtid.Set, attempt string, done func(bool)) {
+func (k *leaseHolder) release(executed *gtid.Set, attempt string, done func(bool)) {
 	k.enter(func() {
 		k.state = k.state.Releasing()
 		k.arm()
@@ -209,7 +209,7 @@ func (k *keeper) release(executed *gtid.Set, attempt string, done func(bool)) {
 	})
 }
 
-func (k *keeper) tryRelease(executed *gtid.Set, attempt string, done func(bool)) {
+func (k *leaseHolder) tryRelease(executed *gtid.Set, attempt string, done func(bool)) {
 	if !k.state.Mine() {
 		done(true)
 		return
@@ -233,11 +233,11 @@ func (k *keeper) tryRelease(executed *gtid.Set, attempt string, done func(bool))
 }
 
 // renew renews the lease, and retries once immediately after a conflict.
-func (k *keeper) renew() {
+func (k *leaseHolder) renew() {
 	k.enter(func() { k.tryRenew(0) })
 }
 
-func (k *keeper) tryRenew(try int) {
+func (k *leaseHolder) tryRenew(try int) {
 	started := k.m.now()
 	if !k.state.Holding() || try == 2 {
 		k.state = k.state.NotRenewed(started)
@@ -268,7 +268,7 @@ func (k *keeper) tryRenew(try int) {
 }
 
 // asked returns the time from which a confirmation counts.
-func (k *keeper) asked(started time.Duration) time.Duration {
+func (k *leaseHolder) asked(started time.Duration) time.Duration {
 	if k.w().rules.CountFromAnswer {
 		return k.m.now()
 	}
@@ -276,7 +276,7 @@ func (k *keeper) asked(started time.Duration) time.Duration {
 }
 
 // begin starts a fence, which retries until the server is read-only, has exited or is killed.
-func (k *keeper) begin(why string) {
+func (k *leaseHolder) begin(why string) {
 	k.m.say("fences its server: %s", why)
 	k.state = k.state.FenceBegun(k.m.now())
 	k.fence++
@@ -285,7 +285,7 @@ func (k *keeper) begin(why string) {
 	k.m.pod.probeLife()
 }
 
-func (k *keeper) tryFence(fence int) {
+func (k *leaseHolder) tryFence(fence int) {
 	if k.fence != fence {
 		return
 	}

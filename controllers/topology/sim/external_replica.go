@@ -4,10 +4,10 @@ package sim
 const AdmitOutsider FaultKind = "a server that is no instance replicates and acknowledges"
 
 // attachExternal attaches an external replica to an instance, for as long as that instance's server runs.
-func (w *World) admitOutsider(n int) func() {
+func (w *World) attachExternal(n int) func() {
 	s := w.inst[n].srv
 	turn := func(on bool) {
-		s.outsider = on
+		s.external = on
 		s.pod.mgr.noticed()
 	}
 	turn(true)
@@ -16,12 +16,12 @@ func (w *World) admitOutsider(n int) func() {
 
 // acknowledgedOutside sends the log to the external replica, which is never slow.
 func (s *server) acknowledgedOutside() {
-	if !s.outsider {
+	if !s.external {
 		return
 	}
 	end := len(s.log)
 	s.w.after(s.p, s.w.hop(), func() {
-		if s.outsider {
+		if s.external {
 			s.outside = max(s.outside, end)
 			s.commit()
 		}
@@ -29,8 +29,8 @@ func (s *server) acknowledgedOutside() {
 }
 
 // externalReplicas returns the external replicas that the manager reports.
-func (s *server) outsiders() []string {
-	if !s.outsider {
+func (s *server) externalReplicas() []string {
+	if !s.external {
 		return nil
 	}
 	return []string{"dr@outside"}

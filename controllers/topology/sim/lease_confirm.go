@@ -8,7 +8,7 @@ import (
 )
 
 // confirm asks every other instance to confirm the lease, in one round.
-func (k *keeper) vouch() {
+func (k *leaseHolder) confirm() {
 	m := k.m
 	if m.cluster == nil {
 		return
@@ -33,7 +33,7 @@ func (k *keeper) vouch() {
 }
 
 // ask queries every instance that is known, including those that the answers name.
-func (k *keeper) ask(q lease.Question, done func(lease.Verdict)) {
+func (k *leaseHolder) ask(q lease.Question, done func(lease.Verdict)) {
 	m, w := k.m, k.w()
 	known, attached := m.cluster.c.Status.InstanceNames, m.attached()
 	var asked []string
@@ -52,7 +52,7 @@ func (k *keeper) ask(q lease.Question, done func(lease.Verdict)) {
 			n := ordinal(instance)
 			peer := w.named(n).mgr
 			w.call(m.p, m.n, n, peer.p, w.rules.Times.VouchCall, func() bool {
-				a = peer.keeper.answer(q)
+				a = peer.leaseHolder.answer(q)
 				return true
 			}, func(ok bool) {
 				if ok {
@@ -69,7 +69,7 @@ func (k *keeper) ask(q lease.Question, done func(lease.Verdict)) {
 	tally()
 }
 
-func (k *keeper) answer(q lease.Question) lease.Answer {
+func (k *leaseHolder) answer(q lease.Question) lease.Answer {
 	v := lease.View{}
 	if c := k.m.cluster; c != nil {
 		s := &c.c.Status
@@ -80,7 +80,7 @@ func (k *keeper) answer(q lease.Question) lease.Answer {
 	}
 	var a lease.Answer
 	k.state, a = k.state.Answer(k.m.now(), k.m.me(), q, v)
-	k.wordEnds()
+	k.reportPromiseEnd()
 	if k.w().rules.ForgetPromises && a.Vouches {
 		k.state, _ = k.state.Answer(-time.Hour, k.m.me(), q, v)
 	}
@@ -88,7 +88,7 @@ func (k *keeper) answer(q lease.Question) lease.Answer {
 }
 
 // reportPromiseEnd schedules a report for the time when this instance's confirmation no longer lets any holder write.
-func (k *keeper) wordEnds() {
+func (k *leaseHolder) reportPromiseEnd() {
 	k.w().later(k.m.p, k.w().rules.Times.Word+time.Millisecond, func() { k.m.publish(k.m.decision) })
 }
 
