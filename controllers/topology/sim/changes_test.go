@@ -18,8 +18,8 @@ type change struct {
 }
 
 var changesOfPrimary = []change{
-	{"switchover", Fault{Kind: AskSwitchover, A: 1, At: pairBegins}, []string{"transition=switchover", `held by ""`, `held by "c1-2/`, "is the primary in generation 2", "c1-2: is opened for writes", `c1-2: now has the role label "primary"`}},
-	{"failover", Fault{Kind: KillServer, A: 0, At: pairBegins}, []string{`held by ""`, "transition=failover", `held by "c1-2/`, "is the primary in generation 2", "c1-2: is opened for writes", `c1-2: now has the role label "primary"`}},
+	{"switchover", Fault{Kind: AskSwitchover, A: 1, At: pairBegins}, []string{"transition=switchover", `held by ""`, `held by "c1-2/`, "is the primary in generation 2", "c1-2: is made writable", `c1-2: now has the role label "primary"`}},
+	{"failover", Fault{Kind: KillServer, A: 0, At: pairBegins}, []string{`held by ""`, "transition=failover", `held by "c1-2/`, "is the primary in generation 2", "c1-2: is made writable", `c1-2: now has the role label "primary"`}},
 }
 
 func (c change) plan(more ...Fault) Plan {
@@ -36,7 +36,7 @@ func (c change) moments(t *testing.T) []time.Duration {
 		}
 	})
 	if len(all) < len(c.steps) {
-		t.Fatalf("%s: it does not come to %q", c.name, c.steps[len(all)])
+		t.Fatalf("%s: the story never reaches %q", c.name, c.steps[len(all)])
 	}
 	return all
 }
@@ -46,7 +46,7 @@ func TestNewPrimaryIsRoutedWithinASecond(t *testing.T) {
 		moments := c.moments(t)
 		opened, labelled := moments[len(moments)-2], moments[len(moments)-1]
 		if labelled-opened >= time.Second {
-			t.Errorf("%s: opened at %s, and has the label at %s", c.name, opened, labelled)
+			t.Errorf("%s: writable at %s, labelled at %s", c.name, opened, labelled)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func TestIsolatedPrimaryIsReplacedWithinTTLPlusFiveSeconds(t *testing.T) {
 		})
 		if r.Violation != nil || !replaced {
 			story, _ := Tell(p)
-			t.Fatalf("cut off at %s: replaced in time %v, %v\n%s", cut, replaced, r.Violation, story)
+			t.Fatalf("isolated at %s: replaced in time %v, %v\n%s", cut, replaced, r.Violation, story)
 		}
 	}
 }

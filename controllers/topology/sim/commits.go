@@ -41,7 +41,7 @@ func (s *server) await() {
 
 // lapse handles a timeout of the acknowledgements. Commits continue without them until enough replicas have caught up.
 func (s *server) lapse() {
-	s.w.say(name(s.n), "goes on without acknowledgements: they did not come within %s", s.timeout)
+	s.w.say(name(s.n), "continues without acknowledgements: they timed out after %s", s.timeout)
 	s.lapsed = true
 	s.release()
 	s.pod.mgr.noticed()

@@ -78,7 +78,7 @@ func (w *World) routed(s *snapshot.Snapshot, d *core.Decision) {
 			}
 		}
 		if routable && diverged != d.Status.CurrentPrimary {
-			w.breach("C2", "clients are led to %s, which is marked as diverged", diverged)
+			w.breach("C2", "%s is routed although it is marked as diverged", diverged)
 		}
 	}
 }
@@ -97,7 +97,7 @@ func (w *World) claims(f *role.Facts, t *role.Transition) {
 			w.breach("C3", "%s claims the role with %s, which is not what was handed over", f.Instance, m.Executed)
 		}
 	case f.Peers == nil || !f.Peers.SinceLease:
-		w.breach("C3", "%s claims the role and has asked nobody since it took the lease", f.Instance)
+		w.breach("C3", "%s claims the role and has queried no peer since it acquired the lease", f.Instance)
 	default:
 		for _, p := range f.Peers.Answers {
 			if more := p.Held.Minus(p.Errant).Minus(m.Executed); !more.IsEmpty() {

@@ -254,7 +254,7 @@ func (w *World) userAction(f Fault) (repair func()) {
 		}
 		w.nodes[n].wall += time.Duration(w.rng.Int64N(int64(4*time.Hour))) - 2*time.Hour
 	default:
-		panic("nobody does this: " + string(f.Kind))
+		panic("unknown user action: " + string(f.Kind))
 	}
 	return nil
 }
@@ -270,7 +270,7 @@ func (w *World) ask(f Fault) {
 		return
 	}
 	st.TargetPrimary = to
-	w.api.putCluster(w.api.cluster, st, "a person")
+	w.api.putCluster(w.api.cluster, st, "user")
 }
 
 // switchAcksOff disables semi-sync, which withdraws the guarantee for earlier commits too. The repair enables it again.
@@ -352,7 +352,7 @@ func (w *World) fence(n int, on bool) {
 		st.FencedInstances = append(st.FencedInstances, name(n))
 		slices.Sort(st.FencedInstances)
 	}
-	w.api.putCluster(w.api.cluster, st, "a person")
+	w.api.putCluster(w.api.cluster, st, "user")
 }
 
 func (w *World) pause(n int, p *proc) func() {
@@ -437,7 +437,7 @@ func (w *World) pauseMachine(n int) func() {
 		}
 		w.noteFlows()
 		node.paused, node.awake = false, w.t
-		w.say(name(n), "the machine goes on")
+		w.say(name(n), "the machine resumes")
 		for _, p := range all {
 			if p.paused {
 				w.resume(p)

@@ -98,7 +98,7 @@ func (w *World) strikePace(f Fault) func() {
 	case TwiceOperator:
 		return w.often(&w.net.twice[op])
 	default:
-		panic("a fault that the model does not know: " + string(f.Kind))
+		panic("unknown fault: " + string(f.Kind))
 	}
 }
 

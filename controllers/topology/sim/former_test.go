@@ -15,10 +15,10 @@ func TestForceDeletedPrimaryWritesUntilItStepsDown(t *testing.T) {
 		if r.Violation != nil || r.Promotions != 1 {
 			t.Fatalf("%d promotions, %v\n%s", r.Promotions, r.Violation, story)
 		}
-		for _, part := range []string{"the Pod is gone from the API server", "waits for the volume, which another manager holds", "all others vouch for it", "stepping down for the next elected replica", "is the primary in generation 2"} {
+		for _, part := range []string{"the Pod is gone from the API server", "waits for the volume, which another manager holds", "all peers confirm its lease", "stepping down for the next elected replica", "is the primary in generation 2"} {
 			_, rest, found := strings.Cut(story, part)
 			if !found {
-				t.Fatalf("seed %d: not in its place: %q\n%s", p.Seed, part, story)
+				t.Fatalf("seed %d: missing or out of order: %q\n%s", p.Seed, part, story)
 			}
 			story = rest
 		}

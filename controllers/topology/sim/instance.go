@@ -112,7 +112,7 @@ func (m *manager) hold(takes time.Duration) {
 	s.ready = false
 	m.w.after(m.p, takes, func() {
 		if s.p.alive && s.p.boot == boot {
-			m.say("the server has stopped, and is kept so")
+			m.say("the server has stopped, and is kept stopped")
 			s.kill(0)
 		}
 		m.publish(m.decision)

@@ -183,7 +183,7 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	}
 	w.say(who, "writes: %s is the primary in generation %d", b.CurrentPrimary, b.CurrentPrimaryGeneration)
 	if b.CurrentPrimaryGeneration != a.CurrentPrimaryGeneration+1 {
-		w.violate("I3", "the generation went from %d to %d when %s took the role from %s", a.CurrentPrimaryGeneration, b.CurrentPrimaryGeneration, b.CurrentPrimary, a.CurrentPrimary)
+		w.violate("I3", "the generation went from %d to %d when %s replaced %s", a.CurrentPrimaryGeneration, b.CurrentPrimaryGeneration, b.CurrentPrimary, a.CurrentPrimary)
 		return
 	}
 	if who != b.CurrentPrimary {
@@ -191,11 +191,11 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 		return
 	}
 	if t := a.PrimaryTransition; t == nil || t.To != who || t.Generation != b.CurrentPrimaryGeneration {
-		w.violate("I3", "%s took the role in generation %d, which no transition in the status gave to it", who, b.CurrentPrimaryGeneration)
+		w.violate("I3", "%s was promoted in generation %d without a matching transition in the status", who, b.CurrentPrimaryGeneration)
 		return
 	}
 	if slices.Contains(a.FencedInstances, who) {
-		w.violate("F1", "%s took the role in generation %d while it was fenced", who, b.CurrentPrimaryGeneration)
+		w.violate("F1", "%s was promoted in generation %d while it was fenced", who, b.CurrentPrimaryGeneration)
 	}
 	n := ordinal(b.CurrentPrimary)
 	held := w.inst[n].srv.contents()
@@ -207,7 +207,7 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	}
 	errant, unseen := held.minus(&w.led.lineage), w.led.unseen(w.led.decided)
 	if errant = errant.minus(&unseen); !errant.empty() {
-		w.violate("I4", "%s was promoted in generation %d with transactions that the primary before it never had: %v", name(n), b.CurrentPrimaryGeneration, errant.list())
+		w.violate("I4", "%s was promoted in generation %d with transactions that the previous primary never had: %v", name(n), b.CurrentPrimaryGeneration, errant.list())
 	}
 	w.led.lineage = held
 }
@@ -248,14 +248,14 @@ func (e *execution) checkAction(a core.Action) {
 //
 // I2, for a primary that resumes: it holds every acknowledged transaction.
 func (w *World) opened(n int) {
-	w.say(name(n), "is opened for writes")
+	w.say(name(n), "is made writable")
 	st := &w.api.cluster.c.Status
 	if st.CurrentPrimary == name(n) {
 		w.led.openedIn[n] = st.CurrentPrimaryGeneration
 	}
 	held := w.inst[n].srv.contents()
 	if lost := w.led.acked.minus(&held); (w.cfg.SemiSync > 0 || w.cfg.Lossless) && !lost.empty() {
-		w.violate("I2", "%s opened for writes without %d acknowledged transactions: %v", name(n), lost.count(), lost.list())
+		w.violate("I2", "%s was made writable without %d acknowledged transactions: %v", name(n), lost.count(), lost.list())
 	}
 }
 
@@ -294,15 +294,15 @@ func (w *World) podWritten(n int, before, after *podObject) {
 	st := &w.api.cluster.c.Status
 	for _, p := range w.api.pods {
 		if p != nil && p.instance != n && p.role == api.RolePrimary {
-			w.violate("I5", "%s and %s carry the primary's label", name(p.instance), name(n))
+			w.violate("I5", "%s and %s have the primary label", name(p.instance), name(n))
 		}
 	}
 	late := after.generation < st.CurrentPrimaryGeneration && w.led.openedIn[n] == after.generation
 	switch {
 	case late:
 	case st.CurrentPrimary != name(n):
-		w.violate("I5", "%s is given the primary's label while %s is the current primary", name(n), st.CurrentPrimary)
+		w.violate("I5", "%s gets the primary label while %s is the current primary", name(n), st.CurrentPrimary)
 	case w.led.openedIn[n] != st.CurrentPrimaryGeneration:
-		w.violate("I5", "%s is given the primary's label and was never writable in generation %d", name(n), st.CurrentPrimaryGeneration)
+		w.violate("I5", "%s gets the primary label and was never writable in generation %d", name(n), st.CurrentPrimaryGeneration)
 	}
 }

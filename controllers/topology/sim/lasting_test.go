@@ -30,7 +30,7 @@ func TestPermanentPartitionLeavesReachablePrimary(t *testing.T) {
 func TestNoPromotionWhileOperatorCannotReachAPIServer(t *testing.T) {
 	const long = 2 * time.Minute
 	for name, faults := range map[string][]Fault{
-		"for everybody":                          {{Kind: APIOutage, At: 2 * time.Second, For: long}},
+		"for all":                                {{Kind: APIOutage, At: 2 * time.Second, For: long}},
 		"for the operator and the primary alone": {{Kind: CutAPI, At: 2 * time.Second, For: long}, {Kind: CutOperatorAPI, At: 2 * time.Second, For: long}},
 	} {
 		// The last fault has no effect, and only delays the repair of the others.

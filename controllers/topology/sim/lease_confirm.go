@@ -22,7 +22,7 @@ func (k *leaseHolder) confirm() {
 		case v.Newer:
 			k.state = k.state.Displaced()
 		case v.Unanimous:
-			m.say("all others vouch for it")
+			m.say("all peers confirm its lease")
 			k.state = k.state.Agreed(k.asked(started))
 		default:
 			k.state = k.state.Doubted(started)

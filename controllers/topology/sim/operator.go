@@ -253,7 +253,7 @@ func (o *operator) streamLost(pod *instance) {
 			s.read = o.now()
 		}
 		s.open, s.report = false, nil
-		o.say("%s is silent", name(i))
+		o.say("%s is unreachable", name(i))
 		o.wakeAll()
 		o.dial(i)
 	})

@@ -31,6 +31,6 @@ func TestRulesShowOnlyDocumentedPhases(t *testing.T) {
 		Run(Random(seed, rules), sets, nil)
 	}
 	if len(decided) < 10 {
-		t.Errorf("only %d rules have spoken", len(decided))
+		t.Errorf("only %d rules have applied", len(decided))
 	}
 }

@@ -21,11 +21,11 @@ func (w *World) lacks() string {
 	case !s.accepting():
 		return name(n) + " is the current primary and not writable"
 	case pod == nil || pod.role != api.RolePrimary || !pod.routable:
-		return name(n) + " is writable and its Pod does not carry the primary's label"
+		return name(n) + " is writable and its Pod lacks the primary label"
 	case w.net.podOnly[n] > 0 && !w.net.both(n, (n+1)%len(w.inst)):
-		return name(n) + " is writable and reaches nobody, nor does anybody reach it"
+		return name(n) + " is writable and isolated"
 	case !pod.ready:
-		return name(n) + " is writable and its Pod is not Ready, so that no client is led there"
+		return name(n) + " is writable and its Pod is not Ready, so it is not routed"
 	case st.PrimaryTransition != nil && st.PrimaryTransition.Generation == st.CurrentPrimaryGeneration+1:
 		return "a transition is pending: " + transition(st)
 	case w.led.lastAck < w.healedAt && w.clean(n) >= w.needed():
@@ -33,13 +33,13 @@ func (w *World) lacks() string {
 	case w.indebted(n) != "":
 		return w.indebted(n) + " still reports that it may have lost its relay log"
 	case w.undrained(n):
-		return name(n) + " has the role on a cordoned node, and another could take it"
+		return name(n) + " is the primary on a cordoned node, and another instance could be promoted"
 	case w.removable(n):
-		return fmt.Sprintf("%v are there although a person wants %d instances, and others can stand in for the last", st.InstanceNames, w.api.cluster.c.Spec.Instances)
+		return fmt.Sprintf("%v exist although the spec has %d instances, and one could be removed", st.InstanceNames, w.api.cluster.c.Spec.Instances)
 	}
 	for i, p := range w.api.pods {
 		if p != nil && i != n && p.role == api.RolePrimary {
-			return name(i) + " carries the primary's label"
+			return name(i) + " has the primary label"
 		}
 	}
 	return ""

@@ -59,7 +59,7 @@ func (m *manager) clone() {
 		if m.cluster != nil {
 			donor := m.w.named(ordinal(m.cluster.c.Status.CurrentPrimary)).srv
 			if donor.accepting() && m.w.net.both(m.n, donor.n) {
-				m.say("has its data from %s", name(donor.n))
+				m.say("has cloned its data from %s", name(donor.n))
 				s.copy(donor)
 				m.startServer()
 				return

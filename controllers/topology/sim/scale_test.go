@@ -18,10 +18,10 @@ func TestNewInstanceClonesAndReplicates(t *testing.T) {
 			t.Fatalf("%d promotions, %v\n%s", r.Promotions, r.Violation, story)
 		}
 		rest := story
-		for _, part := range []string{"create Pod c1-3", "c1-3       has its data from c1-1", "c1-3       replicates from c1-1", `c1-3       now has the role label "replica"`} {
+		for _, part := range []string{"create Pod c1-3", "c1-3       has cloned its data from c1-1", "c1-3       replicates from c1-1", `c1-3       now has the role label "replica"`} {
 			var found bool
 			if _, rest, found = strings.Cut(rest, part); !found {
-				t.Fatalf("seed %d: not in its place: %q\n%s", p.Seed, part, story)
+				t.Fatalf("seed %d: missing or out of order: %q\n%s", p.Seed, part, story)
 			}
 		}
 	}

@@ -17,7 +17,7 @@ const schedules = 270
 
 func TestRandomSchedulesViolateNothing(t *testing.T) {
 	sets := &Sets{}
-	for name, plan := range map[string]func(uint64, *Rules) Plan{"any": Random, "with a cut that lasts": Lasting, "with a raise": Raising} {
+	for name, plan := range map[string]func(uint64, *Rules) Plan{"any": Random, "with a permanent partition": Lasting, "with a raise": Raising} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(schedules) {
 				p := plan(seed, nil)
@@ -38,7 +38,7 @@ func TestAPlanAlwaysRunsTheSameWay(t *testing.T) {
 		a, _ := Tell(Random(seed, nil))
 		b, _ := Tell(Random(seed, nil))
 		if a != b {
-			t.Fatalf("seed %d told two stories:\n%s\n\n%s", seed, a, b)
+			t.Fatalf("seed %d produced two stories:\n%s\n\n%s", seed, a, b)
 		}
 	}
 }

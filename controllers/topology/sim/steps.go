@@ -78,7 +78,7 @@ func (m *manager) take(mo *moment, d role.Decision) {
 	case role.AdmitClients:
 		m.statement(pace.StepTimeout, func() bool { s.offline = false; return true }, done)
 	default:
-		panic("a step that the model does not know: " + string(d.Step.Kind))
+		panic("unknown step: " + string(d.Step.Kind))
 	}
 }
 

@@ -75,7 +75,7 @@ func (t *Totals) String() string {
 	fmt.Fprintf(&b, "promotions %d, decisions of the operator %d, of instances %d, events %d\n", t.Promotions, t.Passes, t.Turns, t.Events)
 	fmt.Fprintf(&b, "schedules with the background flush %d; a replica lost an acknowledged commit in %d, an election ran while no replica had it in %d, "+
 		"the target of a promotion lost transactions in %d; a failover reported and caused a loss in %d\n", t.Background, t.Forgot, t.Elected, t.TargetForgot, t.LetGo)
-	fmt.Fprintf(&b, "longest from the repair of everything to a writable primary: %s (seed %d); schedules that left nobody who may be promoted: %d", t.Slowest.Round(time.Millisecond), t.Seed, t.Excused)
+	fmt.Fprintf(&b, "longest from the last repair to a writable primary: %s (seed %d); schedules that left no eligible instance: %d", t.Slowest.Round(time.Millisecond), t.Seed, t.Excused)
 	var names []string
 	for n := range t.Violations {
 		names = append(names, n)

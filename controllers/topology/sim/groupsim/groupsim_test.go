@@ -29,7 +29,7 @@ func TestAPlanAlwaysRunsTheSameWay(t *testing.T) {
 	for seed := range uint64(10) {
 		a, _ := Tell(Random(seed))
 		if b, _ := Tell(Random(seed)); a != b {
-			t.Fatalf("seed %d told two stories:\n%s\n%s", seed, a, b)
+			t.Fatalf("seed %d produced two stories:\n%s\n%s", seed, a, b)
 		}
 	}
 }

@@ -95,7 +95,7 @@ func (o *operator) tick() {
 		reachable := w.connected(o.p.node, &i.node)
 		switch m := i.manager; {
 		case s.source != nil && (reachable && s.source.p.dead || w.now-s.arrived > protocol.SilentAfter):
-			w.say("operator", "%s is silent", i.name)
+			w.say("operator", "%s is unreachable", i.name)
 			s.source, s.report, s.asked = nil, nil, true
 			o.wake()
 		case s.source != nil:
