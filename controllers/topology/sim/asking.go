@@ -29,10 +29,10 @@ func (m *manager) live(then func(*stored)) {
 // askPeers queries the instances that the decision concerns.
 func (m *manager) askPeers(mo *moment, then func()) {
 	m.asked = m.now()
-	peersToAsk := m.peersToAsk(mo)
+	peers := m.peersToAsk(mo)
 	var answers []role.Peer
 	var silent []string
-	left := len(peersToAsk)
+	left := len(peers)
 	finish := func() {
 		m.peers = &role.Peers{Answers: answers, Silent: silent}
 		mo.facts.Peers = m.answers()
@@ -43,7 +43,7 @@ func (m *manager) askPeers(mo *moment, then func()) {
 		finish()
 		return
 	}
-	for _, n := range peersToAsk {
+	for _, n := range peers {
 		var answer *protocol.Report
 		peer := m.w.named(n)
 		m.w.call(m.p, m.n, n, peer.mgr.p, pace.AskTimeout, func() bool {

@@ -54,8 +54,8 @@ type manager struct {
 	// waiting is true while another manager has the volume locked, so that no server is started yet.
 	waiting bool
 	// held is true while the server is kept stopped. silentAt is when it stopped responding, and unclosedAt when it
-	// should have become read-only for a fence. steppedAt is the time since which a fence has waited only to stop the
-	// server. Each time is negative while its condition is false.
+	// should have become read-only for a fence. steppedAt is the time since which a fenced primary has waited for a
+	// replica to catch up. Each time is negative while its condition is false.
 	held                            bool
 	silentAt, unclosedAt, steppedAt time.Duration
 	// killedAt is the time since which a killed server has not exited.

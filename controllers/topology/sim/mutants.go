@@ -98,8 +98,8 @@ var sharedMutants = []Mutant{
 		{Kind: FenceInstance, A: 1, At: time.Second, For: 40 * time.Second}, {Kind: LoseMachine, A: 0, At: 3 * time.Second},
 	}},
 	{Name: "no election runs while peers confirm the primary's lease", change: forgetConfirmations, scene: confirmedAndLost},
-	{Name: "nobody is elected peersToAsk the primary never asked", change: forgetUnasked, config: Config{Instances: 2, Preferred: true}, scene: madeUnseen},
-	{Name: "peersToAsk the primary asks is on record, not in the operator's memory", change: forgetKnown, config: Config{Instances: 2, Preferred: true}, scene: madeUnseen},
+	{Name: "an instance that the primary never queried is not elected", change: forgetUnasked, config: Config{Instances: 2, Preferred: true}, scene: madeUnseen},
+	{Name: "the primary's peers are recorded in the status", change: forgetKnown, config: Config{Instances: 2, Preferred: true}, scene: madeUnseen},
 	{Name: "a primary that no client reaches is made to stop", change: neverRecall, scene: []Fault{{Kind: CutAPI, A: 0, At: 2 * time.Second, For: ForGood}}},
 	{Name: "an instance that cannot reach the API server is not promoted", change: justDecided, scene: []Fault{
 		{Kind: CutAPI, A: 1, At: 2 * time.Second, For: ForGood}, {Kind: KillServer, A: 0, At: 3 * time.Second}, {Kind: LoseMachine, A: 0, At: 3100 * time.Millisecond},

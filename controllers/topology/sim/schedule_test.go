@@ -30,7 +30,7 @@ func TestAScheduleOfSeveralSeeds(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoScheduleIsRefused(t *testing.T) {
+func TestInvalidScheduleIsRejected(t *testing.T) {
 	const head = "3 instances, semi-sync 1, seed 1\n"
 	for text, why := range map[string]string{
 		"":                                                              "there is no schedule",

@@ -154,7 +154,7 @@ func TestAStoryIsNumberedAndNamesTimeAndActor(t *testing.T) {
 	}
 }
 
-func TestAnAnswerToAnAcceptedLossTakesItsAnnotationAway(t *testing.T) {
+func TestHandledAcceptLossAnnotationIsRemoved(t *testing.T) {
 	const asked = "c1-9="
 	w := newWorld(Config{Instances: 2}, rand.New(rand.NewPCG(1, 1)), &Sets{}, nil)
 	w.api.annotate(map[string]*string{api.AnnotationAcceptLoss: new(asked)})
@@ -168,7 +168,7 @@ func TestAnAnswerToAnAcceptedLossTakesItsAnnotationAway(t *testing.T) {
 	}
 }
 
-func TestAnActionThatIsNotModelledFailsLoudly(t *testing.T) {
+func TestUnmodelledActionPanics(t *testing.T) {
 	defer func() {
 		if recover() == nil {
 			t.Error("it counted as done")
