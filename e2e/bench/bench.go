@@ -13,13 +13,13 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// namespace is where a side lives. It is made anew for each.
+// namespace holds one side at a time. It is recreated for each.
 const namespace = "bench"
 
-// readyWithin is how long a side may take until all is well again.
+// readyWithin is how long a side may take to become healthy again.
 const readyWithin = 4 * time.Minute
 
-// bench is one run of the program. The result goes to out, what is done meanwhile to progress.
+// bench is one run of the program. It writes results to out and progress messages to progress.
 type bench struct {
 	options
 	e             *framework.Environment
@@ -32,25 +32,25 @@ type bench struct {
 type side struct {
 	name string
 	db   *framework.Database
-	// service is the Service that leads to the primary; empty where there is none. sticky tells that a client may get stuck through it with a
-	// former primary, which lets it in to read.
+	// service is the Service that routes to the primary, or empty. sticky is true if a client of that Service can stay
+	// connected to a former primary, which admits it for reads.
 	service   string
 	sticky    bool
 	instances []string
 	primary   func(ctx context.Context) (string, error)
-	// settle waits until there is a primary and all others follow it.
+	// settle waits until there is a primary and all other instances replicate from it.
 	settle func(ctx context.Context) error
 	// prepare, if set, sets the side up for a run.
 	prepare func(ctx context.Context) error
-	// ways are what can be done to the primary.
+	// ways are the faults that this side supports.
 	ways map[string]way
 	// resident, if set, is the resident memory of the largest instance manager, in bytes.
 	resident func(ctx context.Context) (int64, error)
-	// observe tells a timeline, until ctx ends, what this side shows of itself.
+	// observe adds the side's state changes to a timeline until ctx ends.
 	observe func(ctx context.Context, t *timeline) error
 }
 
-// run measures one side after the other: the servers of one would take the processors from those of another.
+// run measures one side after the other, so that their servers do not compete for CPU.
 func (b *bench) run(ctx context.Context) error {
 	b.begin = time.Now()
 	table, err := openTable(b.results)
@@ -87,7 +87,7 @@ func (b *bench) run(ctx context.Context) error {
 	return b.e.DeleteNamespace(ctx, namespace)
 }
 
-// repeat measures one way as often as was asked for, if the side has it.
+// repeat measures one way the requested number of times, if the side supports it.
 func (b *bench) repeat(ctx context.Context, s *side, way string, table *table) error {
 	if s.ways[way].do == nil {
 		return nil

@@ -14,19 +14,19 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// way is something that can be done to a primary.
+// way is a fault or a planned change of the primary.
 type way struct {
-	// prepare, if set, brings the side into a state in which it can be done. The writers have not begun.
+	// prepare, if set, establishes the way's preconditions before the writers start.
 	prepare func(ctx context.Context) error
-	// do does it. other is an instance that is not the primary.
+	// do injects the fault. other is an instance that is not the primary.
 	do func(ctx context.Context, t *timeline, primary, other string) error
-	// heal, if set, undoes it when another instance has the role and accepts writes.
+	// heal, if set, repairs the fault after another instance has been promoted and accepts writes.
 	heal func(ctx context.Context, primary string) error
 	// mayResume is set if the primary can be back in a new Pod before a replica is promoted.
 	mayResume bool
 }
 
-// doing is a way's part that needs the Pod alone.
+// doing adapts a function that needs only the Pod to way.do.
 func doing(end func(ctx context.Context, pod string) error) func(context.Context, *timeline, string, string) error {
 	return func(ctx context.Context, _ *timeline, primary, _ string) error { return end(ctx, primary) }
 }
@@ -41,7 +41,7 @@ func (b *bench) killContainer(ctx context.Context, pod string) error {
 	return b.e.KillContainer(ctx, podKey(pod))
 }
 
-// deletePod is as a person does it: the Pod has its time to end in an orderly way.
+// deletePod deletes a Pod with its grace period, as kubectl does.
 func (b *bench) deletePod(ctx context.Context, pod string) error {
 	_, err := b.e.Kubectl(ctx, "-n", namespace, "delete", "pod", pod, "--wait=false")
 	return err
@@ -53,7 +53,7 @@ func (b *bench) forceDeletePod(ctx context.Context, pod string) error {
 	return err
 }
 
-// nodeOf is where a Pod runs.
+// nodeOf returns a Pod's node.
 func (b *bench) nodeOf(ctx context.Context, pod string) (string, error) {
 	p := &corev1.Pod{}
 	if err := b.e.Client.Get(ctx, podKey(pod), p); err != nil {
@@ -62,7 +62,7 @@ func (b *bench) nodeOf(ctx context.Context, pod string) (string, error) {
 	return p.Spec.NodeName, nil
 }
 
-// nodeFault is a command of the lab that takes a node away, and the one that brings it back.
+// nodeFault holds the lab commands that fail a node and restore it.
 type nodeFault struct{ do, undo string }
 
 var (
@@ -70,8 +70,8 @@ var (
 	unplugged = nodeFault{"cut", "heal"}
 )
 
-// nodeWay takes the primary's node away. The primary is first moved to one that nothing else depends on: a lost operator or
-// a lost DNS is another experiment.
+// nodeWay fails the primary's node. It first moves the primary to a node that nothing else depends on, because losing
+// the operator or DNS is a different experiment.
 func (b *bench) nodeWay(fault nodeFault, instances []string, primary func(context.Context) (string, error), move func(ctx context.Context, primary, other string) error) way {
 	lost := ""
 	return way{
@@ -96,7 +96,7 @@ func (b *bench) nodeWay(fault nodeFault, instances []string, primary func(contex
 	}
 }
 
-// alone is an instance on a node without the operator, DNS or another instance, the present primary if it can be.
+// alone returns an instance on a node without the operator, DNS or another instance. It prefers the current primary.
 func (b *bench) alone(ctx context.Context, primary string, instances []string) (string, error) {
 	needed, hosted := map[string]bool{}, map[string]int{}
 	all := &corev1.PodList{}
@@ -126,8 +126,8 @@ func (b *bench) alone(ctx context.Context, primary string, instances []string) (
 // hungry touches 128 MiB once.
 const hungry = "dd if=/dev/zero of=/dev/null bs=128M count=1"
 
-// exhaustMemory lowers the limit of the container of a Pod to what its processes have, and asks for more in it, until the
-// kernel ends the largest process: mysqld, and on a machine with cgroup v2 everything in the container with it.
+// exhaustMemory lowers the memory limit of a Pod's container to its usage, and allocates more in it until the kernel
+// kills the largest process, mysqld. With cgroup v2 the kernel kills the whole container.
 func (b *bench) exhaustMemory(ctx context.Context, pod string) error {
 	g, err := b.cgroup(ctx, pod)
 	if err != nil {
@@ -157,7 +157,7 @@ func (b *bench) exhaustMemory(ctx context.Context, pod string) error {
 // memory is the cgroup of a container.
 type memory struct {
 	b *bench
-	// node is where it is, in dir. Files and words in them differ between the versions of cgroups.
+	// node and dir locate the cgroup. File names and keys differ between cgroup versions.
 	node, dir           string
 	max, unlimited      string
 	anonymous, killFile string
@@ -189,7 +189,7 @@ func (b *bench) cgroup(ctx context.Context, pod string) (*memory, error) {
 	return nil, fmt.Errorf("the Pod %s has no running container with a cgroup", pod)
 }
 
-// read is a number out of a file of names and numbers.
+// read returns a value from a file of names and numbers.
 func (g *memory) read(ctx context.Context, file, name string) (int64, error) {
 	out, err := g.b.e.Lab.Exec(ctx, g.node, "cat", g.dir+"/"+file)
 	if err != nil {
@@ -207,7 +207,7 @@ func (g *memory) kills(ctx context.Context) (int64, error) {
 	return g.read(ctx, g.killFile, "oom_kill")
 }
 
-// limit leaves 16 MiB beyond what processes have. The kernel first takes back what it can.
+// limit leaves 16 MiB above the processes' usage. The kernel reclaims what it can first.
 func (g *memory) limit(ctx context.Context) error {
 	used, err := g.read(ctx, "memory.stat", g.anonymous)
 	if err != nil {
@@ -218,7 +218,7 @@ func (g *memory) limit(ctx context.Context) error {
 
 func (g *memory) unlimit(ctx context.Context) error { return g.write(ctx, g.unlimited) }
 
-// write sets the limit. A cgroup that has ended needs none.
+// write sets the limit. It succeeds if the cgroup no longer exists.
 func (g *memory) write(ctx context.Context, limit string) error {
 	_, err := g.b.e.Lab.Exec(ctx, g.node, "sh", "-c", `[ ! -d "$1" ] || echo "$2" > "$1/$3"`, "sh", g.dir, limit, g.max)
 	if err != nil {

@@ -1,65 +1,46 @@
-// Command bench measures on a lab how long writes stand still, as an application
-// sees it, when the primary is moved or lost. Run it with `make bench-failover`,
-// from the root of the checkout.
+// Command bench measures write downtime on the lab, as an application sees it, when the primary is moved or lost. Run
+// it with `make bench-failover` from the root of the checkout.
 //
-// It does the same to several sides, one after the other on the same nodes, with
-// the same server settings:
+// It measures several sides one after the other, on the same nodes and with the same server settings:
 //
-//   - ours: a Cluster of three, with the operator.
-//   - mariadb: the same with MariaDB 11.8. The result has its ratios to ours, and for
-//     both the resident memory of the instance manager.
-//   - ours-gr: a Cluster of three in the mode groupReplication. The result has the
-//     difference between its figure through the Service and the direct one of gr.
-//   - scripted: three plain Pods. A script in this program takes the steps, with
-//     open SQL connections to every server and label patches for the Service.
-//     It decides nothing and keeps nobody else out, and it detects one thing, that
-//     its connection breaks: it is what the steps themselves cost here.
-//   - gr: three plain Pods with Group Replication in single-primary mode, which
-//     detects and elects by itself. A suspected member is expelled at once
-//     (group_replication_member_expel_timeout=0), which is the fastest there is.
+//   - ours: a Cluster of three.
+//   - mariadb: the same with MariaDB 11.8. The result has its ratios to ours, and the resident memory of the instance
+//     manager for both.
+//   - ours-gr: a Cluster of three with Group Replication. The result has the difference between its figure through
+//     the Service and the direct figure of gr.
+//   - scripted: three plain Pods. A script runs the SQL steps over open connections and patches the labels for the
+//     Service. It fences nothing and detects only a broken connection, so it shows what the steps alone cost.
+//   - gr: three plain Pods with single-primary Group Replication and its fastest setting,
+//     group_replication_member_expel_timeout=0.
 //   - gr-default: the same with that setting's default, 5 s.
 //
-// Each has the machine to itself, unless -keep leaves the others there. Ways:
+// Only one side runs at a time, unless -keep leaves the others in place. The ways to disturb the primary are:
 //
-//   - switchover: a planned one; with kubectl cnmsql promote, in SQL, and with
-//     group_replication_set_as_primary.
+//   - switchover: kubectl cnmsql promote, the same steps in SQL, or group_replication_set_as_primary.
 //   - kill: SIGKILL to the primary's mysqld.
-//   - delete: of the primary's Pod, as kubectl does it. The script learns of it as
-//     of a kill, and its servers have no time to stop.
-//   - force: the same with --force --grace-period=0. Ours alone.
-//   - oom: the limit of the container's memory is lowered to what is in use, and
-//     more is asked for in it. The kernel then kills mysqld; where cgroup v2 is
-//     in use, everything in the container.
-//   - container: all processes of the container are killed, as an exhausted memory
-//     does it on cgroup v2.
-//   - node: the primary's node crashes with all that runs on it, and its network is
-//     gone. Nobody closes connections. The script is told of it. Neither the
-//     operator nor the cluster's DNS is on that node: losing those is another
-//     experiment.
-//   - cut: the cable of such a node is unplugged, and its server runs on. Ours alone.
+//   - delete: kubectl delete of the primary's Pod. The script's servers have no grace period, so it sees a kill.
+//   - force: the same with --force --grace-period=0. Only for cnmsql.
+//   - oom: the container's memory limit is lowered to its usage, and more is allocated. The kernel kills mysqld or,
+//     with cgroup v2, the whole container.
+//   - container: all processes of the container are killed, as by an OOM kill with cgroup v2.
+//   - node: the primary's node crashes and loses its network, so no connection is closed. The script is notified.
+//     Neither the operator nor the cluster's DNS runs on that node.
+//   - cut: such a node is partitioned, and its server keeps running. Only for cnmsql.
 //
-// Two figures are taken for each run. "service" is the longest time between two
-// acknowledged writes of an application that writes through the Service which
-// leads to the primary. "direct" is the longest time during which no server
-// acknowledged anything to writers that ask each of them directly, all the time:
-// what is left when routing and reconnecting are taken away. A bare group has
-// no Service here. Its applications go through a router, which asks all members
-// as those writers do: compare the direct figures.
+// Each run has two figures. "service" is the longest time between two acknowledged writes through the Service of the
+// primary. "direct" is the longest time in which no server acknowledged a write to clients that try each of them
+// continuously; it excludes routing and reconnecting. A bare group has no Service. Its applications would use a router
+// that polls all members, so compare its direct figure.
 //
-// After each run every instance is read. The program fails when a write that was
-// acknowledged is missing on some of them, or was to ours and is missing on all;
-// what the others lose is in the table.
+// After each run the program reads every instance. It fails if an acknowledged write is missing on only some instances,
+// or if cnmsql lost one. The table shows what the other sides lose.
 //
-// With -results every result is added to a file, and the table has those of earlier
-// runs, too: so all can be measured a part at a time. With -trace it prints a
-// timeline of one run of each way on each side, the one with the longest pause
-// by either figure: what the API objects, the instance managers, the operator, the
-// script and the writers showed, in milliseconds since the last write before the
-// pause. API changes have the time at which a watch told of them, log lines the
-// time in the line. To follow all that takes time of the machine, too: figures
-// are better taken without.
+// -results appends each result to a file and includes earlier results in the table, so a measurement can be split into
+// parts. -trace prints a timeline of the run with the longest pause for each way and side. It shows the API objects,
+// the instance managers, the operator, the script and the writers, in milliseconds since the last write before the
+// pause. An API change has the time at which its watch event arrived, and a log line has its own timestamp. Tracing
+// takes CPU, so take figures without it.
 //
-// "bench load", or `make bench-load`, measures commit rates, replica lag and write
-// gaps under sysbench instead. Its files are load*.go, and docs/benchmarks.md
-// describes its method.
+// "bench load", or `make bench-load`, measures commit rates, replica lag and write gaps under sysbench instead. Its
+// files are load*.go, and docs/benchmarks.md describes its method.
 package main

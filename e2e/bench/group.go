@@ -12,17 +12,17 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// group is another side: three servers with Group Replication in single-primary mode, which find failures and elect by
-// themselves. It has no Service: an application asks every member, as a router does. So only its direct figure counts.
+// group is a side of three plain servers with single-primary Group Replication, which detects failures and elects by
+// itself. It has no Service: an application polls every member, as a router does. So only its direct figure counts.
 type group struct{ *plain }
 
-// askWithin is how long a member may take to say what it is. One on a lost node says nothing.
+// askWithin bounds the query for a member's state. A member on a lost node does not answer.
 const askWithin = time.Second
 
-// Of Group Replication, how long a member is suspected before it is expelled, in seconds. A member is suspected after
-// 5 s of silence, which cannot be changed.
+// Values of group_replication_member_expel_timeout, in seconds. A member is suspected after it has been unreachable for
+// 5 s, which is not configurable.
 const (
-	expelAtOnce    = 0 // what makes it fastest
+	expelAtOnce    = 0 // the fastest setting
 	expelByDefault = 5
 )
 
@@ -33,8 +33,8 @@ var groupKind = kind{
 	privileges: ", CONNECTION_ADMIN, BACKUP_ADMIN",
 }
 
-// groupOptions leave to the defaults what is not needed to connect the members. A member joins when it is told to, so
-// that one that was killed cannot come back before it is missed.
+// groupOptions set only what connects the members. A member joins only on request, so that a killed one cannot return
+// before the group has noticed the failure.
 func groupOptions(n int) []string {
 	var seeds []string
 	for i := 1; i <= instances; i++ {
@@ -46,7 +46,7 @@ func groupOptions(n int) []string {
 		"--group-replication-start-on-boot=OFF",
 		"--group-replication-local-address=" + seeds[n-1],
 		"--group-replication-group-seeds=" + strings.Join(seeds, ","),
-		"--group-replication-ip-allowlist=10.0.0.0/8", // by default it is the node's own Pods
+		"--group-replication-ip-allowlist=10.0.0.0/8", // the default allows only the node's own Pods
 		"--group-replication-recovery-use-ssl=ON",
 	}
 }
@@ -59,7 +59,7 @@ func (b *bench) groupByDefault(ctx context.Context) (*side, error) {
 	return b.groupSide(ctx, "gr-default", expelByDefault)
 }
 
-// groupSide makes a group, unless an earlier run has.
+// groupSide creates a group, unless an earlier run left one.
 func (b *bench) groupSide(ctx context.Context, name string, expelSeconds int) (*side, error) {
 	p, err := b.plainServers(ctx, groupKind)
 	if err != nil {
@@ -95,7 +95,7 @@ func (g *group) side(name string, expelSeconds int) *side {
 	}
 }
 
-// begin lets the first member found the group and the others join it, unless there is one.
+// begin bootstraps the group on the first member and joins the others, unless the group exists.
 func (g *group) begin(ctx context.Context) error {
 	if primary, err := g.primary(ctx); err == nil && primary != "" {
 		return g.settle(ctx)
@@ -105,7 +105,7 @@ func (g *group) begin(ctx context.Context) error {
 		if i == 0 {
 			start = "SET GLOBAL group_replication_bootstrap_group = ON; START GROUP_REPLICATION; SET GLOBAL group_replication_bootstrap_group = OFF"
 		}
-		if err := g.patiently(ctx, name, g.credentials()+"; "+start); err != nil {
+		if err := g.execInPod(ctx, name, g.credentials()+"; "+start); err != nil {
 			return err
 		}
 	}
@@ -116,10 +116,10 @@ func (g *group) credentials() string {
 	return fmt.Sprintf("CHANGE REPLICATION SOURCE TO SOURCE_USER = 'repl', SOURCE_PASSWORD = '%s' FOR CHANNEL 'group_replication_recovery'", g.password)
 }
 
-// member is one of a group as another one sees it.
+// member is a row of a group's member list.
 type member struct{ host, state, role string }
 
-// members are the group as one of its members sees it.
+// members returns one member's view of the group.
 func (g *group) members(ctx context.Context, name string) ([]member, error) {
 	rows, err := g.admin[name].QueryContext(ctx, "SELECT member_host, member_state, member_role FROM performance_schema.replication_group_members")
 	if err != nil {
@@ -137,14 +137,14 @@ func (g *group) members(ctx context.Context, name string) ([]member, error) {
 	return list, rows.Err()
 }
 
-// primary is the one that calls itself so and accepts writes; empty when none does.
+// primary returns the member that reports the primary role and accepts writes, or "".
 func (g *group) primary(ctx context.Context) (string, error) {
 	const writable = "SELECT COUNT(*) FROM performance_schema.replication_group_members WHERE member_id = @@GLOBAL.server_uuid " +
 		"AND member_state = 'ONLINE' AND member_role = 'PRIMARY' AND NOT @@GLOBAL.super_read_only"
 	return g.ask(ctx, writable)
 }
 
-// ask returns the first member for which a query says 1.
+// ask returns the first member on which a query returns 1.
 func (g *group) ask(ctx context.Context, question string) (string, error) {
 	var errs []error
 	for _, name := range g.names {
@@ -159,7 +159,7 @@ func (g *group) ask(ctx context.Context, question string) (string, error) {
 	return "", errors.Join(errs...)
 }
 
-// settle lets those join again that are out, and waits until all are in.
+// settle rejoins expelled members, and waits until all are in the group.
 func (g *group) settle(ctx context.Context) error {
 	return framework.Await(ctx, "three members of the group", readyWithin, func(ctx context.Context) (bool, string, error) {
 		primary, err := g.primary(ctx)
@@ -183,7 +183,7 @@ func (g *group) settle(ctx context.Context) error {
 	})
 }
 
-// admit starts Group Replication where it does not run, when the group has expelled that member.
+// admit starts Group Replication on each stopped member that the group has expelled.
 func (g *group) admit(ctx context.Context, seen []member) error {
 	in := map[string]bool{}
 	for _, m := range seen {
@@ -196,21 +196,21 @@ func (g *group) admit(ctx context.Context, seen []member) error {
 		if err := g.awaitServer(ctx, name); err != nil {
 			return err
 		}
-		if err := g.patiently(ctx, name, "STOP GROUP_REPLICATION; "+g.credentials()+"; START GROUP_REPLICATION"); err != nil {
+		if err := g.execInPod(ctx, name, "STOP GROUP_REPLICATION; "+g.credentials()+"; START GROUP_REPLICATION"); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// switchOver moves the role to another member, as a person asks for it.
+// switchOver makes another member the primary, as a user would.
 func (g *group) switchOver(ctx context.Context, t *timeline, primary, other string) error {
 	uuid, err := query[string](ctx, g.admin[other], "SELECT @@GLOBAL.server_uuid")
 	if err != nil {
 		return err
 	}
 	return timed(t, "group_replication_set_as_primary", func() error {
-		return g.patiently(ctx, primary, "SELECT group_replication_set_as_primary('"+uuid+"')")
+		return g.execInPod(ctx, primary, "SELECT group_replication_set_as_primary('"+uuid+"')")
 	})
 }
 

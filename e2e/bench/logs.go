@@ -23,7 +23,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// logs follows the logs of Pods, each once in its life.
+// logs follows the log of each Pod once.
 type logs struct {
 	t    *timeline
 	kube kubernetes.Interface
@@ -31,7 +31,7 @@ type logs struct {
 	open map[types.UID]bool
 }
 
-// followLogs tells of what the instance managers, also of Pods yet to come, and the operator say.
+// followLogs adds the logs of the operator and of current and future instance managers to a timeline.
 func (b *bench) followLogs(ctx context.Context, key client.ObjectKey, t *timeline) error {
 	kube, err := kubernetes.NewForConfig(b.e.Config)
 	if err != nil {
@@ -85,7 +85,7 @@ func (l *logs) read(stream io.ReadCloser, who string, wanted func(map[string]any
 	}
 }
 
-// sentence is a log line's message with its fields, less those that say where it comes from.
+// sentence returns a log line's message and fields, without the fields that identify its source.
 func sentence(line map[string]any) string {
 	var b strings.Builder
 	if logger, ok := line["logger"]; ok && logger != "role" {

@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// options are what the flags say.
+// options are the command's flags.
 type options struct {
 	archive string
 	nodes   int
@@ -27,7 +27,7 @@ type options struct {
 	results string
 }
 
-// What there is to choose from.
+// The values of -ways and -sides.
 var (
 	ways  = []string{"switchover", "kill", "delete", "force", "oom", "container", "node", "cut"}
 	sides = []string{product, mariadb, productGroup, "scripted", bareGroup, "gr-default"}
@@ -66,7 +66,7 @@ func startFailover(ctx context.Context) error {
 	return start(ctx, o)
 }
 
-// allOf refuses what there is not: a misspelt name would measure nothing.
+// allOf rejects unknown names, because a misspelt name would measure nothing.
 func allOf(what string, chosen, all []string) error {
 	for _, name := range chosen {
 		if !slices.Contains(all, name) {
@@ -76,7 +76,7 @@ func allOf(what string, chosen, all []string) error {
 	return nil
 }
 
-// start finds or makes the lab. One that it made, it ends.
+// start finds or creates the lab. It stops a lab that it created.
 func start(ctx context.Context, o options) error {
 	root, err := os.Getwd()
 	if err != nil {
@@ -90,5 +90,5 @@ func start(ctx context.Context, o options) error {
 		}
 		b := &bench{options: o, e: e, archive: filepath.Join(root, o.archive), out: os.Stdout, progress: os.Stderr}
 		return b.run(ctx)
-	}, "--restart-delay", "10s") // else a container that is killed ten times waits for minutes between the runs
+	}, "--restart-delay", "10s") // otherwise repeated kills back off for minutes
 }

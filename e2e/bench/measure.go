@@ -11,27 +11,27 @@ import (
 )
 
 const (
-	// calm is for how long writes must have been acknowledged, with no pause above calmPause, before a run
-	// begins and before it counts as over.
+	// calm is how long writes must be acknowledged, with no pause above calmPause, before a run starts and before it
+	// ends.
 	calm      = 2 * time.Second
 	calmPause = 500 * time.Millisecond
 	// calmWithin is how long that may take.
 	calmWithin = 2 * time.Minute
 )
 
-// result are the longest pauses of one run.
+// result holds the longest pauses of one run.
 type result struct {
 	service, direct time.Duration
 	// lost are the acknowledged writes that no instance holds at the end.
 	lost int
 	// resident is the memory of the largest instance manager at the end, in bytes; 0 on a side without one.
 	resident int64
-	// trace is what happened meanwhile, if that is wanted, and since when no server acknowledged anything.
+	// trace is the run's timeline, if requested, with the start of the pause.
 	trace *timeline
 	since time.Time
 }
 
-// measure disturbs a side once while the writers write, and holds every instance to their ledgers.
+// measure disturbs a side once under the writers, and checks every instance against their ledgers.
 func (b *bench) measure(ctx context.Context, s *side, name string) (result, error) {
 	how := s.ways[name]
 	if err := prepare(ctx, s, how); err != nil {
@@ -46,7 +46,7 @@ func (b *bench) measure(ctx context.Context, s *side, name string) (result, erro
 	observing, stop := context.WithCancel(ctx)
 	defer stop()
 	if b.trace {
-		// Before the wait for calm: the watches have told of how all is when the disturbance begins.
+		// Start before the wait for calm, so that the watches have delivered the initial state when the fault begins.
 		if err := s.observe(observing, t); err != nil {
 			return result{}, err
 		}
@@ -93,7 +93,8 @@ func prepare(ctx context.Context, s *side, how way) error {
 // resumeWithin is how long a way with mayResume waits for another primary.
 const resumeWithin = 20 * time.Second
 
-// disturb does it to the primary, waits until another instance has the role and all writers have written again, and heals.
+// disturb injects the fault, waits until another instance is the primary and all writers have written again, and
+// repairs the fault.
 func disturb(ctx context.Context, s *side, name string, t *timeline, w *writers) error {
 	how := s.ways[name]
 	primary, err := s.primary(ctx)

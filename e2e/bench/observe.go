@@ -17,10 +17,10 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// aspect is one thing that can change about an object.
+// aspect is one observed property of an object.
 type aspect struct{ name, value string }
 
-// observer tells a timeline of every change of an aspect.
+// observer adds every change of an aspect to a timeline.
 type observer struct {
 	t    *timeline
 	mu   sync.Mutex
@@ -29,7 +29,8 @@ type observer struct {
 
 func newObserver(t *timeline) *observer { return &observer{t: t, last: map[string]string{}} }
 
-// see compares an object with how it was. One that is older than the timeline and not known yet is only noted.
+// see compares an object with its previous state. The first sighting of an object older than the timeline is only
+// recorded.
 func (o *observer) see(who string, object client.Object, aspects []aspect) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -53,7 +54,7 @@ func orNone(value string) string {
 	return value
 }
 
-// follow watches until ctx ends. A watch that the server ends is begun again.
+// follow watches until ctx ends. It restarts a watch that the server closes.
 func (b *bench) follow(ctx context.Context, list client.ObjectList, tell func(watch.Event), options ...client.ListOption) error {
 	options = append(options, client.InNamespace(namespace))
 	w, err := b.e.Client.Watch(ctx, list, options...)
@@ -71,7 +72,7 @@ func (b *bench) follow(ctx context.Context, list client.ObjectList, tell func(wa
 	return nil
 }
 
-// followPods tells of the Pods with these labels.
+// followPods records changes of the Pods with these labels.
 func (b *bench) followPods(ctx context.Context, o *observer, labels client.MatchingLabels, roleLabel string) error {
 	return b.follow(ctx, &corev1.PodList{}, func(e watch.Event) {
 		if p, ok := e.Object.(*corev1.Pod); ok {
@@ -101,7 +102,7 @@ func podAspects(p *corev1.Pod, roleLabel string) []aspect {
 	}
 }
 
-// followEndpoints tells of where a Service leads.
+// followEndpoints records changes of a Service's endpoints.
 func (b *bench) followEndpoints(ctx context.Context, o *observer, service string) error {
 	return b.follow(ctx, &discoveryv1.EndpointSliceList{}, func(e watch.Event) {
 		if s, ok := e.Object.(*discoveryv1.EndpointSlice); ok {
@@ -126,7 +127,7 @@ func endpoints(s *discoveryv1.EndpointSlice) string {
 	return strings.Join(list, ", ")
 }
 
-// observeCluster tells of everything that takes part in a change of primary.
+// observeCluster records every object that takes part in a change of primary.
 func (b *bench) observeCluster(ctx context.Context, key client.ObjectKey, t *timeline) error {
 	o := newObserver(t)
 	for _, begin := range []func() error{

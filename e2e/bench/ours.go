@@ -12,7 +12,7 @@ import (
 
 const (
 	instances = 3
-	// clusterName is ours.
+	// clusterName names the measured Cluster.
 	clusterName = "bench"
 )
 
@@ -35,7 +35,8 @@ func (b *bench) oursAsGroup(ctx context.Context) (*side, error) {
 func (b *bench) operated(ctx context.Context, name string, f framework.Flavor, c *api.Cluster) (*side, error) {
 	key := client.ObjectKeyFromObject(c)
 	if b.nodes >= instances {
-		// Else one that is made anew before its node is Ready again joins another, and the next run loses both.
+		// Otherwise a Pod that is recreated before its node is Ready shares another's node, and the next run loses
+		// both.
 		c.Spec.Affinity.PodAntiAffinityType = "required"
 	}
 	there := b.keep && b.e.Client.Get(ctx, key, &api.Cluster{}) == nil
@@ -103,7 +104,7 @@ func (b *bench) ourWays(key client.ObjectKey, names []string) map[string]way {
 	}
 }
 
-// settleCluster waits until all is well again.
+// settleCluster waits until the Cluster is healthy.
 func (b *bench) settleCluster(ctx context.Context, key client.ObjectKey) error {
 	c, err := b.e.Cluster(ctx, key)
 	if err != nil {

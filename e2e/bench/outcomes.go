@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// outcomes condenses the answers that one writer gets: a line when they change, none for more of the same.
-// It is used by one goroutine.
+// outcomes condenses one writer's results into a line for each change. It is used by one goroutine.
 type outcomes struct {
 	t     *timeline
 	who   string
@@ -15,7 +14,7 @@ type outcomes struct {
 	count int
 }
 
-// slow is how long an acknowledged write may take before it is worth a line of its own.
+// slow is the latency above which an acknowledged write gets its own line.
 const slow = 300 * time.Millisecond
 
 func (o *outcomes) add(sent, now time.Time, err error) {
@@ -42,7 +41,7 @@ func (o *outcomes) add(sent, now time.Time, err error) {
 	o.last, o.count = what, 1
 }
 
-// known are errors with words of their own, by what they contain.
+// known maps parts of error texts to short descriptions.
 var known = []struct{ part, brief string }{
 	{"Error 1290", "refused: read-only"},
 	{"Error 3032", "refused: offline"},
@@ -53,7 +52,7 @@ var known = []struct{ part, brief string }{
 	{"bad connection", "connection given up: read-only"},
 }
 
-// brief is an error without what differs from one attempt to the next.
+// brief removes from an error what differs between attempts.
 func brief(text string) string {
 	for _, k := range known {
 		if strings.Contains(text, k.part) {

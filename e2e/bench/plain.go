@@ -18,7 +18,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// plain are three servers in Pods that no operator looks after, with a connection to each.
+// plain is three servers in Pods without an operator, with a connection to each.
 type plain struct {
 	b        *bench
 	kind     kind
@@ -27,7 +27,7 @@ type plain struct {
 	admin    map[string]*sql.DB
 }
 
-// plainServers makes them, unless an earlier run has, and waits until each answers.
+// plainServers creates the servers, unless an earlier run left them, and waits until each answers.
 func (b *bench) plainServers(ctx context.Context, k kind) (*plain, error) {
 	objects, err := plainObjects(k, rand.Text())
 	if err != nil {
@@ -57,7 +57,7 @@ func (b *bench) createPlain(ctx context.Context, k kind, objects []client.Object
 
 func (p *plain) connect(ctx context.Context) error {
 	d := p.b.e.PlainDatabase(namespace, "", adminUser, p.password)
-	// STOP REPLICA waits until the receiver has given up a connection to a Pod that is gone.
+	// STOP REPLICA waits until the receiver's connection to a deleted Pod times out.
 	d.Patience = 20 * time.Second
 	for _, name := range p.names {
 		db, err := d.Open(name)
@@ -72,7 +72,7 @@ func (p *plain) connect(ctx context.Context) error {
 	return nil
 }
 
-// database is the application's.
+// database returns the application's database.
 func (p *plain) database() *framework.Database {
 	return p.b.e.PlainDatabase(namespace, "app", "app", p.password)
 }
@@ -87,7 +87,7 @@ func (p *plain) others(than ...string) []string {
 	return slices.DeleteFunc(slices.Clone(p.names), func(name string) bool { return slices.Contains(than, name) })
 }
 
-// exec carries out statements on a server.
+// exec runs statements on a server.
 func (p *plain) exec(ctx context.Context, name string, statements ...string) error {
 	for _, statement := range statements {
 		var failed error
@@ -103,17 +103,16 @@ func (p *plain) exec(ctx context.Context, name string, statements ...string) err
 	return nil
 }
 
-// applierBusy is the server's error number for a STOP REPLICA that is to be said again.
+// applierBusy is the error number of a STOP REPLICA that must be retried.
 const applierBusy = 1875
 
-// patiently carries out statements as root in a server's Pod. They may take longer than a connection of this program waits
-// for an answer.
-func (p *plain) patiently(ctx context.Context, name, statements string) error {
+// execInPod runs statements as root in a server's Pod. They may exceed the read timeout of this program's connections.
+func (p *plain) execInPod(ctx context.Context, name, statements string) error {
 	_, err := p.b.e.Kubectl(ctx, "-n", namespace, "exec", name, "-c", "mysql", "--", "mysql", "--socket", plainData+"/mysql.sock", "-u", "root", "-e", statements)
 	return err
 }
 
-// restore makes a Pod anew that was deleted, on its volume.
+// restore recreates a deleted Pod on its volume.
 func (p *plain) restore(ctx context.Context, name string) error {
 	err := framework.Await(ctx, "Pod "+name+" to be gone and made anew", readyWithin, func(ctx context.Context) (bool, string, error) {
 		err := p.b.e.Client.Create(ctx, plainPod(p.kind, slices.Index(p.names, name)+1))
@@ -137,7 +136,7 @@ func query[T any](ctx context.Context, db *sql.DB, statement string, args ...any
 	return value, nil
 }
 
-// timed does a step and tells the timeline how long it took.
+// timed runs a step and adds its duration to the timeline.
 func timed(t *timeline, what string, do func() error) error {
 	begin := time.Now()
 	if err := do(); err != nil {

@@ -15,15 +15,15 @@ import (
 	"cnmsql.co/operator/instance/mycnf"
 )
 
-// kind is what makes one set of plain servers different from another.
+// kind describes a set of plain servers.
 type kind struct {
-	// name is that of all its objects, with numbers behind it for the instances.
+	// name is the name of its objects. Instances have a number appended.
 	name string
-	// options are the server's further ones, on its command line.
+	// options are additional command-line options of the server.
 	options func(n int) []string
-	// privileges are further ones of the account for replication.
+	// privileges are additional privileges of the replication account.
 	privileges string
-	// grace is how long a server that is asked to stop may take, in seconds; 0 kills it.
+	// grace is the termination grace period in seconds; 0 kills the server.
 	grace int64
 }
 
@@ -44,17 +44,17 @@ const (
 	plainConfig = "/config"
 )
 
-// serve starts the server again and again, so that a killed one is back at once, as in ours: the kubelet
-// would wait longer before each start. It is also what a server expects that is to restart after CLONE. Nobody
-// is locked out: that is a part of ours, which opens a server when it knows its role.
+// serve restarts the server in a loop, so that a killed one returns at once, as under the instance manager; the kubelet
+// would back off. CLONE also needs a supervisor for its restart. Unlike in a Cluster, a starting server does not refuse
+// clients until its role is known.
 const serve = `trap 'kill -TERM $p; wait $p; exit 0' TERM
 while :; do mysqld --defaults-file=` + plainConfig + `/$(hostname).cnf --offline-mode=OFF %s & p=$!; wait $p; done`
 
-// initialise makes the accounts, too: without a transaction, so that three servers begin alike.
+// initialise also creates the accounts, without GTIDs, so that the three servers start identical.
 const initialise = `[ -d ` + plainData + `/mysql/mysql ] || mysqld --no-defaults --initialize-insecure --datadir=` + plainData +
 	`/mysql --secure-file-priv=NULL --innodb-redo-log-capacity=32M --init-file=` + plainConfig + `/init.sql`
 
-// accounts are those of the application, of replication, and of this program.
+// accounts creates the accounts of the application, replication and this program.
 func accounts(k kind, password string) string {
 	q := flavor.Quote(password)
 	return strings.Join([]string{
@@ -68,7 +68,7 @@ func accounts(k kind, password string) string {
 	}, "\n") + "\n"
 }
 
-// optionFile has the settings that our servers have.
+// optionFile has the same settings as a Cluster's servers.
 func optionFile(k kind, n int, timeoutMillis int64) (string, error) {
 	server, err := flavor.ForImage(framework.ServerImage)
 	if err != nil {
@@ -105,7 +105,7 @@ func plainObjects(k kind, password string) ([]client.Object, error) {
 	return append([]client.Object{secret}, pods...), nil
 }
 
-// claim outlives its Pod, as ours do: an empty member of a group would replay the writes of all runs before.
+// claim outlives its Pod, as in a Cluster. An empty group member would replay the writes of all earlier runs.
 func claim(name string) *corev1.PersistentVolumeClaim {
 	return &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
@@ -126,7 +126,7 @@ func service(name, address string, selector map[string]string) *corev1.Service {
 	}
 }
 
-// plainPod has no probe: a script, or the servers themselves, say who is primary. It stays on a node that is lost.
+// plainPod has no probe, because the script or the group chooses the primary. It is not evicted from a lost node.
 func plainPod(k kind, n int) *corev1.Pod {
 	name := k.instance(n)
 	mounts := []corev1.VolumeMount{{Name: "data", MountPath: plainData}, {Name: "config", MountPath: plainConfig}}

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-func TestPlainServersHaveAnOptionFileOfTheirOwnWithTheParametersOfOurs(t *testing.T) {
+func TestPlainServersHaveTheParametersOfACluster(t *testing.T) {
 	for _, k := range []kind{scriptKind, groupKind} {
 		objects, err := plainObjects(k, "secret")
 		if err != nil {
@@ -35,7 +35,7 @@ func TestPlainServersHaveAnOptionFileOfTheirOwnWithTheParametersOfOurs(t *testin
 	}
 }
 
-func TestEachMemberOfTheGroupHasItsOwnAddressAndKnowsAll(t *testing.T) {
+func TestEachGroupMemberHasItsAddressAndAllSeeds(t *testing.T) {
 	seen := map[string]bool{}
 	for n := 1; n <= instances; n++ {
 		command := plainPod(groupKind, n).Spec.Containers[0].Command[2]

@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// script is one of the other sides: what a person would run who has a connection to every server at hand.
+// script is the side that runs the steps of a DBA who has an open connection to every server.
 type script struct {
 	*plain
 
@@ -22,12 +22,12 @@ type script struct {
 	current string
 }
 
-// scriptService is the Service that the script leads to the primary.
+// scriptService is the Service that the script routes to the primary.
 const scriptService = "script-rw"
 
 var scriptKind = kind{name: "script", options: func(int) []string { return nil }}
 
-// scripted makes the Pods and sets replication up, unless an earlier run has.
+// scripted creates the Pods and sets up replication, unless an earlier run did.
 func (b *bench) scripted(ctx context.Context) (*side, error) {
 	rw := service(scriptService, "", map[string]string{plainLabel: scriptKind.name, roleLabel: rolePrimary})
 	if err := b.e.Client.Create(ctx, rw); err != nil && (!b.keep || !apierrors.IsAlreadyExists(err)) {
@@ -59,7 +59,7 @@ func (b *bench) scripted(ctx context.Context) (*side, error) {
 	}, nil
 }
 
-// replicate makes the first a primary, unless there is one.
+// replicate makes the first server the primary, unless there is one.
 func (s *script) replicate(ctx context.Context) error {
 	pods := &corev1.PodList{}
 	err := s.b.e.Client.List(ctx, pods, client.InNamespace(namespace), client.MatchingLabels{plainLabel: scriptKind.name, roleLabel: rolePrimary})
@@ -91,7 +91,7 @@ func (s *script) replicate(ctx context.Context) error {
 	return s.settle(ctx)
 }
 
-// label gives a Pod its role, and with it the Service its endpoint. A Pod that is gone needs none.
+// label sets a Pod's role, which selects the Service's endpoint. It succeeds if the Pod is gone.
 func (s *script) label(ctx context.Context, name, role string) error {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
 	patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:%q}}}`, roleLabel, role)

@@ -18,19 +18,19 @@ const (
 	awaitApplied = "SELECT WAIT_FOR_EXECUTED_GTID_SET(?, 4)"
 	executed     = "SELECT @@GLOBAL.gtid_executed"
 	received     = "SELECT COALESCE(MAX(received_transaction_set), '') FROM performance_schema.replication_connection_status"
-	// sleep ends before a connection's read would.
+	// sleep ends before the connection's read timeout.
 	sleep = "DO SLEEP(4)"
 )
 
-// follow makes a server, whatever it was, a replica of another.
+// follow makes a server a replica of another, whatever its role was.
 func (s *script) follow(ctx context.Context, name, source string) error {
 	return s.exec(ctx, name, closeWrites, "STOP REPLICA",
 		"SET GLOBAL rpl_semi_sync_source_enabled = OFF", "SET GLOBAL rpl_semi_sync_replica_enabled = ON",
 		s.changeSource(source)+", SOURCE_AUTO_POSITION = 1", "START REPLICA")
 }
 
-// repoint makes a replica follow another server. Its applier goes on: where the former source has sent a part of a
-// transaction and is gone, to stop it takes a minute.
+// repoint changes a replica's source. It keeps the applier running: stopping it takes a minute if the former source
+// died in the middle of a transaction.
 func (s *script) repoint(ctx context.Context, name, source string) error {
 	return s.exec(ctx, name, "STOP REPLICA IO_THREAD", s.changeSource(source), "START REPLICA")
 }
@@ -40,13 +40,12 @@ func (s *script) changeSource(source string) string {
 		"SOURCE_SSL = 1, SOURCE_CONNECT_RETRY = 1, SOURCE_RETRY_COUNT = 100000, SOURCE_HEARTBEAT_PERIOD = 2", flavor.Quote(host(source)), flavor.Quote(s.password))
 }
 
-// open makes a server that receives from nobody writable.
+// open makes a server without a source writable.
 func (s *script) open(ctx context.Context, name string) error {
 	return s.exec(ctx, name, "SET GLOBAL rpl_semi_sync_source_enabled = ON", openWrites)
 }
 
-// promote ends a server's following and opens it for writes. Its applier, which has nothing more to apply, is left as it is:
-// see repoint.
+// promote stops a server's receiver and makes it writable. Its idle applier keeps running; see repoint.
 func (s *script) promote(ctx context.Context, t *timeline, name string) error {
 	err := timed(t, "STOP REPLICA IO_THREAD on "+name, func() error { return s.exec(ctx, name, "STOP REPLICA IO_THREAD") })
 	if err != nil {
@@ -97,8 +96,8 @@ func (s *script) switchOver(ctx context.Context, t *timeline, primary, other str
 	return nil
 }
 
-// failOver ends the primary and promotes the replica that has most, from the moment in which a connection that is open to
-// it breaks. bringBack waits until there is a server again, which then joins the others.
+// failOver kills the primary and promotes the most advanced replica as soon as an open connection to the primary
+// breaks. bringBack waits until the server is back; it then rejoins.
 func (s *script) failOver(end func(ctx context.Context, pod string) error, bringBack func(ctx context.Context, name string) error) func(context.Context, *timeline, string, string) error {
 	return func(ctx context.Context, t *timeline, primary, _ string) error {
 		ended := make(chan error, 1)
@@ -120,7 +119,8 @@ func (s *script) failOver(end func(ctx context.Context, pod string) error, bring
 	}
 }
 
-// loseNode crashes the primary's node. The script is told: no connection breaks by that, and it would find out when its patience is over.
+// loseNode crashes the primary's node. The script is notified, because no connection breaks and it would otherwise wait
+// for a timeout.
 func (s *script) loseNode() way {
 	w := s.b.nodeWay(crashed, s.names, func(context.Context) (string, error) { return s.primary(), nil },
 		func(ctx context.Context, primary, other string) error { return s.switchOver(ctx, nil, primary, other) })
@@ -141,7 +141,7 @@ func (s *script) loseNode() way {
 	return w
 }
 
-// succeed takes the role away from a dead primary, gives it to the best replica, and has the other one follow that.
+// succeed removes a dead primary from the Service, promotes the best replica and repoints the other.
 func (s *script) succeed(ctx context.Context, t *timeline, dead string) (best string, err error) {
 	t.add("script", "%s is dead", dead)
 	if err := timed(t, "label off "+dead, func() error { return s.label(ctx, dead, roleReplica) }); err != nil {
@@ -168,8 +168,7 @@ func (s *script) succeed(ctx context.Context, t *timeline, dead string) (best st
 	return best, nil
 }
 
-// awaitDeath returns when a connection to a server that was asked to sleep breaks; with an error when the
-// killing has failed.
+// awaitDeath returns when the connection of a sleeping query breaks. It returns an error if the kill failed.
 func (s *script) awaitDeath(ctx context.Context, name string, killed chan error) error {
 	for s.exec(ctx, name, sleep) == nil {
 		select {
@@ -184,7 +183,7 @@ func (s *script) awaitDeath(ctx context.Context, name string, killed chan error)
 	return ctx.Err()
 }
 
-// elect stops the two replicas' receivers and finds the one that holds what the other does.
+// elect stops both replicas' receivers and finds the replica whose GTID set contains the other's.
 func (s *script) elect(ctx context.Context, t *timeline, dead string) (best, third, set string, err error) {
 	names := s.others(dead)
 	held, errs := make([]gtid.Set, len(names)), make([]error, len(names))
@@ -202,13 +201,13 @@ func (s *script) elect(ctx context.Context, t *timeline, dead string) (best, thi
 	return names[1], names[0], held[1].String(), nil
 }
 
-// stopReceiver returns what a replica has when nothing more can come.
+// stopReceiver stops a replica's receiver and returns its final GTID set.
 func (s *script) stopReceiver(ctx context.Context, t *timeline, name string) (set gtid.Set, err error) {
 	err = timed(t, "receiver stopped on "+name, func() error { return s.exec(ctx, name, "STOP REPLICA IO_THREAD") })
 	if err != nil {
 		return set, err
 	}
-	// In this order: what was received and then executed is in one of them.
+	// Read in this order, so that a transaction that is applied meanwhile is in one of the two sets.
 	got, err := query[string](ctx, s.admin[name], received)
 	if err != nil {
 		return set, err
@@ -220,8 +219,8 @@ func (s *script) stopReceiver(ctx context.Context, t *timeline, name string) (se
 	return gtid.Parse(done + "," + got)
 }
 
-// rejoin makes the former primary a replica. One that has no data, or that committed what nobody received and nobody was
-// told of, gets a copy of the new primary's.
+// rejoin makes the former primary a replica. It is cloned from the new primary if it has no data, or has unacknowledged
+// commits that no replica received.
 func (s *script) rejoin(ctx context.Context, name, source string) error {
 	own, err := query[string](ctx, s.admin[name], executed)
 	if err != nil {
@@ -239,14 +238,14 @@ func (s *script) rejoin(ctx context.Context, name, source string) error {
 			return err
 		}
 	}
-	// A server that was cloned answers for a moment before it starts again.
+	// A cloned server answers for a moment before it restarts.
 	return framework.Await(ctx, name+" to follow "+source, readyWithin, func(ctx context.Context) (bool, string, error) {
 		return true, "", s.follow(ctx, name, source)
 	})
 }
 
 func (s *script) clone(ctx context.Context, name, source string) error {
-	err := s.patiently(ctx, name, fmt.Sprintf("SET GLOBAL super_read_only = OFF, GLOBAL clone_valid_donor_list = '%s:3306'; CLONE INSTANCE FROM %s@'%s':3306 IDENTIFIED BY '%s' REQUIRE SSL",
+	err := s.execInPod(ctx, name, fmt.Sprintf("SET GLOBAL super_read_only = OFF, GLOBAL clone_valid_donor_list = '%s:3306'; CLONE INSTANCE FROM %s@'%s':3306 IDENTIFIED BY '%s' REQUIRE SSL",
 		host(source), adminUser, host(source), s.password))
 	if err != nil {
 		return err

@@ -35,7 +35,7 @@ type table struct {
 	file        string
 	ways, sides []string
 	pauses      map[cell][]time.Duration
-	// lost are the acknowledged writes that were lost in each run; its cells are through nothing.
+	// lost counts the acknowledged writes that each run lost. Its cells have an empty through.
 	lost map[cell][]int
 	// resident is the most memory that an instance manager had after any run, by side.
 	resident map[string]int64
@@ -53,7 +53,7 @@ type record struct {
 	Resident int64 `json:"resident,omitempty"`
 }
 
-// openTable reads what earlier runs have left in a file, which need not be there. Without a name nothing is kept.
+// openTable reads the results of earlier runs from a file, which may be missing. With an empty name, nothing is stored.
 func openTable(file string) (*table, error) {
 	t := &table{file: file, pauses: map[cell][]time.Duration{}, lost: map[cell][]int{}, resident: map[string]int64{}}
 	if file == "" {
@@ -152,7 +152,7 @@ func figures(list []time.Duration) string {
 	return fmt.Sprintf("%s / %s (%d)", seconds(median(list)), seconds(slices.Max(list)), len(list))
 }
 
-// losses is how many acknowledged writes were lost, and in how many runs of how many.
+// losses formats the number of lost acknowledged writes, and of the runs that lost some.
 func losses(list []int) string {
 	writes, runs := 0, 0
 	for _, n := range list {
@@ -170,14 +170,14 @@ func losses(list []int) string {
 	return fmt.Sprintf("%d, in %d of %d", writes, runs, len(list))
 }
 
-// median is the middle one, or the mean of the two in the middle. The list must not be empty.
+// median returns the median of a non-empty list.
 func median(list []time.Duration) time.Duration {
 	sorted := slices.Sorted(slices.Values(list))
 	n := len(sorted)
 	return (sorted[(n-1)/2] + sorted[n/2]) / 2
 }
 
-// targets are what the product is to reach, in the median, as an application sees it through the Service.
+// targets are the goals for the median downtime through the Service.
 var targets = []struct {
 	way   string
 	limit time.Duration
@@ -186,7 +186,7 @@ var targets = []struct {
 	{"node", 20 * time.Second}, {"cut", 20 * time.Second}, // the lease's 15 s and 5 s more
 }
 
-// verdicts say whether the targets are met, as far as the ways were measured.
+// verdicts reports whether the targets of the measured ways are met.
 func (t *table) verdicts() []string {
 	var lines []string
 	say := func(met bool, format string, args ...any) {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestMedianIsTheMiddleOrTheMeanOfTheTwoInTheMiddle(t *testing.T) {
+func TestMedian(t *testing.T) {
 	for _, c := range []struct {
 		list []time.Duration
 		want time.Duration
@@ -48,7 +48,7 @@ func printed(t *table) (lines []string) {
 	return lines
 }
 
-func TestTableHasMediansAndMaximaOfAllSidesInTheirOrderAndSaysWhichTargetsAreMet(t *testing.T) {
+func TestTableShowsMediansMaximaAndTargets(t *testing.T) {
 	table := opened(t, "")
 	if err := table.add("kill", "gr", result{direct: 7 * time.Second, lost: 2}); err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestTableHasMediansAndMaximaOfAllSidesInTheirOrderAndSaysWhichTargetsAreMet
 	}
 }
 
-func TestResultsThatWereKeptAreInTheTableOfTheNextRun(t *testing.T) {
+func TestStoredResultsAppearInTheNextRun(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "results")
 	first := opened(t, file)
 	add(t, first, "node", "ours", 19*time.Second, 18*time.Second)
@@ -90,7 +90,7 @@ func TestResultsThatWereKeptAreInTheTableOfTheNextRun(t *testing.T) {
 	}
 }
 
-func TestNamesThatThereAreNotAreRefused(t *testing.T) {
+func TestUnknownNamesAreRejected(t *testing.T) {
 	if err := allOf("way", []string{"kill", "kil"}, ways); err == nil || !strings.Contains(err.Error(), `"kil"`) {
 		t.Errorf("got %v", err)
 	}

@@ -39,7 +39,7 @@ func (t *timeline) addAt(at time.Time, who, format string, args ...any) {
 	t.events = append(t.events, event{at, who, fmt.Sprintf(format, args...)})
 }
 
-// outcomes makes the part of a writer; nil when nothing is collected.
+// outcomes returns the recorder for one writer, or nil for a nil timeline.
 func (t *timeline) outcomes(who string) *outcomes {
 	if t == nil {
 		return nil

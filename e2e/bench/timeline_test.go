@@ -40,7 +40,7 @@ func TestOutcomesHaveALineForEachChangeAndForEachSlowAnswer(t *testing.T) {
 	}
 }
 
-func TestObserverTellsOfChangesAndOfNewObjectsButNotOfWhatWasThere(t *testing.T) {
+func TestObserverRecordsOnlyChangesAndNewObjects(t *testing.T) {
 	line := newTimeline(true)
 	o := newObserver(line)
 	old := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(line.begin.Add(-time.Minute))}}
@@ -55,7 +55,7 @@ func TestObserverTellsOfChangesAndOfNewObjectsButNotOfWhatWasThere(t *testing.T)
 	}
 }
 
-func TestTimelineIsPrintedFromTheDisturbanceOnInMillisecondsOfThePause(t *testing.T) {
+func TestTimelineIsRelativeToThePause(t *testing.T) {
 	line := newTimeline(true)
 	at := func(ms int) time.Time { return line.begin.Add(time.Duration(ms) * time.Millisecond) }
 	line.addAt(at(30), "operator", "decided")
@@ -75,7 +75,7 @@ func TestTimelineIsPrintedFromTheDisturbanceOnInMillisecondsOfThePause(t *testin
 	}
 }
 
-func TestNoTimelineCollectsNothing(_ *testing.T) {
+func TestNilTimelineCollectsNothing(_ *testing.T) {
 	line := newTimeline(false)
 	line.add("a", "b")
 	line.outcomes("c").add(time.Now(), time.Now(), nil)

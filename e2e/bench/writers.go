@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// Times of an application: how often it writes, how soon it tries again.
+// An application's pauses between writes and before a retry.
 const (
 	writeEvery = 5 * time.Millisecond
 	retryAfter = 10 * time.Millisecond
@@ -36,7 +36,7 @@ type writers struct {
 	once            sync.Once
 }
 
-// startWriters makes the tables anew and begins to write to them.
+// startWriters recreates the tables and starts writing to them.
 func startWriters(ctx context.Context, s *side, t *timeline) (*writers, error) {
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	w := &writers{direct: &application{table: "direct", ledger: framework.NewLedger()}, cancel: cancel}
@@ -132,7 +132,7 @@ func (a *application) write(ctx context.Context, db *sql.DB, seen *outcomes) {
 	}
 }
 
-// awaitCalm waits until all have had their writes acknowledged for a while.
+// awaitCalm waits until the writes of all applications have been acknowledged for a while.
 func (w *writers) awaitCalm(ctx context.Context) error {
 	from := time.Now()
 	return framework.Await(ctx, "calm writes", calmWithin, func(context.Context) (bool, string, error) {
@@ -171,19 +171,19 @@ func (w *writers) stop() {
 	})
 }
 
-// verify looks for every acknowledged write on every instance. A replica may need a moment.
-// What is missing on all of them is lost; what a replica alone lacks is an error, as whatever keeps it from being known.
+// verify looks for every acknowledged write on every instance, and allows a replica time to apply it. A write that is
+// missing everywhere is lost. A write that only some lack is an error, as is a failure to check.
 func (w *writers) verify(ctx context.Context, s *side) (lost int, err error) {
-	patience := time.Minute
+	timeout := time.Minute
 	for _, a := range w.applications() {
 		var lacking []int
 		for _, host := range s.instances {
-			n, err := a.missing(ctx, s, host, patience)
+			n, err := a.missing(ctx, s, host, timeout)
 			if err != nil {
 				return 0, err
 			}
 			if n > 0 {
-				patience = time.Second // the others have had that minute, too
+				timeout = time.Second // the other instances have had that minute too
 			}
 			lacking = append(lacking, n)
 		}
@@ -195,15 +195,15 @@ func (w *writers) verify(ctx context.Context, s *side) (lost int, err error) {
 	return lost, nil
 }
 
-// missing counts the acknowledged writes that an instance lacks, if it still does after a time.
-func (a *application) missing(ctx context.Context, s *side, host string, patience time.Duration) (lacking int, err error) {
+// missing counts the acknowledged writes that an instance still lacks after a timeout.
+func (a *application) missing(ctx context.Context, s *side, host string, timeout time.Duration) (lacking int, err error) {
 	db, err := s.db.Open(host)
 	if err != nil {
 		return 0, err
 	}
 	defer db.Close()
 	looked := false
-	err = framework.Await(ctx, "all acknowledged writes on "+host, patience, func(ctx context.Context) (bool, string, error) {
+	err = framework.Await(ctx, "all acknowledged writes on "+host, timeout, func(ctx context.Context) (bool, string, error) {
 		found, err := framework.Keys(ctx, db, a.table)
 		if err != nil {
 			return false, "", err

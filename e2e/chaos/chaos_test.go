@@ -16,7 +16,7 @@ func theScene() *scene {
 	return &scene{r: &runner{e: &framework.Environment{}}, primary: "c-2", replicas: []string{"c-1", "c-3"}, nodes: map[string]string{"c-1": "n1", "c-2": "n2", "c-3": "n3"}}
 }
 
-func TestEveryKindOfThePlanCanBeDone(t *testing.T) {
+func TestEveryPlannedKindIsImplemented(t *testing.T) {
 	for _, kind := range plan.All() {
 		f := theScene().make(plan.Fault{Kind: kind, Target: plan.Primary})
 		if _, nobody := f.(unknown); f == nil || nobody {
@@ -95,7 +95,7 @@ func TestFaultsThatKillSeveralServersHitTheRightOnes(t *testing.T) {
 	}
 }
 
-func TestARepairOfWhatIsGoneIsFineAndOtherErrorsAreNot(t *testing.T) {
+func TestRepairIgnoresOnlyAMissingTarget(t *testing.T) {
 	if said, err := goneIsFine("", errors.New("…: no such container runs")); err != nil || said == "" {
 		t.Errorf("%q, %v", said, err)
 	}
@@ -119,7 +119,7 @@ func TestFaultsThatCouldNotBeDoneAreNotCountedAsDone(t *testing.T) {
 	}
 }
 
-func TestABrokenPromiseIsPrinted(t *testing.T) {
+func TestAViolationIsPrinted(t *testing.T) {
 	var out bytes.Buffer
 	(&result{from: "c-1", to: "c-2", promotions: 1, broken: errors.New("two writers\nanother"), outcomes: []*outcome{
 		{fault: plan.Fault{Kind: plan.DiskFull, Target: plan.Primary}, instance: "c-1", impossible: errNoLimit},

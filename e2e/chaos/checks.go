@@ -17,9 +17,9 @@ import (
 // storedWithin is how long a replica may take until it has everything.
 const storedWithin = 2 * time.Minute
 
-// heldWithin is how long the primary may take until it has committed what a replica has acknowledged, and until it counts no
-// replica that is gone: mysqld keeps the connection of one whose node was lost until a write on it has failed, which is after
-// net_write_timeout (60 s by default), also when the same replica has come back on another.
+// heldWithin is how long the primary may take to commit what a replica has acknowledged, and to stop counting a replica
+// that is gone. mysqld keeps the connection of a replica on a lost node until a write on it fails after
+// net_write_timeout (60 s by default), even if that replica has reconnected.
 const heldWithin = 75 * time.Second
 
 // findings are the figures of a check.
@@ -30,8 +30,8 @@ type findings struct {
 	generation        int64
 }
 
-// check compares what clients were told and what was recorded with what every server holds. Its error names every
-// promise that was broken.
+// check compares the clients' acknowledgements and the recorded history with what every server holds. Its error names
+// every violated invariant.
 func (r *runner) check(ctx context.Context) (findings, error) {
 	c, err := r.e.Cluster(ctx, r.key)
 	if err != nil {
@@ -41,7 +41,7 @@ func (r *runner) check(ctx context.Context) (findings, error) {
 	r.history.say(time.Now(), "check", fmt.Sprintf("the records are judged, generation %d", f.generation))
 	holders := c.Status.InstanceNames
 	if r.async {
-		holders = []string{c.Status.CurrentPrimary} // the others are behind by a moment, and nothing is lost by that
+		holders = []string{c.Status.CurrentPrimary} // the replicas lag briefly, which is no loss
 	}
 	for _, instance := range holders {
 		missing, invented, storedErr := r.stored(ctx, instance)
@@ -51,7 +51,7 @@ func (r *runner) check(ctx context.Context) (findings, error) {
 	return f, errors.Join(err, r.identical(ctx, c), r.attached(ctx, c), r.labelled(ctx))
 }
 
-// judgeRecords asks package judge.
+// judgeRecords checks the records with package judge.
 func (r *runner) judgeRecords() (f findings, err error) {
 	changes, readings, hole := r.history.recorded()
 	if hole != nil {
@@ -80,7 +80,7 @@ func (r *runner) judgeRecords() (f findings, err error) {
 	return f, err
 }
 
-// stored looks for every acknowledged write on an instance, and for rows that nobody wrote.
+// stored looks on an instance for every acknowledged write, and for rows that no client wrote.
 func (r *runner) stored(ctx context.Context, instance string) (missing, invented int, err error) {
 	db, err := r.db.Open(instance)
 	if err != nil {
@@ -115,8 +115,9 @@ func (r *runner) stored(ctx context.Context, instance string) (missing, invented
 	return missing, invented, err
 }
 
-// attached asks the servers themselves: one takes writes, with semi-sync all others acknowledge its commits, and none holds a
-// transaction that it does not come to hold. A replica may have one a moment earlier: the primary commits when it is told so.
+// attached checks on the servers that one is writable, that with semi-sync all others acknowledge its commits, and that
+// none has an errant transaction. A replica may be ahead for a moment, because the primary commits after the
+// acknowledgement.
 func (r *runner) attached(ctx context.Context, c *api.Cluster) error {
 	primary := c.Status.CurrentPrimary
 	replicas, timeline := map[string]gtid.Set{}, protocol.TimelineOf(&c.Status)
@@ -145,7 +146,7 @@ func (r *runner) attached(ctx context.Context, c *api.Cluster) error {
 	})
 }
 
-// ask reads what a server has executed, and whether its role shows.
+// ask reads a server's executed GTID set, and checks its settings against its role.
 func (r *runner) ask(ctx context.Context, instance string, primary bool) (gtid.Set, error) {
 	db, err := r.db.Open(instance)
 	if err != nil {
@@ -172,7 +173,7 @@ func (r *runner) ask(ctx context.Context, instance string, primary bool) (gtid.S
 	return r.flavor.Executed(ctx, db)
 }
 
-// labelled looks at the Pods: the primary alone has the label.
+// labelled checks that only the primary's Pod has the primary label.
 func (r *runner) labelled(ctx context.Context) error {
 	c, err := r.e.Cluster(ctx, r.key)
 	if err != nil {

@@ -11,12 +11,12 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// How often and how patiently clients write.
+// The clients' pauses and timeouts.
 const (
 	writeEvery = 20 * time.Millisecond
 	retryAfter = 25 * time.Millisecond
-	// probePatience is short, so that a server which hangs is asked anew all the time.
-	probePatience = 2 * time.Second
+	// probeTimeout is short, so that a hung server is retried continuously.
+	probeTimeout = 2 * time.Second
 	// connections is how many clients write through the Service; probes how many to each instance.
 	connections = 4
 	probes      = 2
@@ -28,8 +28,8 @@ const (
 	directTable  = "direct"
 )
 
-// clients write all the time: applications through the rw Service, and probes to every instance directly. Both
-// remember what they were told is stored; of the probes' writes it is known which instance said so.
+// clients write continuously: applications through the rw Service, and probes to every instance directly. Both record
+// their acknowledged writes; probes also record which instance acknowledged.
 type clients struct {
 	service, direct *framework.Ledger
 
@@ -41,9 +41,9 @@ type clients struct {
 	all    sync.WaitGroup
 }
 
-// startClients makes the tables and begins to write. instances are found where the history saw their Pods, the Service at
-// its address: no fault of the cluster's DNS keeps a client away. Probes connect from where the instance is, so that they reach it when its node
-// is cut off, too.
+// startClients creates the tables and starts writing. Clients use the Pod IPs from the history and the Service's IP, so
+// that DNS faults do not affect them. A probe connects from its instance's node, so that it also reaches a partitioned
+// instance.
 func startClients(ctx context.Context, db *framework.Database, service string, instances []string, where func(instance string) (node string)) (*clients, error) {
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	c := &clients{service: framework.NewLedger(), direct: framework.NewLedger(), cancel: cancel}
@@ -65,7 +65,7 @@ func startClients(ctx context.Context, db *framework.Database, service string, i
 		}
 	}
 	patient, quick := *db, *db
-	quick.Patience, quick.From = probePatience, where
+	quick.Patience, quick.From = probeTimeout, where
 	for range connections {
 		err = c.start(running, &patient, service, func(key int64) string {
 			return fmt.Sprintf("INSERT INTO %s (id, server) VALUES (%d, @@hostname)", serviceTable, key)
@@ -78,7 +78,7 @@ func startClients(ctx context.Context, db *framework.Database, service string, i
 		for range probes {
 			if err == nil {
 				err = c.start(running, &quick, instance, func(key int64) string {
-					// Who answers at that address may be another by now; then nothing is written.
+					// Another instance may have that address by now. Then nothing is written.
 					return fmt.Sprintf("INSERT INTO %s (id, server) SELECT %d, @@hostname FROM DUAL WHERE @@hostname = '%s'", directTable, key, instance)
 				}, c.direct, func(sent, acked time.Time) { c.wrote(judge.Write{Instance: instance, Sent: sent, Acked: acked}) })
 			}
@@ -122,7 +122,7 @@ func (c *clients) start(ctx context.Context, db *framework.Database, host string
 	return nil
 }
 
-// write is acknowledged when the server says that it stored one row.
+// write succeeds if the server reports one inserted row.
 func write(ctx context.Context, pool *sql.DB, insert string) error {
 	result, err := pool.ExecContext(ctx, insert)
 	if err != nil {

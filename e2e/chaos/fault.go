@@ -10,17 +10,17 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// healWithin is how long a repair may take that needs an API server which others may be disturbing.
+// healWithin bounds a repair that needs the API server, which another fault may have disabled.
 const healWithin = 3 * time.Minute
 
-// fault is something that can go wrong. Both say in a few words what they did. heal is called once for each begin,
-// also for one that failed: half of it may have been done.
+// fault can be injected and repaired. Both methods return a short description of what they did. heal is called once for
+// each begin, even for a failed one, which may have been partly done.
 type fault interface {
 	begin(ctx context.Context) (string, error)
 	heal(ctx context.Context) (string, error)
 }
 
-// make finds the fault that the plan means, among the instances as they were when the round began.
+// make builds a planned fault, for the instances' roles at the start of the round.
 func (s *scene) make(f plan.Fault) fault {
 	name := s.instance(f.Target)
 	node := s.nodes[name]
@@ -89,7 +89,7 @@ func (s *scene) killServers(kind plan.Kind, target string) (f killTogether) {
 	return f
 }
 
-// ask is what a person asks for.
+// ask builds a user's request.
 func (s *scene) ask(kind plan.Kind, instance string) fault {
 	switch kind {
 	case plan.Switchover:
@@ -103,7 +103,7 @@ func (s *scene) ask(kind plan.Kind, instance string) fault {
 	}
 }
 
-// unknown is a kind that the plan knows and this program does not.
+// unknown is a kind that the plan has but this program does not implement.
 type unknown struct{ kind plan.Kind }
 
 func (u unknown) begin(context.Context) (string, error) {

@@ -62,7 +62,7 @@ func operatorOn(node string) framework.Container {
 	return framework.Container{Node: node, Namespace: framework.OperatorNamespace, Name: "operator"}
 }
 
-// onAll does something on all nodes at once and tells on how many it worked.
+// onAll runs a function for all nodes concurrently and returns the number of successes.
 func onAll(nodes []string, do func(node string) error) int {
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -80,7 +80,7 @@ func onAll(nodes []string, do func(node string) error) int {
 	return n
 }
 
-// hangOperator stops the operator. What it knew is old when it goes on.
+// hangOperator stops the operator with SIGSTOP. Its caches are stale when it continues.
 type hangOperator struct {
 	lab   framework.Lab
 	nodes []string
@@ -108,9 +108,9 @@ func (h hangOperator) heal(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-// killOperator kills the operator again and again, each time a random while after the last, so that its successor is
-// hit before, while and after it does something. Its Pod and its claim to be the leader are removed at once: the
-// next one neither waits for the kubelet's patience nor for the leader's lease.
+// killOperator kills the operator repeatedly at random intervals, so that kills land before, during and after its
+// actions. Its Pod and leader lease are removed at once, so the next operator waits neither for the kubelet's backoff
+// nor for the lease.
 type killOperator struct {
 	e     *framework.Environment
 	nodes []string
@@ -155,10 +155,10 @@ func (k *killOperator) once(ctx context.Context) {
 	key := client.ObjectKey{Namespace: framework.OperatorNamespace, Name: "operator.cnmsql.co"}
 	if k.e.Client.Get(bounded, key, lease) == nil {
 		lease.Spec.HolderIdentity = new("")
-		_ = k.e.Client.Update(bounded, lease) // on a conflict somebody else has it already
+		_ = k.e.Client.Update(bounded, lease) // a conflict means that another operator holds it
 	}
 	_ = k.e.Client.DeleteAllOf(bounded, &corev1.Pod{}, client.InNamespace(framework.OperatorNamespace),
-		client.MatchingLabels{"app.kubernetes.io/component": "operator"}, client.GracePeriodSeconds(0)) // without an API server it is started again where it was
+		client.MatchingLabels{"app.kubernetes.io/component": "operator"}, client.GracePeriodSeconds(0)) // without an API server it restarts in place
 }
 
 func (k *killOperator) heal(context.Context) (string, error) {
@@ -170,7 +170,7 @@ func (k *killOperator) heal(context.Context) (string, error) {
 	return fmt.Sprintf("killed %d times", k.kills), nil
 }
 
-// switchover asks for another primary, and takes it back if it is to.
+// switchover requests another primary, and optionally cancels the request.
 type switchover struct {
 	r        *runner
 	to, back string
@@ -195,7 +195,7 @@ func (s switchover) ask(ctx context.Context, instance string) error {
 	return err
 }
 
-// fenceInstance takes an instance out of service, as a person does.
+// fenceInstance fences an instance, as a user would.
 type fenceInstance struct {
 	r        *runner
 	instance string
@@ -203,7 +203,7 @@ type fenceInstance struct {
 
 func (f fenceInstance) begin(ctx context.Context) (string, error) { return "", f.ask(ctx, "on") }
 
-// heal ends the fence, once the API server is there to be told.
+// heal removes the fence, once the API server is reachable.
 func (f fenceInstance) heal(ctx context.Context) (string, error) {
 	return "", framework.Await(ctx, "the unfencing of "+f.instance, healWithin, func(ctx context.Context) (bool, string, error) {
 		err := f.ask(ctx, "off")

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// cut keeps a node from a side, or from everything.
+// cut partitions a node from one side, or from everything.
 type cut struct {
 	lab        framework.Lab
 	node, side string
@@ -23,7 +23,7 @@ func (c cut) begin(ctx context.Context) (string, error) {
 }
 func (c cut) heal(ctx context.Context) (string, error) { return "", c.lab.Node(ctx, "heal", c.node) }
 
-// killNode ends everything on a node at once.
+// killNode kills everything on a node at once.
 type killNode struct {
 	lab  framework.Lab
 	node string
@@ -41,7 +41,7 @@ func (k killNode) heal(ctx context.Context) (string, error) {
 	return "", err
 }
 
-// cordon lets nothing new be placed on a node.
+// cordon makes a node unschedulable.
 type cordon struct {
 	e    *framework.Environment
 	node string
@@ -59,17 +59,17 @@ func (c cordon) heal(ctx context.Context) (string, error) {
 	})
 }
 
-// fillDisk takes all room on the file system that a node's volumes share.
+// fillDisk fills the file system that a node's volumes share.
 type fillDisk struct {
 	lab     framework.Lab
 	node    string
 	limited bool
 }
 
-// filler is the file that does it.
+// filler is the file that takes the space.
 const filler = "/var/lib/local-path/filler"
 
-// errNoLimit is the answer on a lab whose volumes are directories on the machine's own disk, which is not filled.
+// errNoLimit is returned on a lab whose volumes are on the host's own disk, which must not be filled.
 var errNoLimit = errors.New("this lab's volumes have no disk of their own (lab up --volumes)")
 
 func (f fillDisk) begin(ctx context.Context) (string, error) {
@@ -81,7 +81,7 @@ func (f fillDisk) begin(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%s, %s KiB left", f.node, strings.TrimSpace(out)), err
 }
 
-// heal makes room. On a node that is dead just now it is tried until that is back.
+// heal frees the space. It retries until a dead node is back.
 func (f fillDisk) heal(ctx context.Context) (string, error) {
 	if !f.limited {
 		return "", nil

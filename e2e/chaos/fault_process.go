@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// kill ends one process as a crash does. Whoever looks after it starts it again.
+// kill kills one process. Its supervisor restarts it.
 type kill struct {
 	lab       framework.Lab
 	container framework.Container
@@ -64,7 +64,7 @@ func (h hang) begin(ctx context.Context) (string, error) {
 	return h.lab.Signal(ctx, h.container, h.process, "STOP")
 }
 
-// heal lets everything in the container go on. There may be none of it any more, as hanging processes get killed.
+// heal continues all processes of the container. It may be gone, because hung processes get killed.
 func (h hang) heal(ctx context.Context) (string, error) {
 	return goneIsFine(h.lab.SignalAll(ctx, h.container, "CONT"))
 }
@@ -83,7 +83,7 @@ func (f freeze) heal(ctx context.Context) (string, error) {
 	return goneIsFine(f.lab.Task(ctx, f.container, "resume"))
 }
 
-// goneIsFine forgives a repair that found nothing to repair: what hangs is often killed, and what follows it is well.
+// goneIsFine ignores a repair's missing target: a hung process is often killed, and its replacement is healthy.
 func goneIsFine(_ string, err error) (string, error) {
 	if err == nil {
 		return "", nil

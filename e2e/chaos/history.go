@@ -25,8 +25,8 @@ import (
 // readEvery is how often the generation is read.
 const readEvery = 200 * time.Millisecond
 
-// history is every change of the Cluster, its Pods and its Lease, complete and in order: each watch goes on where
-// it ended when the API server was away.
+// history holds every change of the Cluster, its Pods and its Lease, complete and in order. Each watch resumes where it
+// stopped after an API server outage.
 type history struct {
 	e    *framework.Environment
 	key  client.ObjectKey
@@ -81,7 +81,7 @@ func (h *history) follow(ctx context.Context, list func() client.ObjectList, tel
 	}
 }
 
-// lost notes what a watch ended with. That the server has forgotten changes is a hole in the record.
+// lost records the error that ended a watch. An expired resource version means a gap in the history.
 func (h *history) lost(event watch.Event) {
 	status, ok := event.Object.(*metav1.Status)
 	h.say(time.Now(), "watch", fmt.Sprintf("ends: %v", event.Object))
@@ -92,7 +92,7 @@ func (h *history) lost(event watch.Event) {
 	}
 }
 
-// read reads the generation again and again.
+// read polls the generation.
 func (h *history) read(ctx context.Context) {
 	tick := time.NewTicker(readEvery)
 	defer tick.Stop()
@@ -195,7 +195,7 @@ func (h *history) lease(_ watch.EventType, object client.Object) {
 	h.say(time.Now(), "Lease "+l.Name, "held by "+holder)
 }
 
-// say writes a line of the timeline unless it says again what the last one of its kind did.
+// say writes a timeline line, unless it repeats the last line of its source.
 func (h *history) say(at time.Time, who, what string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -20,7 +20,7 @@ import (
 	"cnmsql.co/operator/e2e/internal/sysbench"
 )
 
-// options are what the flags say.
+// options are the command's flags.
 type options struct {
 	archive   string
 	nodes     int
@@ -133,7 +133,7 @@ func names(kinds []plan.Kind) string {
 	return strings.Join(list, ",")
 }
 
-// start finds or makes the lab. One that it made, it ends.
+// start finds or creates the lab. It stops a lab that it created.
 func start(ctx context.Context, o options) error {
 	if o.dry > 0 {
 		return o.print(os.Stdout)
@@ -161,7 +161,7 @@ func start(ctx context.Context, o options) error {
 	}, "--volumes", "2048", "--restart-delay", "10s")
 }
 
-// print shows what a seed means.
+// print shows the rounds of a seed.
 func (o options) print(out io.Writer) error {
 	p := plan.New(o.seed, slices.Clone(o.kinds))
 	for range o.dry {

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/e2e/chaos/plan"
 )
 
-// print tells what became of each fault of a round, and of the round.
+// print reports the outcome of a round and of each of its faults.
 func (r *result) print(out io.Writer) {
 	for _, o := range r.outcomes {
 		_, _ = fmt.Fprintf(out, "           %s\n", o)
@@ -56,7 +56,7 @@ func (o *outcome) String() string {
 
 func seconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
 
-// tally is what the summary says of a kind.
+// tally is the summary of one kind of fault.
 type tally struct {
 	done, impossible int
 	// alone and company are the longest pauses, in rounds of this fault alone and with others.
@@ -64,7 +64,7 @@ type tally struct {
 	solo           int
 }
 
-// summary is what a run comes to.
+// summary holds the totals of a run.
 type summary struct {
 	rounds, faults, promotions, recloned int
 	kinds                                map[plan.Kind]*tally

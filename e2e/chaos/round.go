@@ -18,11 +18,11 @@ import (
 
 // Limits of a round.
 const (
-	// readyWithin is how long after the last repair the Cluster may take until all is well.
+	// readyWithin is how long after the last repair the Cluster may take to become healthy.
 	readyWithin = 5 * time.Minute
 	// writableWithin is how long after the last repair clients may have to wait for their first acknowledgement.
 	writableWithin = 150 * time.Second
-	// beginWithin is how long it may take to do a fault.
+	// beginWithin bounds the injection of a fault.
 	beginWithin = 30 * time.Second
 	// calm is for how long writes must have been acknowledged, with no pause above calmPause, before a round is over.
 	calm       = 3 * time.Second
@@ -32,7 +32,7 @@ const (
 	suspectedAfter = 7 * time.Second
 )
 
-// scene is who is who when a round begins.
+// scene holds the roles and nodes at the start of a round.
 type scene struct {
 	r          *runner
 	primary    string
@@ -56,7 +56,7 @@ func (s *scene) instance(t plan.Target) string {
 	}
 }
 
-// look finds out.
+// look reads the current scene.
 func (r *runner) look(ctx context.Context) (*scene, error) {
 	c, err := r.e.Cluster(ctx, r.key)
 	if err != nil {
@@ -87,19 +87,19 @@ func (r *runner) look(ctx context.Context) (*scene, error) {
 	return s, nil
 }
 
-// outcome is what became of a fault.
+// outcome is the result of a fault.
 type outcome struct {
 	fault    plan.Fault
 	instance string
 	began    time.Time
 	said     []string
-	// impossible is why it could not be done; repair is why it could not be repaired.
+	// impossible is why it could not be injected; repair is why it could not be repaired.
 	impossible, repair error
 	// still is the longest time without an acknowledged write that this fault was part of.
 	still time.Duration
 }
 
-// result is what became of a round.
+// result is the outcome of a round.
 type result struct {
 	plan       plan.Round
 	outcomes   []*outcome
@@ -109,7 +109,7 @@ type result struct {
 	direct     time.Duration
 	since      time.Time     // when the longest through the Service began
 	writable   time.Duration // from the last repair to the first acknowledgement
-	ready      time.Duration // and until all was well
+	ready      time.Duration // and until the Cluster was healthy
 	recloned   []api.Divergence
 	took       time.Duration
 	load       sysbench.Totals
@@ -117,7 +117,7 @@ type result struct {
 	broken     error
 }
 
-// round does the faults of a round, repairs them, waits until all is well, and judges.
+// round injects and repairs the faults of a round, waits until the Cluster is healthy, and checks the invariants.
 func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 	res := &result{plan: p}
 	defer r.load.pause()
@@ -158,8 +158,8 @@ func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 	return res, err
 }
 
-// perform does every fault at its time, and repairs it at its time, whatever happens to the others. When ctx ends, all is
-// repaired at once.
+// perform injects and repairs each fault on its own schedule, independently of the others. When ctx ends, it repairs
+// all at once.
 func (s *scene) perform(ctx context.Context, faults []plan.Fault) []*outcome {
 	var all sync.WaitGroup
 	outcomes := make([]*outcome, len(faults))
@@ -199,7 +199,7 @@ func (s *scene) one(ctx context.Context, f fault, o *outcome) {
 		said = err.Error()
 	}
 	if o.impossible == nil {
-		o.repair = err // what could not be done need not be undone, as on a node that another fault has taken
+		o.repair = err // a fault that was not injected, for example on a dead node, needs no repair
 	}
 	s.r.history.say(time.Now(), who, "over: "+said)
 }
@@ -210,7 +210,7 @@ func (o *outcome) note(said string) {
 	}
 }
 
-// pause waits, and tells whether it was to the end.
+// pause waits for d, and reports whether it was not interrupted.
 func pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
@@ -220,8 +220,8 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// heal waits until the Cluster is healthy. A group must get there by itself. Otherwise an instance that has diverged is
-// re-cloned, as the manual says; that nothing acknowledged was on it alone is checked later.
+// heal waits until the Cluster is healthy. A group must recover by itself. In async mode a diverged instance is
+// re-cloned, as the manual describes; a later check proves that no acknowledged write was only there.
 func (r *runner) heal(ctx context.Context) (recloned []api.Divergence, err error) {
 	progress := func(now string) { r.history.say(time.Now(), "chaos", now) }
 	if !r.group {
@@ -231,7 +231,7 @@ func (r *runner) heal(ctx context.Context) (recloned []api.Divergence, err error
 	return nil, r.e.AwaitRejoined(ctx, r.key, readyWithin, progress)
 }
 
-// settle waits until the Cluster says that all is well and clients are served without pauses.
+// settle waits until the Cluster reports healthy and clients write without pauses.
 func (r *runner) settle(ctx context.Context, res *result, repaired time.Time) error {
 	var err error
 	if res.recloned, err = r.heal(ctx); err != nil {
@@ -244,7 +244,7 @@ func (r *runner) settle(ctx context.Context, res *result, repaired time.Time) er
 		if err != nil {
 			return false, "", err
 		}
-		// What a person asked for while there was no operator is still to come: until then the status says what was.
+		// A request that was made while the operator was down is still pending, and the status is stale until then.
 		asked := c.Status.TargetPrimary != "" && c.Status.TargetPrimary != c.Status.CurrentPrimary
 		// The same holds for a force-deleted primary, whose server runs until its kubelet notices.
 		if err := r.labelled(ctx); err != nil {

@@ -20,7 +20,7 @@ import (
 	"cnmsql.co/operator/e2e/internal/sysbench"
 )
 
-// Where the Cluster is. Both are made anew for each run.
+// The Cluster's namespace and name. Both objects are recreated for each run.
 const (
 	namespace   = "chaos"
 	clusterName = "c"
@@ -37,7 +37,7 @@ type runner struct {
 	archive string
 	folder  string
 	out     io.Writer
-	// limitedDisks tells that a node's volumes can be filled up.
+	// limitedDisks is true if a node's volumes can be filled.
 	limitedDisks bool
 
 	begin   time.Time
@@ -46,12 +46,12 @@ type runner struct {
 	load    load
 	db      *framework.Database
 
-	// With archiving: where to, and the ID of the backup from before the first fault.
+	// With archiving: the store, and the ID of the backup from before the first fault.
 	bucket      *framework.Bucket
 	firstBackup string
 }
 
-// run makes a Cluster and breaks it in rounds until the time is over or a promise is broken.
+// run creates a Cluster and injects rounds of faults until the time is over or an invariant is violated.
 func (r *runner) run(ctx context.Context) (err error) {
 	r.begin, r.key = time.Now(), client.ObjectKey{Namespace: namespace, Name: clusterName}
 	timeline, err := os.Create(filepath.Join(r.folder, "timeline.txt"))
@@ -110,7 +110,7 @@ func (r *runner) rounds(ctx context.Context, sum *summary) error {
 	return nil
 }
 
-// setUp installs the operator and makes a Cluster whose every change is recorded.
+// setUp installs the operator, creates a Cluster and records its changes.
 func (r *runner) setUp(ctx, recording context.Context) error {
 	r.say("seed %d for %s on %s; recording to %s", r.seed, r.duration, r.flavor.Image, r.folder)
 	if err := r.e.Install(ctx, r.archive); err != nil {
@@ -119,7 +119,7 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 	if err := r.e.LoadServer(ctx, r.flavor); err != nil {
 		return err
 	}
-	// Like most clusters: that the one server of names is gone with a node is not what is tried here.
+	// Run several DNS servers, as most clusters do. Losing the only one is not under test.
 	if err := r.e.ScaleDNS(ctx, instances); err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func (r *runner) startClients(ctx context.Context) error {
 	return err
 }
 
-// theCluster is one of three on three nodes, which loses nothing that was acknowledged and rather waits; unless its commits wait for nobody.
+// theCluster has three instances on three nodes. Unless async is set, it blocks rather than lose an acknowledged write.
 func theCluster(f framework.Flavor, key client.ObjectKey, async bool, flush api.RelayLogFlush) *api.Cluster {
 	c := f.SmallCluster(key, instances)
 	c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
@@ -199,7 +199,7 @@ func theCluster(f framework.Flavor, key client.ObjectKey, async bool, flush api.
 	return c
 }
 
-// blame keeps what explains a broken promise, and says where.
+// blame saves the evidence of a violation, and reports where.
 func (r *runner) blame(ctx context.Context, broken error) error {
 	bounded, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -221,7 +221,7 @@ func (r *runner) blame(ctx context.Context, broken error) error {
 	return fmt.Errorf("%w\nseed %d%s; timeline, logs and state are in %s", broken, r.seed, r.only(), r.folder)
 }
 
-// only names what else repeats a run: the faults that it was limited to, and how commits were made.
+// only returns the other options that reproduce a run: its kinds of faults and its commit settings.
 func (r *runner) only() string {
 	text := " on " + r.flavor.Image
 	if r.async {
@@ -251,7 +251,7 @@ func (r *runner) say(format string, args ...any) {
 	r.history.say(time.Now(), "chaos", text)
 }
 
-// brief is the first line of an error, not too much of it.
+// brief returns the first line of an error, truncated.
 func brief(err error) string {
 	line, _, _ := strings.Cut(err.Error(), "\n")
 	if len(line) > 160 {

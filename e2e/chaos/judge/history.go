@@ -14,7 +14,7 @@ type Change struct {
 	Seen     time.Time
 	// Pod and UID name the Pod that changed; both are empty for the Cluster.
 	Pod, UID string
-	// Primary tells that the Pod carries the primary's label.
+	// Primary is true if the Pod has the primary label.
 	Primary bool
 	// CurrentPrimary and Generation are the Cluster's.
 	CurrentPrimary string
@@ -32,7 +32,7 @@ func Terms(history []Change) []Term {
 	return terms
 }
 
-// Generations says where a history of the Cluster breaks the rule that the primary changes with the generation, which grows by one.
+// Generations returns the violations of the rule that the primary changes with the generation, which grows by one.
 func Generations(history []Change) []string {
 	var broken []string
 	var before *Change
@@ -53,13 +53,13 @@ func Generations(history []Change) []string {
 	return broken
 }
 
-// Labels says where the primary's label was wrong: on two Pods at once, or given to one that was not the current
-// primary. stale is the longest time that a Pod kept it after the role had passed on: the Service then led to
-// an instance that takes no writes, which is no fault as long as it ends.
+// Labels returns where the primary label was wrong: on two Pods at once, or set on one that was not the current
+// primary. stale is the longest time that a former primary kept it. The Service then routed to a read-only instance,
+// which is no violation as long as it ends.
 func Labels(history []Change) (broken []string, stale time.Duration) {
 	carriers := map[string]Change{} // by UID
 	current, known := "", false
-	passed := map[string]time.Time{} // since when a carrier is not the primary any more
+	passed := map[string]time.Time{} // since when a labelled Pod is no longer the primary
 	for _, c := range sorted(history) {
 		if c.Pod == "" {
 			current, known = c.CurrentPrimary, true
@@ -81,7 +81,7 @@ func Labels(history []Change) (broken []string, stale time.Duration) {
 	return broken, stale
 }
 
-// relabel takes a Pod's change in.
+// relabel applies a Pod's change.
 func relabel(carriers map[string]Change, c Change, current string, known bool) string {
 	_, had := carriers[c.UID]
 	if !c.Primary {

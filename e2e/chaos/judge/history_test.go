@@ -14,7 +14,7 @@ func pod(revision int64, name string, primary bool) Change {
 	return Change{Revision: revision, Seen: at(float64(revision)), Pod: name, UID: name + "-uid", Primary: primary}
 }
 
-// moved is a switchover from a to b as it should be.
+// moved is a correct switchover from a to b.
 func moved() []Change {
 	return []Change{
 		cluster(1, "", 0), pod(2, "a", false), pod(3, "b", false), cluster(4, "a", 1), pod(5, "a", true), pod(6, "a", true),

@@ -1,8 +1,7 @@
-// Package judge decides from what was recorded whether a run kept its promises.
+// Package judge decides from the records whether a run violated an invariant.
 //
-// It is pure: records in, violations out. What must stay true: it accuses nobody
-// without proof, whatever the order in which answers arrive; each of its tests
-// shows a record that it finds fault with.
+// It is pure: records in, violations out. It reports no violation without proof, in whatever order responses arrive.
+// Each of its tests shows a record that it rejects.
 package judge
 
 import (
@@ -12,13 +11,13 @@ import (
 	"time"
 )
 
-// Write is one that a server acknowledged: it was done at some moment between the two times.
+// Write is an acknowledged write. It was committed at some moment between the two times.
 type Write struct {
 	Instance    string
 	Sent, Acked time.Time
 }
 
-// Term is a generation with the instance that had the role in it.
+// Term is a generation and its primary.
 type Term struct {
 	Generation int64
 	Instance   string
@@ -30,11 +29,11 @@ type Reading struct {
 	Generation   int64
 }
 
-// Clash is an acknowledged write that its instance cannot have done while it alone had the role.
+// Clash is an acknowledged write that its instance cannot have committed as the only primary.
 type Clash struct {
 	Write Write
-	// Overlap is for how long, at least, another instance had been acknowledging writes in a later generation when
-	// this one was sent; 0 when the proof is another.
+	// Overlap is the minimum time for which another instance had acknowledged writes in a later generation when this
+	// one was sent. It is 0 for other kinds of proof.
 	Overlap time.Duration
 	Why     string
 }
@@ -50,7 +49,7 @@ func Writers(terms []Term, readings []Reading, writes []Write) []Clash {
 	f := newFloor(readings)
 	var clashes []Clash
 	for _, w := range bySent {
-		// Who was acknowledged before this was sent was sent before, too, and has its term.
+		// A write that was acknowledged before this one was sent was also sent earlier, so it already has its term.
 		f.raise(&byAcked, w.Sent)
 		ceiling := ceilingOf(readings, w.Acked)
 		i := slices.IndexFunc(terms, func(t Term) bool { return t.Instance == w.Instance && t.Generation >= f.generation })
@@ -63,7 +62,7 @@ func Writers(terms []Term, readings []Reading, writes []Write) []Clash {
 	return clashes
 }
 
-// Overlap is the time for which two instances provably acknowledged writes, in all.
+// Overlap is the total time for which two instances provably acknowledged writes.
 func Overlap(clashes []Clash) time.Duration {
 	var longest = map[string]time.Duration{}
 	for _, c := range clashes {
@@ -90,11 +89,11 @@ func insert(list *[]assigned, a assigned) {
 	*list = slices.Insert(*list, i, a)
 }
 
-// floor is the earliest term that a write can have, and who proves it.
+// floor is the earliest term that a write can have, with the evidence for it.
 type floor struct {
 	generation int64
-	readings   []Reading // by their end, those that are still to come
-	// first is, of each generation, the first write that was acknowledged in it.
+	readings   []Reading // the pending ones, ordered by their end
+	// first holds the first acknowledged write of each generation.
 	first map[int64]Write
 	read  *Reading
 }
@@ -105,7 +104,7 @@ func newFloor(readings []Reading) *floor {
 	return &floor{readings: sorted, first: map[int64]Write{}}
 }
 
-// raise takes in what was known before t.
+// raise applies everything that was known before t.
 func (f *floor) raise(pending *[]assigned, t time.Time) {
 	for len(f.readings) > 0 && f.readings[0].Ended.Before(t) {
 		if r := f.readings[0]; r.Generation > f.generation {
@@ -132,7 +131,7 @@ func ceilingOf(readings []Reading, t time.Time) int64 {
 	return readings[i].Generation
 }
 
-// clash says why a write has no term.
+// clash explains why a write has no term.
 func (f *floor) clash(terms []Term, w Write, ceiling int64) Clash {
 	c := Clash{Write: w}
 	own := int64(0)

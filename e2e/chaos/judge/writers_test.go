@@ -88,8 +88,8 @@ func TestAWriteAcknowledgedBeforeItsInstanceHadClaimedIsAClash(t *testing.T) {
 	}
 }
 
-// A true history with one writer at a time is never accused, however slow the answers; a write slipped in late always is.
-func TestTrueHistoriesAreNeverAccusedAndAddedWritesAre(t *testing.T) {
+// A history with one writer at a time never clashes, however slow the responses. An added late write always does.
+func TestOnlyAddedWritesClashInValidHistories(t *testing.T) {
 	for seed := range uint64(300) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		var terms []Term

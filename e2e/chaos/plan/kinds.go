@@ -15,7 +15,7 @@ const (
 	KillTogether       Kind = "kill-together"        // kill -9 of the servers of the primary and of one replica at once
 	KillTwo            Kind = "kill-two"             // the same of the target and the next instance: a group loses its majority
 	KillAll            Kind = "kill-all"             // the same of all instances
-	KillManager        Kind = "kill-manager"         // kill -9 of the instance manager, with which its container ends
+	KillManager        Kind = "kill-manager"         // kill -9 of the instance manager, which stops its container
 	KillContainer      Kind = "kill-container"       // containerd kills every process of the container
 	HangServer         Kind = "hang-server"          // SIGSTOP of mysqld, SIGCONT later
 	HangManager        Kind = "hang-manager"         // the same of the manager alone
@@ -25,24 +25,24 @@ const (
 	DeletePodNow       Kind = "delete-pod-now"       // with none
 	CutAPI             Kind = "cut-api"              // the node and its Pods cannot reach the API server
 	CutPeers           Kind = "cut-peers"            // the node and its Pods reach no other node
-	CutAll             Kind = "cut-all"              // the node's cable is unplugged
-	KillNode           Kind = "kill-node"            // everything on the node ends; the node is started later
-	CordonNode         Kind = "cordon-node"          // nothing new may be placed on the node
-	DiskFull           Kind = "disk-full"            // the node's volumes have no room left
+	CutAll             Kind = "cut-all"              // the node is partitioned from everything
+	KillNode           Kind = "kill-node"            // the node crashes, and is started later
+	CordonNode         Kind = "cordon-node"          // the node becomes unschedulable
+	DiskFull           Kind = "disk-full"            // the node's volumes have no free space
 	APIHangs           Kind = "api-hangs"            // SIGSTOP of the API server
 	APIAway            Kind = "api-away"             // the API server refuses every connection
-	KillOperator       Kind = "kill-operator"        // kill -9 of the operator, again and again
+	KillOperator       Kind = "kill-operator"        // kill -9 of the operator, repeatedly
 	HangOperator       Kind = "hang-operator"        // SIGSTOP of the operator
 	Switchover         Kind = "switchover"           // a planned change of primary
-	SwitchoverWithdraw Kind = "switchover-withdrawn" // one that is taken back soon after
-	FenceInstance      Kind = "fence-instance"       // a person takes the instance out of service, and back later
+	SwitchoverWithdraw Kind = "switchover-withdrawn" // one that is cancelled soon after
+	FenceInstance      Kind = "fence-instance"       // the instance is fenced, and unfenced later
 )
 
-// about is what the plan has to know of a kind.
+// about holds the planning properties of a kind.
 type about struct {
 	targets []Target
 	weights []int
-	// shortest and longest are how long it lasts; both 0 for what is over at once.
+	// shortest and longest bound its duration. Both are 0 for an instantaneous fault.
 	shortest, longest time.Duration
 	// area: two kinds in the same area are not done to the same target in one round.
 	area string
@@ -52,7 +52,7 @@ type about struct {
 
 var (
 	instances    = []Target{Primary, First, Second}
-	mostlyOfThem = []int{3, 1, 1} // the primary is more worth a fault
+	mostlyOfThem = []int{3, 1, 1} // the primary is hit more often
 	replicas     = []Target{First, Second}
 	anyReplica   = []int{1, 1}
 	nobody       = []Target{Everybody}

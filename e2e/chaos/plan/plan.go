@@ -1,10 +1,7 @@
-// Package plan decides which faults a run injects: a seed gives a sequence of
-// rounds, always the same one.
+// Package plan decides which faults a run injects. A seed always gives the same sequence of rounds.
 //
-// It is pure: no clock, no chance but the seed's, no input and output. What must
-// stay true: the same seed and the same kinds give the same rounds, on every
-// machine; every kind comes up about as often as any other; two faults that would
-// undo each other are never in one round.
+// It is pure, and the seed is its only source of randomness. The same seed and kinds give the same rounds on every
+// machine. All kinds are about equally frequent. A round never has two faults that would undo each other.
 package plan
 
 import (
@@ -15,10 +12,10 @@ import (
 	"time"
 )
 
-// Target says whom a fault is for, in terms of a round's beginning: names follow only when it is known who the primary is.
+// Target selects an instance by its role at the start of a round. Names are resolved once the primary is known.
 type Target string
 
-// Targets. First and Second are the replicas in the order of their names; Everybody is said of what has no instance.
+// Targets. First and Second are the replicas in the order of their names. Everybody is for faults without an instance.
 const (
 	Primary   Target = "primary"
 	First     Target = "first replica"
@@ -32,9 +29,9 @@ type Fault struct {
 	Target Target
 	// At is when it begins, counted from the beginning of the round.
 	At time.Duration
-	// For is how long it lasts until it is repaired; 0 for what is over at once.
+	// For is the time until it is repaired; 0 for an instantaneous fault.
 	For time.Duration
-	// Seed is of the fault's own chance.
+	// Seed seeds the fault's own random choices.
 	Seed uint64
 }
 
@@ -49,7 +46,7 @@ func (f Fault) String() string {
 	return s
 }
 
-// Round is a group of faults that may overlap. All is repaired after it.
+// Round is a group of faults that may overlap. All are repaired at its end.
 type Round struct {
 	Number int
 	Faults []Fault
@@ -63,7 +60,7 @@ func (r Round) String() string {
 	return fmt.Sprintf("round %d: %s", r.Number, strings.Join(parts, "; "))
 }
 
-// Plan gives out one round after the other.
+// Plan generates the rounds.
 type Plan struct {
 	chance *rand.Rand
 	kinds  []Kind
@@ -78,7 +75,7 @@ func New(seed uint64, kinds []Kind) *Plan {
 	return &Plan{chance: rand.New(rand.NewPCG(seed, 0)), kinds: slices.Compact(sorted)}
 }
 
-// Next is the following round, of one to three faults and, where these alone show little, one more.
+// Next returns the next round. It has one to three faults, and one more if those alone would have little effect.
 func (p *Plan) Next() Round {
 	p.round++
 	r := Round{Number: p.round}
@@ -101,7 +98,7 @@ func (p *Plan) Next() Round {
 	return r
 }
 
-// draw takes a card from the deck; an empty deck is made anew from one card of each kind.
+// draw takes a card from the deck. An empty deck is refilled with one card of each kind.
 func (p *Plan) draw() Kind {
 	if len(p.deck) == 0 {
 		p.deck = slices.Clone(p.kinds)
@@ -121,7 +118,7 @@ func (p *Plan) fault(kind Kind, first bool) Fault {
 	about := Kinds[kind]
 	f := Fault{Kind: kind, Target: about.targets[p.pick(about.weights...)], Seed: p.chance.Uint64()}
 	if !first {
-		x := p.chance.Float64() // squared: rather soon after the first, while that is being dealt with
+		x := p.chance.Float64() // squared, to favor starts while the first fault is being handled
 		f.At = tenths(time.Duration(x * x * float64(latest)))
 	}
 	if about.longest > 0 {
@@ -130,7 +127,8 @@ func (p *Plan) fault(kind Kind, first bool) Fault {
 	return f
 }
 
-// company is a change of primary for a round with a fault that only matters during one, and none that may bring it.
+// company returns a change of primary for a round that has a fault which matters only during one, and no fault that
+// causes one.
 func (p *Plan) company(faults []Fault) *Fault {
 	idle := slices.ContainsFunc(faults, func(f Fault) bool { return Kinds[f.Kind].idle })
 	busy := slices.ContainsFunc(faults, func(f Fault) bool { return f.Target == Primary || Kinds[f.Kind].area == "switchover" })
@@ -165,7 +163,7 @@ func (p *Plan) pick(weights ...int) int {
 	return len(weights) - 1
 }
 
-// clash tells whether two faults would undo or hide each other.
+// clash reports whether two faults would undo or hide each other.
 func clash(f, g Fault) bool {
 	if f.Kind == g.Kind {
 		return true

@@ -28,7 +28,7 @@ func TestASeedAlwaysGivesTheSameRounds(t *testing.T) {
 	}
 }
 
-// A seed in somebody's report means this sequence. When this fails, the plan has changed and old seeds mean something else.
+// Published seeds depend on this sequence. If this test fails, the plan has changed and old seeds give other rounds.
 func TestTheFirstRoundsOfSeedOneAreKnown(t *testing.T) {
 	want := []string{
 		"round 1: +0.0 s hang-manager of the primary for 9.7 s; +1.3 s kill-node of the second replica for 43.2 s",
