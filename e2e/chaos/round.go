@@ -233,16 +233,36 @@ func (r *runner) heal(ctx context.Context) (recloned []api.Divergence, err error
 
 // settle waits until the Cluster reports healthy and clients write without pauses.
 func (r *runner) settle(ctx context.Context, res *result, repaired time.Time) error {
-	var err error
-	if res.recloned, err = r.heal(ctx); err != nil {
-		return err
+	// The status can still be Ready just after a kill, so a divergence may appear only after the first heal.
+	for diverged := true; diverged; {
+		recloned, err := r.heal(ctx)
+		res.recloned = append(res.recloned, recloned...)
+		if err != nil {
+			return err
+		}
+		if diverged, err = r.awaitCalm(ctx, repaired); err != nil {
+			return err
+		}
 	}
+	res.ready = time.Since(repaired)
+	res.writable = max(0, r.clients.service.First(repaired).Sub(repaired))
+	if res.writable > writableWithin {
+		return fmt.Errorf("clients waited %s after the last repair for an acknowledgement; %s are allowed", res.writable, writableWithin)
+	}
+	return nil
+}
+
+// awaitCalm waits until the Cluster is Ready and clients write without pauses, or until heal has an instance to re-clone.
+func (r *runner) awaitCalm(ctx context.Context, repaired time.Time) (diverged bool, err error) {
 	err = framework.Await(ctx, "calm writes", calmWithin, func(ctx context.Context) (bool, string, error) {
 		now := time.Now()
 		service, direct := r.clients.service.Gap(now.Add(-calm), now), r.clients.direct.Gap(now.Add(-calm), now)
 		c, err := r.e.Cluster(ctx, r.key)
 		if err != nil {
 			return false, "", err
+		}
+		if diverged = !r.group && len(c.Status.Divergence) > 0; diverged {
+			return true, "", nil
 		}
 		// A request that was made while the operator was down is still pending, and the status is stale until then.
 		asked := c.Status.TargetPrimary != "" && c.Status.TargetPrimary != c.Status.CurrentPrimary
@@ -254,13 +274,5 @@ func (r *runner) settle(ctx context.Context, res *result, repaired time.Time) er
 		_, last := r.clients.service.Errors()
 		return done, fmt.Sprintf("%s; pauses of %s and %s; the last error: %v", framework.Describe(c), service, direct, last), nil
 	})
-	if err != nil {
-		return err
-	}
-	res.ready = time.Since(repaired)
-	res.writable = max(0, r.clients.service.First(repaired).Sub(repaired))
-	if res.writable > writableWithin {
-		return fmt.Errorf("clients waited %s after the last repair for an acknowledgement; %s are allowed", res.writable, writableWithin)
-	}
-	return nil
+	return diverged, err
 }

@@ -26,7 +26,7 @@ func (e *Environment) Heal(ctx context.Context, key client.ObjectKey, limit time
 		progress = func(string) {}
 	}
 	diverged, err := e.awaitRoutedOrDiverged(ctx, key, limit)
-	if err != nil {
+	if err != nil || len(diverged) == 0 {
 		return nil, err
 	}
 	for _, d := range diverged {
