@@ -18,7 +18,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/backup/base"
+	"cnmsql.co/operator/instance/internal/backup/basebackup"
 	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
@@ -105,7 +105,7 @@ func (o Options) run(ctx context.Context, progress transfer.Report) (protocol.Jo
 		defer space.Reaper.Close()
 	}
 	if job.Backup != nil {
-		r, err := base.Take(ctx, repo, space, *job.Backup, progress)
+		r, err := basebackup.Take(ctx, repo, space, *job.Backup, progress)
 		return protocol.JobResult{Backup: &r}, err
 	}
 	r, err := restore.Verify(ctx, repo, space, *job.Verify, progress)
