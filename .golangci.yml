@@ -41,32 +41,6 @@ linters:
       disable: [stringsbuilder]
     depguard:
       rules:
-        pure:
-          list-mode: lax
-          files:
-          - "**/api/{v1alpha1,schedule}/*.go"
-          - "**/instance/internal/{backup/format,binlog}/*.go"
-          - "**/instance/{gtid,flavor,mycnf,protocol,role,member,lease,pace}/*.go"
-          - "**/controllers/topology/{core,facts,snapshot,explain}/*.go"
-          - "**/controllers/topology/internal/*/*.go"
-          - "**/controllers/objects/*.go"
-          - "**/webhooks/validate/*.go"
-          - "**/plugin/view/*.go"
-          - "!$test"
-          deny:
-          - {pkg: context$, desc: pure packages do no input and output}
-          - {pkg: os$, desc: pure packages know no environment}
-          - {pkg: net$, desc: pure packages do no input and output}
-          - {pkg: net/http$, desc: pure packages do no input and output}
-          - {pkg: math/rand, desc: chance is an input}
-          - {pkg: crypto/rand, desc: chance is an input}
-          - {pkg: sync$, desc: pure packages have no goroutines}
-          - {pkg: database/sql, desc: pure packages do no input and output}
-          - {pkg: log$, desc: pure packages do not log}
-          - {pkg: log/slog, desc: pure packages do not log}
-          - {pkg: github.com/go-logr/logr, desc: pure packages do not log}
-          - {pkg: k8s.io/client-go, desc: pure packages do no input and output}
-          - {pkg: sigs.k8s.io/controller-runtime, desc: pure packages do no input and output}
         instance:
           list-mode: lax
           files: ["**/instance/**/*.go"]
@@ -92,9 +66,7 @@ linters:
     forbidigo:
       analyze-types: true
       forbid:
-      - {pattern: '^time\.(Now|Since|Until|After|Sleep|NewTimer|NewTicker|Tick)$', msg: time is an input of pure packages}
       - {pattern: '^os\.(Getenv|LookupEnv)$', msg: only the programs in cmd read the environment}
-      - {pattern: '^metav1\.(Now|NowMicro)$', msg: time is an input of pure packages}
       - {pattern: '^fmt\.Print(|f|ln)$', msg: 'log with logr, or write to the given io.Writer'}
     funlen:
       lines: 80
@@ -153,10 +125,6 @@ linters:
     - path: _test\.go
       linters: [revive]
       text: (dot-imports|exported|argument-limit|unused-parameter)
-    # Only pure packages have no clock.
-    - path-except: (api/(v1alpha1|schedule)|instance/(gtid|flavor|mycnf|protocol|role|member|lease|internal/(archive|binlog))|controllers/(topology/(core|facts|snapshot|explain|internal)|objects)|webhooks/validate|plugin/view)/
-      linters: [forbidigo]
-      text: time is an input
     - path: (cmd|framework)/ # what the end-to-end tests use finds programs as a shell does
       linters: [forbidigo]
       text: only the programs

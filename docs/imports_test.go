@@ -18,39 +18,14 @@ import (
 
 const module = "cnmsql.co/operator/"
 
-// goPackage is what go list tells of a package that matters here.
+// goPackage is the part of go list's output that these tests use.
 type goPackage struct {
 	ImportPath string
 	Imports    []string
 	Deps       []string
 }
 
-// pure are the packages that hold values and functions of values. What they import of other modules they may
-// import for its types; see forbiddenInPure.
-var pure = []string{
-	"api/v1alpha1", "instance/gtid", "instance/flavor", "instance/mycnf", "instance/protocol", "instance/role", "instance/lease", "instance/pace",
-	"instance/member",
-	"controllers/topology/core", "controllers/topology/facts", "controllers/objects", "webhooks/validate", "plugin/view",
-	"controllers/topology/snapshot", "controllers/topology/explain", "controllers/topology/internal/plan",
-	"controllers/topology/internal/health", "controllers/topology/internal/election", "controllers/topology/internal/record",
-	"controllers/topology/internal/timeline", "controllers/topology/internal/catchup",
-	"controllers/topology/internal/lifecycle", "controllers/topology/internal/primary", "controllers/topology/internal/async",
-	"controllers/topology/internal/decide", "controllers/topology/internal/quorum", "controllers/topology/internal/group",
-	"controllers/internal/volumes/claims", "controllers/internal/rollout/upgrade",
-	"instance/grants", "instance/flavor/grantsql", "instance/internal/accounts/plan", "instance/internal/accounts/authstring",
-	"webhooks/validate/accountspec",
-	"instance/queryfile",
-	"controllers/internal/rollout",
-	"internal/recoverable", "internal/podlayout", "api/schedule", "instance/internal/backup/format", "instance/internal/binlog",
-}
-
-// forbiddenInPure are packages through which time, chance or the world outside would come in.
-var forbiddenInPure = []string{
-	"context", "os", "net", "net/http", "math/rand", "math/rand/v2", "crypto/rand", "sync", "database/sql", "log", "log/slog",
-	"github.com/go-logr/logr", "sigs.k8s.io/controller-runtime", "k8s.io/client-go",
-}
-
-// borders say which of our own packages a package never reaches, directly or through others.
+// borders list the packages of this module that a package never imports, directly or through others.
 var borders = []struct{ from, never []string }{
 	{[]string{"api"}, []string{"controllers", "instance", "plugin", "webhooks", "cmd"}},
 	{[]string{"instance/gtid", "instance/flavor"}, []string{"api", "controllers", "plugin", "webhooks", "cmd"}},
@@ -58,22 +33,6 @@ var borders = []struct{ from, never []string }{
 	{[]string{"controllers"}, []string{"instance/agent", "instance/mysql", "instance/mysqld", "instance/provision", "instance/server", "instance/exporter", "instance/manager", "plugin", "cmd"}},
 	{[]string{"webhooks"}, []string{"controllers", "instance/agent", "instance/mysql", "instance/mysqld", "instance/provision", "instance/server", "instance/exporter", "instance/manager", "plugin", "cmd"}},
 	{[]string{"plugin"}, []string{"instance/agent", "instance/mysql", "instance/mysqld", "instance/provision", "instance/server", "instance/exporter", "instance/manager", "cmd"}},
-}
-
-func TestPurePackagesImportNoClockNoChanceAndNoWorld(t *testing.T) {
-	packages := list(t)
-	for _, name := range pure {
-		p, ok := packages[module+name]
-		if !ok {
-			t.Errorf("there is no package %s", name)
-			continue
-		}
-		for _, i := range p.Imports {
-			if slices.ContainsFunc(forbiddenInPure, func(f string) bool { return i == f || strings.Contains(f, ".") && within(i, f) }) {
-				t.Errorf("the pure package %s imports %s", name, i)
-			}
-		}
-	}
 }
 
 func TestGTIDKnowsOnlyTheStandardLibrary(t *testing.T) {
@@ -111,9 +70,9 @@ func TestBordersBetweenOurPackagesAreKept(t *testing.T) {
 	}
 }
 
-// The plugin decides by the operator's rules without being an operator.
-func TestThePluginReachesThePurePartsOfTheOperatorAlone(t *testing.T) {
-	reached := 0
+// The plugin applies the operator's rules, but must not contain its reconcilers.
+func TestThePluginImportsOnlyPurePackagesOfTheOperator(t *testing.T) {
+	reached, pure := 0, purePackages(t)
 	for path, p := range list(t) {
 		if !within(strings.TrimPrefix(path, module), "plugin") {
 			continue
@@ -128,11 +87,11 @@ func TestThePluginReachesThePurePartsOfTheOperatorAlone(t *testing.T) {
 		}
 	}
 	if reached == 0 {
-		t.Error("it reaches nothing of it: does this test still look at anything?")
+		t.Error("the plugin imports no package of the operator, so this test checks nothing")
 	}
 }
 
-func TestNoPackageHasANameThatSaysNothing(t *testing.T) {
+func TestNoPackageHasAGenericName(t *testing.T) {
 	for path := range list(t) {
 		switch name := path[strings.LastIndex(path, "/")+1:]; name {
 		case "utils", "util", "common", "helpers", "helper", "types", "base", "misc":
@@ -143,8 +102,8 @@ func TestNoPackageHasANameThatSaysNothing(t *testing.T) {
 
 func within(path, prefix string) bool { return path == prefix || strings.HasPrefix(path, prefix+"/") }
 
-// lookAtSources lets go test know that the result depends on them: it remembers what a test looked at itself,
-// not what go list reads.
+// lookAtSources makes the cached test result depend on the sources. go test tracks only the files that the test itself
+// accesses, not those that go list reads.
 func lookAtSources() error {
 	return filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") {

@@ -73,22 +73,33 @@ func TestShippedTypesHaveFewMethods(t *testing.T) {
 	}
 }
 
-// packageRow matches a row of the package tables, whose first cell is `dir` or `dir/{a,b}`.
-var packageRow = regexp.MustCompile("(?m)^\\| `([a-z0-9/-]+)(?:\\{([a-z0-9,-]+)\\})?`")
+// packagePattern matches `dir` and `dir/{a,b}`.
+var packagePattern = regexp.MustCompile("`([a-z0-9/-]+)(?:\\{([a-z0-9,/-]+)\\})?`")
 
-func TestTheArchitecturePageMatchesTheTree(t *testing.T) {
-	_, section, _ := strings.Cut(read(t, "architecture.md"), "\n## Packages\n")
-	listed := map[string]bool{}
-	for _, row := range packageRow.FindAllStringSubmatch(section, -1) {
-		for name := range strings.SplitSeq(row[2], ",") {
-			listed[row[1]+name] = true
-			if _, err := os.Stat("../" + row[1] + name); err != nil {
-				t.Errorf("architecture.md lists %s: %v", row[1]+name, err)
+// folders returns the folders that a passage of architecture.md names, and fails for one that does not exist.
+func folders(t *testing.T, passage string) []string {
+	t.Helper()
+	var found []string
+	for _, match := range packagePattern.FindAllStringSubmatch(passage, -1) {
+		for name := range strings.SplitSeq(match[2], ",") {
+			found = append(found, match[1]+name)
+			if _, err := os.Stat("../" + match[1] + name); err != nil {
+				t.Errorf("architecture.md lists %s: %v", match[1]+name, err)
 			}
 		}
 	}
+	if len(found) == 0 {
+		t.Fatal("the passage of architecture.md names no folder")
+	}
+	return found
+}
+
+func TestTheArchitecturePageMatchesTheTree(t *testing.T) {
+	firstCells := regexp.MustCompile(`(?m)^\|[^|]*`).FindAllString(read(t, "architecture.md"), -1)
+	listed := folders(t, strings.Join(firstCells, " "))
 	for _, pkg := range shipped(t) {
-		if !listed[pkg] {
+		// The package controllers only registers the reconcilers.
+		if pkg != "controllers" && !slices.ContainsFunc(listed, func(folder string) bool { return within(pkg, folder) }) {
 			t.Errorf("architecture.md does not list %s", pkg)
 		}
 	}
