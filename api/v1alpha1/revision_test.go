@@ -123,7 +123,7 @@ func TestGroupSettingsAreRolledOutAndKeepTheGroupsName(t *testing.T) {
 	}
 }
 
-// UP-02: if this fails, an operator upgrade would restart every server. Keep the hash, or raise revisionVersion.
+// If this fails, an operator upgrade would restart every server. Keep the hash, or raise revisionVersion.
 func TestRevisionsAreTheSameInEveryRelease(t *testing.T) {
 	full := revisionCluster()
 	for _, change := range revisionInputs {

@@ -57,7 +57,6 @@ func TestGeneratedSecretsCarryTheirAddress(t *testing.T) {
 	}
 }
 
-// SE-04
 func FuzzTheURIKeepsItsParts(f *testing.F) {
 	for _, text := range []string{"a#b", "a'b", `a"b`, `a\b`, "a;b", "a b", "a+b", "%p@/:?", "é", "$&,="} {
 		f.Add(text, text, text)
@@ -75,7 +74,6 @@ func FuzzTheURIKeepsItsParts(f *testing.F) {
 	})
 }
 
-// SE-02, SE-04
 func TestOnlyUsablePasswordsAreOfferedForRotation(t *testing.T) {
 	b := newBench(t, aCluster(),
 		stored("c1-root", map[string]string{"password": `a#b'c"d\e;f %p@/:?é`}),

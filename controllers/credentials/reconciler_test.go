@@ -91,7 +91,6 @@ func TestSecretsAreCreatedOnce(t *testing.T) {
 	}
 }
 
-// SE-01
 func TestOnlyMissingKeysAreFilled(t *testing.T) {
 	b := newBench(t, aCluster(),
 		stored("c1-replication", map[string]string{"username": "x", "note": "keep"}),
@@ -109,7 +108,6 @@ func TestOnlyMissingKeysAreFilled(t *testing.T) {
 	}
 }
 
-// SE-02
 func TestEstablishedClusterNeverGetsANewPassword(t *testing.T) {
 	c := aCluster()
 	c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration = "c1-1", 1

@@ -17,7 +17,6 @@ func recovering(r api.RecoveryConfiguration) *api.Cluster {
 	return c
 }
 
-// PV-09
 func TestARecoveredClusterHasNoGeneratedApplicationSecret(t *testing.T) {
 	var created []string
 	for _, s := range decide(recovering(api.RecoveryConfiguration{Source: "old"}), make([]found, 3)).steps {

@@ -157,7 +157,7 @@ func (b *bench) followStatus(ctx context.Context, o *observer) error {
 func clusterAspects(s *api.ClusterStatus) []aspect {
 	transition := ""
 	if t := s.PrimaryTransition; t != nil {
-		transition = fmt.Sprintf("%s %s to %s, generation %d", t.Kind, t.From, cmp.Or(t.To, "nobody yet"), t.Generation)
+		transition = fmt.Sprintf("%s %s to %s, generation %d", t.Kind, t.From, cmp.Or(t.To, "no target yet"), t.Generation)
 	}
 	view := ""
 	if g := s.GroupReplication; g != nil {

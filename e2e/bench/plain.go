@@ -114,7 +114,7 @@ func (p *plain) execInPod(ctx context.Context, name, statements string) error {
 
 // restore recreates a deleted Pod on its volume.
 func (p *plain) restore(ctx context.Context, name string) error {
-	err := framework.Await(ctx, "Pod "+name+" to be gone and made anew", readyWithin, func(ctx context.Context) (bool, string, error) {
+	err := framework.Await(ctx, "Pod "+name+" to be recreated", readyWithin, func(ctx context.Context) (bool, string, error) {
 		err := p.b.e.Client.Create(ctx, plainPod(p.kind, slices.Index(p.names, name)+1))
 		if apierrors.IsAlreadyExists(err) {
 			return false, "it is still there", nil

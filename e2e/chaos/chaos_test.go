@@ -19,7 +19,7 @@ func theScene() *scene {
 func TestEveryPlannedKindIsImplemented(t *testing.T) {
 	for _, kind := range plan.All() {
 		f := theScene().make(plan.Fault{Kind: kind, Target: plan.Primary})
-		if _, nobody := f.(unknown); f == nil || nobody {
+		if _, missing := f.(unknown); f == nil || missing {
 			t.Errorf("%s is %T", kind, f)
 		}
 	}

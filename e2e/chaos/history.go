@@ -169,7 +169,7 @@ func (h *history) cluster(_ watch.EventType, object client.Object) {
 	h.add(judge.Change{CurrentPrimary: s.CurrentPrimary, Generation: s.CurrentPrimaryGeneration}, c)
 	text := fmt.Sprintf("%s, primary %s in generation %d, target %s", framework.Describe(c), s.CurrentPrimary, s.CurrentPrimaryGeneration, s.TargetPrimary)
 	if t := s.PrimaryTransition; t != nil {
-		text += fmt.Sprintf(", %s %s to %s for generation %d", t.Kind, t.From, cmp.Or(t.To, "nobody yet"), t.Generation)
+		text += fmt.Sprintf(", %s %s to %s for generation %d", t.Kind, t.From, cmp.Or(t.To, "no target yet"), t.Generation)
 	}
 	if g := s.GroupReplication; g != nil {
 		text += fmt.Sprintf(", view %s, quorum %t", g.ViewID, g.HasQuorum)
@@ -188,7 +188,7 @@ func (h *history) lease(_ watch.EventType, object client.Object) {
 	if !ok {
 		return
 	}
-	holder := "nobody"
+	holder := "no instance"
 	if l.Spec.HolderIdentity != nil && *l.Spec.HolderIdentity != "" {
 		holder = *l.Spec.HolderIdentity
 	}

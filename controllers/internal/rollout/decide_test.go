@@ -13,8 +13,8 @@ import (
 
 const wholeRollout = "restart c1-2, restart c1-3, switchover c1-2, restart c1-1"
 
-// UP-01: a static parameter, one switchover to an updated replica. UP-05: a patch release is no change of series.
-// UP-09: a single instance restarts in place.
+// A static parameter, one switchover to an updated replica. A patch release is no change of series.
+// A single instance restarts in place.
 func TestAChangeReachesEveryInstance(t *testing.T) {
 	type changes = []func(*api.ClusterSpec)
 	for name, tc := range map[string]struct {
@@ -87,7 +87,7 @@ func TestAnEvictedInstanceIsRebuiltFromItsOwnRevision(t *testing.T) {
 	w.settle().isComplete()
 }
 
-// UP-02: Pods of another operator version are accepted as they are, and the next change rolls.
+// Pods of another operator version are accepted as they are, and the next change rolls.
 func TestPodsWithoutAKnownRevisionAreAnnotatedNotRestarted(t *testing.T) {
 	for _, revision := range []string{"", "v0-1-2", "garbage"} {
 		w := newWorld(t, 3, strategy(""))
@@ -226,7 +226,7 @@ func TestAReplicaThatIsPromotedBeforeItsRestartComesLast(t *testing.T) {
 	w.settle().did("restart c1-1, restart c1-3, switchover c1-1, restart c1-2")
 }
 
-// UP-09: without an eligible target the rollout waits, names the remedy, and follows it.
+// Without an eligible target the rollout waits, names the remedy, and follows it.
 func TestWithoutATargetThePrimaryWaits(t *testing.T) {
 	w := newWorld(t, 2)
 	w.Cluster.Status.DivergedInstances = []string{"c1-2"}

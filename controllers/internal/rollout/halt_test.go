@@ -75,7 +75,7 @@ func TestARejectionThatArrivesAfterTheCheckHalts(t *testing.T) {
 	w.is(api.RolloutHalted, api.ReasonConfigurationRefused, "unknown variable")
 }
 
-// UP-06: the first failing Pod stops the rollout with a reason.
+// The first failing Pod stops the rollout with a reason.
 func TestTheFirstFailureHaltsAndIsUndone(t *testing.T) {
 	for name, tc := range map[string]struct {
 		fail         func(*world, *Instance)

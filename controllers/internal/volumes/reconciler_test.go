@@ -125,7 +125,7 @@ func TestAFullVolumeGrowsOnceAndTheSpecStays(t *testing.T) {
 	}
 }
 
-// PV-10: a storage class without expansion leads to a condition, not to a loop.
+// A storage class without expansion leads to a condition, not to a loop.
 func TestARefusedExpansionIsRetriedAfterGrowingPauses(t *testing.T) {
 	b := newBench(t, converged())
 	b.Fail("c1-2", apierrors.NewForbidden(corev1.Resource("persistentvolumeclaims"), "c1-2", errors.New("the class does not support resize")))

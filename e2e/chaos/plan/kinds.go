@@ -55,7 +55,7 @@ var (
 	mostlyOfThem = []int{3, 1, 1} // the primary is hit more often
 	replicas     = []Target{First, Second}
 	anyReplica   = []int{1, 1}
-	nobody       = []Target{Everybody}
+	noInstance   = []Target{Everybody}
 )
 
 func lasting(area string, shortest, longest time.Duration) about {
@@ -63,7 +63,7 @@ func lasting(area string, shortest, longest time.Duration) about {
 }
 
 func control(area string, shortest, longest time.Duration, idle bool) about {
-	return about{targets: nobody, weights: []int{1}, shortest: shortest * time.Second, longest: longest * time.Second, area: area, idle: idle}
+	return about{targets: noInstance, weights: []int{1}, shortest: shortest * time.Second, longest: longest * time.Second, area: area, idle: idle}
 }
 
 // Kinds are all of them.

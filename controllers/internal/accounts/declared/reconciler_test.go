@@ -137,7 +137,6 @@ func TestAnExistingAccountIsAConflictUntilItIsAdopted(t *testing.T) {
 	w.hasPassword("ann", "first-secret")
 }
 
-// SE-07.
 func TestDeletingADuplicateDropsNothing(t *testing.T) {
 	w := newWorld(t)
 	older := w.database("z", "shop", api.DropPolicyDelete, "ann")
@@ -170,7 +169,6 @@ func TestDeletingADuplicateDropsNothing(t *testing.T) {
 	}
 }
 
-// SE-07.
 func TestFinalizersAreReleasedWithoutADropWhenTheClusterGoes(t *testing.T) {
 	for name, finalizers := range map[string][]string{"absent": nil, "being deleted": {api.FinalizerObjectStore}} {
 		t.Run(name, func(t *testing.T) {

@@ -96,7 +96,7 @@ func TestDecideAnAccount(t *testing.T) {
 		{"nothing changes", root, stable, func(*facts) {}, "old"},
 		{"the first value is only recorded", root, stable, func(f *facts) { f.record, f.secret(root).Password = record{}, "stale" }, "stale"},
 		{"an unusable first value is not recorded", root, stable, func(f *facts) { f.record, f.secret(root).Usable = record{}, false }, ""},
-		{"SE-02: an unusable value changes nothing", root, stable, func(f *facts) { *f.secret(root) = credentials.Login{Account: root} }, "old"},
+		{"an unusable value changes nothing", root, stable, func(f *facts) { *f.secret(root) = credentials.Login{Account: root} }, "old"},
 		{"an unusable value does not stop a change", root, add, func(f *facts) { *f.secret(root) = credentials.Login{Account: root} }, "new old use"},
 		{"a changed value starts a change", app, stable, func(f *facts) { f.secret(app).Password = "new" }, "new old add"},
 		{"another user name is a new baseline", app, stable, func(f *facts) { f.secret(app).User, f.secret(app).Password = "other", "new" }, "new"},
@@ -300,7 +300,7 @@ func TestARequestNamesOnlyTheOperatorsAccounts(t *testing.T) {
 	if got := [][]string{hosts(root), hosts(app), hosts(control)}; !reflect.DeepEqual(got, [][]string{{"localhost"}, {"%"}, {"localhost"}}) {
 		t.Errorf("hosts %q", got)
 	}
-	// PV-09: recovery sets the owner's password on all its hosts.
+	// Recovery sets the owner's password on all its hosts.
 	f.record.Superuser = true
 	f.cluster.Spec.Bootstrap = &api.BootstrapConfiguration{Recovery: &api.RecoveryConfiguration{Secret: &corev1.LocalObjectReference{Name: "mine"}}}
 	if got := [][]string{hosts(root), hosts(app)}; !reflect.DeepEqual(got, [][]string{{"localhost", "%"}, nil}) {

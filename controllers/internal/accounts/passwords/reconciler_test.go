@@ -185,7 +185,6 @@ func TestAnotherRootSecretChangesThePassword(t *testing.T) {
 	g.Expect(b.Taken()).NotTo(ContainElement(ContainSubstring("mine")))
 }
 
-// PV-09
 func TestARecoveredClusterHasNoApplicationPasswordToFollow(t *testing.T) {
 	c := aCluster()
 	c.Spec.Bootstrap = &api.BootstrapConfiguration{Recovery: &api.RecoveryConfiguration{Source: "old"}}

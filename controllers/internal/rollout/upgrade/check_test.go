@@ -38,7 +38,7 @@ func ready(from, to string) Input {
 	}
 }
 
-// UP-05: what a distributor appends and a patch are no change of series, and a step within 9.x skips nothing.
+// What a distributor appends and a patch are no change of series, and a step within 9.x skips nothing.
 func TestVersionsAreJudged(t *testing.T) {
 	for _, tc := range []struct {
 		from, to string
