@@ -10,7 +10,7 @@ works:
     storage: {size: 10Gi}
 changes:
 - {name: no spec at all, change: {spec: null}, says: [spec]}
-- {name: a kind of server that there is not, change: {spec: {flavor: oracle}}, says: [spec.flavor, mysql]}
+- {name: an unknown flavor, change: {spec: {flavor: oracle}}, says: [spec.flavor, mysql]}
 - {name: another spelling of a flavor, change: {spec: {flavor: MySQL}}, says: [spec.flavor]}
 - {name: an unknown field, change: {spec: {replicas: 3}}, says: [replicas]}
 - {name: an unknown field deep inside, change: {spec: {mysql: {semiSync: {enable: true}}}}, says: [enable]}
