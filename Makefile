@@ -19,7 +19,7 @@ COMPONENTS ?=
 REGISTRY   :=
 REPOSITORY :=
 # make release and make krew. The image is built for the Linux platforms.
-PLATFORMS  ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64
+PLATFORMS  ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 # make sim and make chaos.
 SEED      ?= 1
 SCHEDULES ?= 1000000
