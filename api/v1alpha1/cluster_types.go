@@ -334,7 +334,7 @@ type ClusterSpec struct {
 	// +optional
 	Managed *ManagedConfiguration `json:"managed,omitempty"`
 
-	// FailoverPolicy restricts automatic changes of primary. Default: no restrictions.
+	// FailoverPolicy controls automatic changes of primary, and the repair of instances afterwards.
 	// +optional
 	FailoverPolicy *FailoverPolicy `json:"failoverPolicy,omitempty"`
 
@@ -358,52 +358,6 @@ type NodeMaintenanceWindow struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self",message="reusePVC: false is not supported: remove it, and use kubectl cnmsql reinit to discard an instance's volume"
 	ReusePVC *bool `json:"reusePVC,omitempty"`
-}
-
-// FailoverPolicy restricts automatic changes of primary.
-type FailoverPolicy struct {
-	// MaxTransactionsBehind is how many of the failed primary's last known transactions a replica may lack and still be
-	// promoted. If all replicas lack more, the failover is blocked. The primary's last known state can be 30 s old, or
-	// older if the operator was down, so the actual loss may be larger. Default: no limit.
-	// +kubebuilder:validation:Minimum=0
-	// +optional
-	MaxTransactionsBehind *int64 `json:"maxTransactionsBehind,omitempty"`
-
-	// MaxReplicationLag is the largest heartbeat lag at which a replica that lacks transactions may still be promoted,
-	// such as 30s. It does not apply to a replica that lacks none. If every replica's lag is larger or unknown, the
-	// failover is blocked. Requires the heartbeat. Default: no limit.
-	// +kubebuilder:validation:Type=string
-	// +kubebuilder:validation:Pattern=`^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$`
-	// +kubebuilder:validation:MaxLength=16
-	// +optional
-	MaxReplicationLag *metav1.Duration `json:"maxReplicationLag,omitempty"`
-
-	// PreferredPrimary lists the instances that should be the primary, most preferred first. It breaks ties between
-	// failover candidates with the same transactions. When an instance that ranks above the primary is eligible, the
-	// operator switches over to it. Names of instances that do not exist are ignored.
-	// +kubebuilder:validation:MaxItems=100
-	// +listType=set
-	// +optional
-	PreferredPrimary []string `json:"preferredPrimary,omitempty"`
-
-	// MinTimeBetweenFailovers is the failover cooldown, such as 10m. Until this long after the last failover has
-	// settled, the operator neither fails over nor switches back to a preferred instance; it waits for a failed primary
-	// to recover. The cooldown does not apply to changes that you request, or to a primary that is terminating or
-	// fenced. Default: no cooldown.
-	// +kubebuilder:validation:Type=string
-	// +kubebuilder:validation:Pattern=`^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$`
-	// +kubebuilder:validation:MaxLength=16
-	// +optional
-	MinTimeBetweenFailovers *metav1.Duration `json:"minTimeBetweenFailovers,omitempty"`
-
-	// PrimaryStabilityWindow is how long a promoted primary must be continuously healthy before the failover counts as
-	// settled, such as 2m. If the primary never becomes healthy, the failover settles at its promotion. It has no
-	// effect without minTimeBetweenFailovers. Default: a failover settles at the promotion.
-	// +kubebuilder:validation:Type=string
-	// +kubebuilder:validation:Pattern=`^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$`
-	// +kubebuilder:validation:MaxLength=16
-	// +optional
-	PrimaryStabilityWindow *metav1.Duration `json:"primaryStabilityWindow,omitempty"`
 }
 
 // Flavor is a kind of server.

@@ -94,6 +94,7 @@ func (c *Cluster) DefaultStored(before *Cluster) {
 	defaultTuning(c, before)
 	defaultPersisted(c, before)
 	defaultRelayLogFlush(c, before)
+	defaultRewind(c, before)
 }
 
 // defaultTuning is not part of Default: a Cluster that was stored without tuning keeps its my.cnf.
@@ -263,4 +264,21 @@ func defaultRelayLogFlush(c, before *Cluster) {
 		m.SemiSync = &SemiSyncConfiguration{}
 	}
 	orDefault(&m.SemiSync.RelayLogFlush, flush)
+}
+
+// defaultRewind stores the value even while semi-sync is disabled, as defaultRelayLogFlush does.
+func defaultRewind(c, before *Cluster) {
+	var rewind *bool
+	switch {
+	case before == nil && c.UsesLease():
+		rewind = new(true)
+	case before != nil && before.Spec.FailoverPolicy != nil && before.Spec.FailoverPolicy.Rewind != nil:
+		rewind = new(*before.Spec.FailoverPolicy.Rewind)
+	default:
+		return
+	}
+	if c.Spec.FailoverPolicy == nil {
+		c.Spec.FailoverPolicy = &FailoverPolicy{}
+	}
+	orDefault(&c.Spec.FailoverPolicy.Rewind, rewind)
 }

@@ -105,6 +105,10 @@ type Report struct {
 	BufferPoolLoad *BufferPoolLoad `json:"bufferPoolLoad,omitempty"`
 	// Membership is present with Group Replication.
 	Membership *Membership `json:"membership,omitempty"`
+	// PrimaryContact is present on a replica that probes the primary.
+	PrimaryContact *PrimaryContact `json:"primaryContact,omitempty"`
+	// Rewind is present if this volume's binary log has been rewound.
+	Rewind *Rewind `json:"rewind,omitempty"`
 }
 
 // Certificates holds the fingerprints (pki.Fingerprint) of the certificates in use. A certificate is in use once the
