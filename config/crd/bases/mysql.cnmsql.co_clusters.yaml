@@ -2426,9 +2426,58 @@ spec:
                 minimum: 0
                 type: integer
               failoverPolicy:
-                description: 'FailoverPolicy restricts automatic changes of primary.
-                  Default: no restrictions.'
+                description: FailoverPolicy controls automatic changes of primary,
+                  and the repair of instances afterwards.
                 properties:
+                  autoReinit:
+                    description: |-
+                      AutoReinit lists the faults that the operator repairs by re-cloning the replica, which discards its data. Default:
+                      none.
+                    items:
+                      description: AutoReinitRule allows automatic re-clones for one
+                        cause.
+                      properties:
+                        after:
+                          description: 'After is how long the fault must last before
+                            the re-clone starts, such as 30m. Default: 5m.'
+                          maxLength: 16
+                          pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
+                          type: string
+                        cause:
+                          description: |-
+                            Cause is the fault. diverged: the replica has errant transactions. binlogsPurged: it needs binary logs that the
+                            primary has purged. damaged: its server crashes at every start on damaged files. nodeDeleted: its local volume was
+                            on a node that has been deleted.
+                          enum:
+                          - diverged
+                          - binlogsPurged
+                          - damaged
+                          - nodeDeleted
+                          type: string
+                      required:
+                      - cause
+                      type: object
+                    maxItems: 4
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - cause
+                    x-kubernetes-list-type: map
+                  failureTimeout:
+                    description: |-
+                      FailureTimeout is how long neither the operator nor any replica must have reached the primary before it counts as
+                      failed, from 1s to 15s. It requires fencing: acknowledgements. Default: 2s.
+                    maxLength: 16
+                    pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
+                    type: string
+                  fencing:
+                    description: |-
+                      Fencing is how a failover makes sure that an unreachable primary commits nothing more. lease waits 15 s for its
+                      lease to expire. acknowledgements makes the replicas stop acknowledging its commits, and promotes one at once; until
+                      the old primary fences itself, it can serve stale reads. acknowledgements requires semi-sync. Default: lease.
+                    enum:
+                    - lease
+                    - acknowledgements
+                    type: string
                   maxReplicationLag:
                     description: |-
                       MaxReplicationLag is the largest heartbeat lag at which a replica that lacks transactions may still be promoted,
@@ -2472,6 +2521,11 @@ spec:
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
+                  rewind:
+                    description: |-
+                      Rewind lets a former semi-sync primary roll back the commits that no replica acknowledged and no client saw
+                      succeed, so that it rejoins without a re-clone. New Clusters store true. If unset, only MariaDB rewinds.
+                    type: boolean
                 type: object
               flavor:
                 description: 'Flavor is the kind of server. Immutable. Default: mysql
