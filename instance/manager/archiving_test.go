@@ -133,7 +133,8 @@ func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
 		t.Errorf("the next start would purge:\n%s", cnf())
 	}
 	c.putBase(r, m, m.commit("CREATE DATABASE d", "CREATE TABLE d.t (v LONGBLOB)"))
-	executed := m.commit("INSERT INTO d.t VALUES (REPEAT('larger than a chunk', 300000))")
+	// A literal fills the log file in either format: a pooled session may date from before the change to ROW.
+	executed := m.commit("INSERT INTO d.t VALUES ('" + strings.Repeat("larger than a chunk", 300000) + "')")
 	m.await("archived", time.Minute, covering(executed))
 	m.await("recoverable", time.Minute, func(r protocol.Report) bool { return covering(executed)(r) && r.Archive.State.Recoverable })
 
