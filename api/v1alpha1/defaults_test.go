@@ -177,3 +177,36 @@ func TestRelayLogFlushIsStoredInNewClustersOnly(t *testing.T) {
 		}
 	}
 }
+
+func TestRewindIsStoredInNewClustersOnly(t *testing.T) {
+	with := func(flavor api.Flavor, rewind *bool) *api.Cluster {
+		c := minimal()
+		c.Spec.Flavor = flavor
+		if rewind != nil {
+			c.Spec.FailoverPolicy = &api.FailoverPolicy{Rewind: rewind}
+		}
+		return c
+	}
+	mysql, mariadb, group := api.FlavorMySQL, api.FlavorMariaDB, minimal()
+	group.Spec.Replication.Mode = api.ReplicationGroup
+	for name, tc := range map[string]struct {
+		before, after *api.Cluster
+		want          bool
+	}{
+		"new":                      {nil, with(mysql, nil), true},
+		"new, turned off":          {nil, with(mysql, new(false)), false},
+		"new group":                {nil, group, false},
+		"old, replaced":            {with(mysql, nil), with(mysql, nil), false},
+		"old, opts in":             {with(mysql, nil), with(mysql, new(true)), true},
+		"old MariaDB":              {with(mariadb, nil), with(mariadb, nil), true},
+		"old MariaDB, turned off":  {with(mariadb, nil), with(mariadb, new(false)), false},
+		"replaced without a value": {with(mysql, new(true)), with(mysql, nil), true},
+		"replaced, stays off":      {with(mariadb, new(false)), with(mariadb, nil), false},
+	} {
+		tc.after.DefaultStored(tc.before)
+		tc.after.Default()
+		if got := tc.after.RewindEnabled(); got != tc.want {
+			t.Errorf("%s: got %t, want %t", name, got, tc.want)
+		}
+	}
+}

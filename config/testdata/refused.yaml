@@ -208,6 +208,15 @@ changes:
 - {name: a cooldown in days, change: {spec: {failoverPolicy: {minTimeBetweenFailovers: 1d}}}, says: [spec.failoverPolicy.minTimeBetweenFailovers]}
 - {name: a loss of less than nothing, change: {spec: {failoverPolicy: {maxTransactionsBehind: -1}}}, says: [spec.failoverPolicy.maxTransactionsBehind]}
 - {name: another Cluster's instance preferred, change: {spec: {failoverPolicy: {preferredPrimary: [cart-1]}}}, says: ["spec.failoverPolicy.preferredPrimary[0]", shop-1]}
+- {name: an unknown fencing method, change: {spec: {failoverPolicy: {fencing: acks}}}, says: [spec.failoverPolicy.fencing, acknowledgements]}
+- {name: fencing by acknowledgements without semi-sync, change: {spec: {failoverPolicy: {fencing: acknowledgements}}}, says: [spec.failoverPolicy.fencing, set mysql.semiSync.enabled to true]}
+- {name: fencing by acknowledgements with a short timeout, change: {spec: {minSyncReplicas: 1, mysql: {semiSync: {enabled: true, timeoutMillis: 10000}}, failoverPolicy: {fencing: acknowledgements}}}, says: [spec.mysql.semiSync.timeoutMillis, use at least 60000]}
+- {name: fencing by acknowledgements in a group, change: {spec: {replication: {mode: groupReplication}, failoverPolicy: {fencing: acknowledgements}}}, says: [spec.failoverPolicy.fencing, remove this field]}
+- {name: a failure timeout below a second, change: {spec: {failoverPolicy: {failureTimeout: 500ms}}}, says: [spec.failoverPolicy.failureTimeout, from 1s to 15s]}
+- {name: a failure timeout above the lease, change: {spec: {failoverPolicy: {failureTimeout: 1m}}}, says: [spec.failoverPolicy.failureTimeout, set failoverDelay]}
+- {name: an unknown cause of a re-clone, change: {spec: {failoverPolicy: {autoReinit: [{cause: lagging}]}}}, says: ["spec.failoverPolicy.autoReinit[0].cause", binlogsPurged]}
+- {name: a cause of a re-clone twice, change: {spec: {failoverPolicy: {autoReinit: [{cause: diverged}, {cause: diverged, after: 1h}]}}}, says: ["spec.failoverPolicy.autoReinit[1]"]}
+- {name: a re-clone delay in days, change: {spec: {failoverPolicy: {autoReinit: [{cause: diverged, after: 1d}]}}}, says: ["spec.failoverPolicy.autoReinit[0].after"]}
 - {name: one instance preferred twice, change: {spec: {failoverPolicy: {preferredPrimary: [shop-1, shop-1]}}}, says: ["spec.failoverPolicy.preferredPrimary[1]"]}
 - {name: a bound on the lag below three heartbeats, change: {spec: {replication: {maxReadyLag: 1s}}}, says: [maxReadyLag must be at least three intervals of the heartbeat]}
 - {name: a bound on the lag without the heartbeat, change: {spec: {replication: {maxReadyLag: 1m, heartbeat: {enabled: false}}}}, says: [maxReadyLag needs the heartbeat]}

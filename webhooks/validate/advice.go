@@ -24,6 +24,7 @@ var advice = []func(*api.Cluster) string{
 	evenGroup,
 	asyncOnlyFields,
 	groupCooldown,
+	ignoredFailureTimeout,
 	untestedSeries,
 	ignoredImageVariables,
 	sharedNode,

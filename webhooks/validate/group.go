@@ -108,6 +108,8 @@ func asyncOnlyFields(c *api.Cluster) string {
 		{"spec.failoverDelay", s.FailoverDelay > 0},
 		{"spec.failoverPolicy.maxTransactionsBehind", s.FailoverPolicy.MaxTransactionsBehind != nil},
 		{"spec.failoverPolicy.maxReplicationLag", s.FailoverPolicy.MaxReplicationLag != nil},
+		{"spec.failoverPolicy.failureTimeout", s.FailoverPolicy.FailureTimeout != nil},
+		{"spec.failoverPolicy.rewind", s.FailoverPolicy.Rewind != nil},
 		{"spec.replication.maxReadyLag", s.Replication.MaxReadyLag != nil},
 		{"spec.replication.heartbeat", !c.HeartbeatEnabled() || c.HeartbeatInterval() != api.DefaultHeartbeatInterval},
 		{"spec.mysql.semiSync", s.MySQL.SemiSync.DataDurability != api.DurabilityPreferred ||
