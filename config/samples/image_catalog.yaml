@@ -22,6 +22,8 @@ spec:
     kind: ImageCatalog
     name: mysql
     series: "8.4"
+  failoverPolicy:
+    fencing: acknowledgements
   minSyncReplicas: 1
   mysql:
     semiSync:

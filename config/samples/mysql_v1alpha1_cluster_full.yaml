@@ -56,6 +56,12 @@ spec:
     preferredPrimary: [full-1, full-2]
     minTimeBetweenFailovers: 10m
     primaryStabilityWindow: 2m
+    fencing: acknowledgements
+    failureTimeout: 3s
+    rewind: true
+    autoReinit:
+    - {cause: diverged, after: 30m}
+    - {cause: binlogsPurged}
   storage:
     size: 2Gi
     maxSize: 20Gi

@@ -8,6 +8,8 @@ spec:
   flavor: mariadb
   instances: 3
   imageName: mariadb:11.8
+  failoverPolicy:
+    fencing: acknowledgements
   minSyncReplicas: 1
   mysql:
     semiSync:

@@ -6,6 +6,8 @@ metadata:
 spec:
   instances: 3
   imageName: mysql:9.7
+  failoverPolicy:
+    fencing: acknowledgements
   minSyncReplicas: 1
   mysql:
     semiSync:

@@ -10,6 +10,8 @@ spec:
   primaryUpdateStrategy: supervised
   primaryUpdateMethod: switchover
   minReadySeconds: 60
+  failoverPolicy:
+    fencing: acknowledgements
   minSyncReplicas: 1
   mysql:
     semiSync:

@@ -126,6 +126,7 @@ func (s scaffold) replication(c *api.Cluster) error {
 	if s.sync > 0 {
 		c.Spec.MinSyncReplicas = s.sync
 		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+		c.Spec.FailoverPolicy = &api.FailoverPolicy{Fencing: api.FencingAcknowledgements}
 		if s.required {
 			c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
 		}

@@ -17,6 +17,8 @@ kind: Cluster
 metadata:
   name: shop
 spec:
+  failoverPolicy:
+    fencing: acknowledgements
   imageName: mysql:9.7
   instances: 3
   minSyncReplicas: 1
