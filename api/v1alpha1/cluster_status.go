@@ -76,6 +76,15 @@ type ClusterStatus struct {
 	// +listType=atomic
 	// +optional
 	MariaDBTimeline []TimelineEntry `json:"mariadbTimeline,omitempty"`
+	// Promotions lists the last 16 promotions of a MySQL Cluster with failoverPolicy.rewind, oldest first. A former
+	// primary is rewound only if all promotions since its own were lossless.
+	// +listType=atomic
+	// +optional
+	Promotions []Promotion `json:"promotions,omitempty"`
+	// Rewinds lists the last rewind of each instance that has had one.
+	// +listType=atomic
+	// +optional
+	Rewinds []RewindStatus `json:"rewinds,omitempty"`
 
 	// TargetPrimary is the instance that should be the primary. Set it to request a switchover (kubectl cnmsql promote,
 	// or kubectl patch --subresource=status). The operator sets the timestamp.

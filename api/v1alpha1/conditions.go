@@ -221,6 +221,8 @@ const (
 	EventPrimaryUnreachable = "PrimaryUnreachable"
 	// EventDiverged: errant transactions were found on an instance.
 	EventDiverged = "Diverged"
+	// EventRewound: a former primary rolled back commits that were never acknowledged, and saved them in a file.
+	EventRewound = "Rewound"
 	// EventMariaDBTimelineTruncated: status.mariadbTimeline reached 256 entries and dropped one that was still needed.
 	EventMariaDBTimelineTruncated = "MariaDBTimelineTruncated"
 	// EventReplicationBroken: a replica stopped replicating.

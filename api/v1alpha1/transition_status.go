@@ -70,7 +70,7 @@ type PrimaryTransition struct {
 	// +optional
 	Reason string `json:"reason,omitempty"`
 	// Lossless is true if the new primary is certain to have every commit that the old one confirmed to a client. It is
-	// set only for MariaDB, and is copied to mariadbTimeline.
+	// copied to promotions or, on MariaDB, to mariadbTimeline.
 	// +optional
 	Lossless bool `json:"lossless,omitempty"`
 	// ElectedGTIDSet is what the target of a failover held when it was chosen. The target refuses the promotion if it

@@ -11,5 +11,5 @@
 //   - A relay log with unapplied transactions is never discarded while its source is gone or the primary is changing.
 //   - An instance with transactions that the primary lacks is neither promoted nor attached.
 //
-// The package imports gtid, protocol and pace. It uses no clock, client or SQL.
+// The package imports the API types, gtid, protocol and pace. It uses no clock, client or SQL.
 package role

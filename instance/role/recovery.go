@@ -3,6 +3,9 @@ package role
 import (
 	"slices"
 	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
 )
 
 // SuccessorWait is how long a crashed primary delays its start to learn whether it was replaced without loss.
@@ -17,7 +20,8 @@ const (
 	KeepTail Recovery = "keep"
 	// AwaitSuccessor starts nothing yet: decide again.
 	AwaitSuccessor Recovery = "wait"
-	// TruncateTail removes the tail, which may include commits that clients saw succeed.
+	// TruncateTail removes the tail. MariaDB removes all of it, which may include commits that clients saw succeed. On
+	// MySQL the manager removes the transactions that are not in Crash.Keep.
 	TruncateTail Recovery = "truncate"
 )
 
@@ -29,7 +33,7 @@ type Tenure struct {
 	Lossless bool
 }
 
-// Crash is the input of DecideRecovery.
+// Crash is the input of DecideRecovery. The manager sets the first group of fields, and WithCluster the second.
 type Crash struct {
 	Instance string
 	// Unclean reports whether the server did not close its binary log.
@@ -38,8 +42,16 @@ type Crash struct {
 	Replica bool
 	// Refused reports whether the last start was to truncate and the server never answered.
 	Refused bool
-	// Waited is how long this start has been delayed.
+	// Waited is how long this start has been delayed. With Cuts, it counts only the time for which Live has been true.
 	Waited time.Duration
+	// Cuts is true on MySQL, where the manager cuts the binary log itself. Acks and Live apply only then, and Replica
+	// need not be set: a server that has replicated since it was the primary has no record.
+	Cuts bool
+	// Acks is the record on the volume. It is zero if the file is missing or unreadable.
+	Acks AckRecord
+	// Live reports whether the Cluster was just read from the API server, not from a cache. A cache that a partition has
+	// frozen still names this instance as the primary.
+	Live bool
 
 	// The rest is from the Cluster, and zero if that is unknown. Target is that of the pending transition.
 	CurrentPrimary, Target string
@@ -49,17 +61,55 @@ type Crash struct {
 	SemiSync bool
 	// Alone and FailoverDelayed report whether the Cluster has one instance, and whether failoverDelay is set.
 	Alone, FailoverDelayed bool
+	// RewindOff reports whether failoverPolicy.rewind forbids truncating.
+	RewindOff bool
+	// Failover is how far the operator has come with replacing the current primary.
+	Failover Progress
+	// Keep is what a current MySQL primary had executed at its promotion, or nil if that is unknown. It has no heartbeat
+	// GTIDs. It is not nil if the decision is TruncateTail and Cuts is true.
+	Keep *gtid.Set
 }
 
-// DecideRecovery decides how a server starts whose flavor can truncate its binary log. It truncates only if the status
-// proves that the current primary has every commit that this instance confirmed.
+// WithCluster returns the Crash with the fields that come from the Cluster, which may be nil.
+func (c Crash) WithCluster(cluster *api.Cluster) Crash {
+	if cluster == nil {
+		return c
+	}
+	s := &cluster.Status
+	c.CurrentPrimary, c.Generation, c.Target = s.CurrentPrimary, s.CurrentPrimaryGeneration, ""
+	c.SemiSync, c.Alone, c.FailoverDelayed = cluster.SemiSyncEnabled(), len(s.InstanceNames) < 2, cluster.Spec.FailoverDelay > 0
+	c.RewindOff, c.Failover = !cluster.RewindEnabled(), progressOf(cluster)
+	if t := s.PendingTransition(); t != nil {
+		c.Target = t.To
+	}
+	c.Tenures, c.Keep = nil, nil
+	if !c.Cuts {
+		for _, e := range s.MariaDBTimeline {
+			c.Tenures = append(c.Tenures, Tenure{Generation: e.Generation, Instance: e.Instance, Lossless: e.Lossless})
+		}
+		return c
+	}
+	for _, p := range s.RecentPromotions() {
+		c.Tenures = append(c.Tenures, Tenure(p))
+	}
+	if keep, err := gtid.Parse(s.PromotionGTIDExecuted); err == nil && !keep.IsEmpty() {
+		c.Keep = &keep
+	}
+	return c
+}
+
+// DecideRecovery decides how a server starts. It truncates only if the status proves that the current primary has every
+// commit that this instance confirmed. On MySQL, DecideRewind returns the same decision with its reason.
 func DecideRecovery(c Crash) Recovery {
+	if c.Cuts {
+		return DecideRewind(c).Recovery
+	}
 	undecided := KeepTail
 	if c.Waited < SuccessorWait {
 		undecided = AwaitSuccessor
 	}
 	switch {
-	case !c.Unclean || c.Replica || c.Refused:
+	case !c.Unclean || c.Replica || c.Refused || c.RewindOff:
 		return KeepTail
 	case c.CurrentPrimary == "":
 		return undecided // A restarted container has not read the Cluster yet.

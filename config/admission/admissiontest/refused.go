@@ -41,6 +41,8 @@ var Fields = map[string]string{
 	"lastFailoverSettled":        `"2026-01-02T03:30:00Z"`,
 	"lastElection":               `{verdict: none}`,
 	"mariadbTimeline":            `[{generation: 4, instance: c1-1, serverID: 1}]`,
+	"promotions":                 `[{generation: 4, instance: c1-1, lossless: true}]`,
+	"rewinds":                    `[{instance: c1-1, generation: 4}]`,
 	"rollout":                    `{state: Halted, instances: [c1-1]}`,
 	"failback":                   `{instance: c1-2, reason: none, attempts: 1, endedAt: "2026-01-02T03:30:00Z"}`,
 	"primaryLease":               `{holder: c1-2/u2}`,

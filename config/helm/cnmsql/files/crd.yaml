@@ -7135,7 +7135,7 @@ spec:
                   lossless:
                     description: |-
                       Lossless is true if the new primary is certain to have every commit that the old one confirmed to a client. It is
-                      set only for MariaDB, and is copied to mariadbTimeline.
+                      copied to promotions or, on MariaDB, to mariadbTimeline.
                     type: boolean
                   reason:
                     description: Reason describes the cause.
@@ -7165,6 +7165,31 @@ spec:
                 description: PromotionGTIDExecuted is the primary's gtid_executed
                   at its promotion.
                 type: string
+              promotions:
+                description: |-
+                  Promotions lists the last 16 promotions of a MySQL Cluster with failoverPolicy.rewind, oldest first. A former
+                  primary is rewound only if all promotions since its own were lossless.
+                items:
+                  description: Promotion is one entry of status.promotions.
+                  properties:
+                    generation:
+                      description: Generation is the currentPrimaryGeneration that
+                        the promotion started.
+                      format: int64
+                      type: integer
+                    instance:
+                      description: Instance is the instance that was promoted.
+                      type: string
+                    lossless:
+                      description: Lossless is true if it was known to have every
+                        commit that the previous primary confirmed to a client.
+                      type: boolean
+                  required:
+                  - generation
+                  - instance
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               provisioning:
                 description: Provisioning is the progress of instances that are being
                   initialized or cloned.
@@ -7327,6 +7352,39 @@ spec:
                 items:
                   type: string
                 type: array
+              rewinds:
+                description: Rewinds lists the last rewind of each instance that has
+                  had one.
+                items:
+                  description: RewindStatus is the last rewind of an instance's binary
+                    log.
+                  properties:
+                    at:
+                      description: At is when they were removed, by the instance's
+                        clock.
+                      format: date-time
+                      type: string
+                    file:
+                      description: File is the binary log, in the instance's container,
+                        in which they are saved.
+                      type: string
+                    generation:
+                      description: Generation is the currentPrimaryGeneration that
+                        it was rewound for.
+                      format: int64
+                      type: integer
+                    gtidSet:
+                      description: GTIDSet holds the transactions that it rolled back.
+                      type: string
+                    instance:
+                      description: Instance is the former primary.
+                      type: string
+                  required:
+                  - generation
+                  - instance
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               rollout:
                 description: Rollout is the progress of applying a changed spec to
                   the instances.

@@ -40,7 +40,7 @@ func (g *Guard) BeforeStart(ctx context.Context, instance string, cluster func()
 	}
 	for began := time.Now(); ; crash.Waited = time.Since(began) {
 		c := cluster()
-		known := withCluster(crash, c)
+		known := crash.WithCluster(c)
 		switch role.DecideRecovery(known) {
 		case role.KeepTail:
 			return nil, nil
@@ -72,22 +72,6 @@ func (g *Guard) truncate(successor api.TimelineEntry) []string {
 		"successor", successor.Instance, "handoff", successor.Handoff)
 	g.truncating.Store(true)
 	return []string{g.Dialect().RelayLog.TruncateOption}
-}
-
-func withCluster(crash role.Crash, c *api.Cluster) role.Crash {
-	if c == nil {
-		return crash
-	}
-	s := &c.Status
-	crash.CurrentPrimary, crash.Generation = s.CurrentPrimary, s.CurrentPrimaryGeneration
-	crash.SemiSync, crash.Alone, crash.FailoverDelayed = c.SemiSyncEnabled(), len(s.InstanceNames) < 2, c.Spec.FailoverDelay > 0
-	if t := s.PendingTransition(); t != nil {
-		crash.Target = t.To
-	}
-	for _, e := range s.MariaDBTimeline {
-		crash.Tenures = append(crash.Tenures, role.Tenure{Generation: e.Generation, Instance: e.Instance, Lossless: e.Lossless})
-	}
-	return crash
 }
 
 // unclean reports whether the last binary log is marked as in use, which is what makes the server run crash recovery.
