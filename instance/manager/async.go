@@ -9,6 +9,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/internal/async/ackrequest"
+	"cnmsql.co/operator/instance/internal/async/contact"
 	"cnmsql.co/operator/instance/internal/async/holder"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/kube"
@@ -30,6 +31,7 @@ type async struct {
 	holder    *holder.Holder
 	watchdog  *watchdog.Guard // nil if disabled
 	heartbeat lagMeter
+	contact   *contact.Probe
 	acks      *ackrequest.Requester
 	reconnect *ackrequest.Reconnector
 	shutdown  *agent.Shutdown
@@ -44,6 +46,8 @@ func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog
 	o.Lease, o.Acknowledgements = a.holder.Report, m.server.Acknowledgements
 	o.Heartbeat = func() *protocol.Heartbeat { return a.heartbeat.State() }
 	o.Reasserts = func() int64 { return a.Reasserts() }
+	a.contact = m.newContactProbe()
+	o.PrimaryContact = a.contact.Report
 	m.reporter = report.New(o)
 	a.heartbeat = m.newLagMeter(others)
 	acks := ackrequest.Options{
@@ -92,7 +96,8 @@ func (m *manager) newHolder(client kube.LeaseAPI, others holder.Voters, guard *w
 
 // Run implements mode.
 func (a *async) Run(ctx context.Context) error {
-	return runAll(ctx, a.watch, a.holder.Run, a.Loop.Run, a.m.runRelayLog, a.tracked.history.Run, a.heartbeat.Run, a.acks.Run, a.reconnect.Run)
+	return runAll(ctx, a.watch, a.holder.Run, a.Loop.Run, a.m.runRelayLog, a.tracked.history.Run, a.heartbeat.Run, a.acks.Run, a.reconnect.Run,
+		a.contact.Run)
 }
 
 // Shutdown implements mode.

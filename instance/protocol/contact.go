@@ -10,4 +10,16 @@ type PrimaryContact struct {
 	// lasts for half of failoverPolicy.failureTimeout. A report is sent then, at the full timeout, and when contact
 	// resumes. Time in which this manager itself did not run is not counted.
 	SilentMillis int64 `json:"silentMillis,omitempty"`
+	// TimedOut is true once SilentMillis has reached the failure timeout that this manager knows.
+	TimedOut bool `json:"timedOut,omitempty"`
+}
+
+// Coarse reduces the silence to whether it has lasted for half of the timeout, and for all of it.
+func (c *PrimaryContact) Coarse() *PrimaryContact {
+	if c == nil {
+		return nil
+	}
+	out := *c
+	out.SilentMillis = min(c.SilentMillis, 1)
+	return &out
 }

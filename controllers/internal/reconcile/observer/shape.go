@@ -29,6 +29,7 @@ func shapeOf(r *protocol.Report) shape {
 	s.MySQL = s.MySQL.Coarse()
 	s.Volumes = protocol.CoarseVolumes(s.Volumes)
 	s.Heartbeat = s.Heartbeat.Coarse()
+	s.PrimaryContact = s.PrimaryContact.Coarse()
 	raw, err := json.Marshal(struct {
 		protocol.Report
 		CommitsWait, AcksMissing bool

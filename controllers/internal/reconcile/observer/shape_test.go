@@ -78,3 +78,16 @@ func TestUploadsAndRecoveryProgressCauseFewReconciles(t *testing.T) {
 		t.Error("a recovery should cause one reconcile per 10%")
 	}
 }
+
+func TestSilenceOfThePrimaryWakesOnlyAtThresholds(t *testing.T) {
+	silent := func(millis int64) shape {
+		r := protocol.Report{PrimaryContact: &protocol.PrimaryContact{Instance: "demo-1", SilentMillis: millis, TimedOut: millis >= 2000}}
+		return shapeOf(&r)
+	}
+	if silent(0) == silent(1000) || silent(1800) == silent(2000) || silent(2000) == silent(0) {
+		t.Error("a crossed threshold is not a change")
+	}
+	if silent(1000) != silent(1800) || silent(2000) != silent(9000) {
+		t.Error("a growing silence is a change")
+	}
+}

@@ -308,8 +308,7 @@ func (c *Reloader) ServerTLS() *tls.Config {
 
 // Dial connects to another instance with the current certificates.
 func (c *Reloader) Dial(ctx context.Context, dialer *net.Dialer, network, address string) (net.Conn, error) {
-	p := c.control.Load()
-	if p == nil {
+	if c.control.Load() == nil {
 		return nil, errNoCertificate
 	}
 	host, _, err := net.SplitHostPort(address)
@@ -320,6 +319,20 @@ func (c *Reloader) Dial(ctx context.Context, dialer *net.Dialer, network, addres
 	if err != nil {
 		return nil, fmt.Errorf("connecting to %s: %w", address, err)
 	}
+	conn, err := c.Handshake(ctx, raw, host)
+	if err != nil {
+		_ = raw.Close()
+		return nil, fmt.Errorf("connecting to %s: %w", address, err)
+	}
+	return conn, nil
+}
+
+// Handshake starts TLS with the current certificates on a connection to the instance with this host name.
+func (c *Reloader) Handshake(ctx context.Context, raw net.Conn, host string) (net.Conn, error) {
+	p := c.control.Load()
+	if p == nil {
+		return nil, errNoCertificate
+	}
 	conn := tls.Client(raw, &tls.Config{
 		MinVersion:   tls.VersionTLS13,
 		ServerName:   host,
@@ -328,8 +341,7 @@ func (c *Reloader) Dial(ctx context.Context, dialer *net.Dialer, network, addres
 		Time:         pki.Now,
 	})
 	if err := conn.HandshakeContext(ctx); err != nil {
-		_ = raw.Close()
-		return nil, fmt.Errorf("connecting to %s: %w", address, err)
+		return nil, err
 	}
 	return conn, nil
 }

@@ -73,6 +73,8 @@ type Options struct {
 	Acknowledgements func(ctx context.Context) (mysql.Acknowledgements, error)
 	// Heartbeat returns Report.Heartbeat; nil for none.
 	Heartbeat func() *protocol.Heartbeat
+	// PrimaryContact returns Report.PrimaryContact; nil for none.
+	PrimaryContact func() *protocol.PrimaryContact
 	// Certificates returns Report.Certificates; nil for none.
 	Certificates func() *protocol.Certificates
 	// Backup returns Report.Archive and Report.Recovered; nil for neither.
@@ -104,6 +106,8 @@ type Options struct {
 type Reporter struct {
 	o    Options
 	wake clock.Signal
+	// sending keeps a report from overtaking a later one. It is locked before mu.
+	sending sync.Mutex
 
 	mu       sync.Mutex
 	facts    *protocol.MySQL
@@ -325,6 +329,9 @@ func (r *Reporter) Report() protocol.Report {
 func (r *Reporter) addParts(out *protocol.Report) {
 	if r.o.Heartbeat != nil {
 		out.Heartbeat = r.o.Heartbeat()
+	}
+	if r.o.PrimaryContact != nil {
+		out.PrimaryContact = r.o.PrimaryContact()
 	}
 	if r.o.Certificates != nil {
 		out.Certificates = r.o.Certificates()

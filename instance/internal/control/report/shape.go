@@ -15,6 +15,7 @@ func shape(r protocol.Report) (material, content []byte) {
 	r.MySQL = r.MySQL.Steady()
 	r.Volumes = protocol.CoarseVolumes(r.Volumes)
 	r.Heartbeat = r.Heartbeat.Coarse()
+	r.PrimaryContact = r.PrimaryContact.Coarse()
 	content = encode(r)
 	r.Role.Doing = ""
 	r.Archive = r.Archive.Coarse()

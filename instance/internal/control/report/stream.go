@@ -24,8 +24,13 @@ func (r *Reporter) Subscribe() (<-chan []byte, func()) {
 	}
 }
 
+// Send sends a changed report now. Unlike Wake, it does not wait for a read of the server.
+func (r *Reporter) Send() { r.broadcast() }
+
 // broadcast sends the report to the subscribers if that is due, and returns when to check again.
 func (r *Reporter) broadcast() time.Duration {
+	r.sending.Lock()
+	defer r.sending.Unlock()
 	report := r.Report()
 	material, content := shape(report)
 	r.mu.Lock()

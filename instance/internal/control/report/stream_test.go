@@ -62,3 +62,17 @@ func TestLagChangeTriggersNoReport(t *testing.T) {
 		t.Error("a failed heartbeat write is not reported at once")
 	}
 }
+
+func TestSilenceOfThePrimaryIsReportedOnlyAtThresholds(t *testing.T) {
+	silent := func(millis int64) string {
+		r := protocol.Report{PrimaryContact: &protocol.PrimaryContact{Instance: "demo-1", SilentMillis: millis, TimedOut: millis >= 2000}}
+		material, content := shape(r)
+		return string(material) + string(content)
+	}
+	if silent(0) == silent(1000) || silent(1800) == silent(2000) || silent(2000) == silent(0) {
+		t.Error("a crossed threshold is not a change")
+	}
+	if silent(1000) != silent(1800) || silent(2000) != silent(9000) {
+		t.Error("a growing silence is a change")
+	}
+}

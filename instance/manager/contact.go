@@ -1,0 +1,27 @@
+package manager
+
+import (
+	"context"
+	"net"
+	"net/netip"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/async/contact"
+	"cnmsql.co/operator/instance/internal/clock"
+)
+
+// newContactProbe creates the probe of the primary. It needs the watcher.
+func (m *manager) newContactProbe() *contact.Probe {
+	handshake := func(ctx context.Context, instance string, conn net.Conn) (net.Conn, error) {
+		return m.certificates.Handshake(ctx, conn, api.InstanceHost(m.Namespace, instance))
+	}
+	return contact.New(contact.Options{
+		Instance: m.Instance, Cluster: m.watcher.Cluster,
+		Resolve: func(ctx context.Context, instance string) ([]netip.Addr, error) {
+			return net.DefaultResolver.LookupNetIP(ctx, "ip", api.InstanceHost(m.Namespace, instance))
+		},
+		Manager: contact.Manager{Port: api.PortControl, Handshake: handshake},
+		Server:  contact.Server{Port: m.port, Source: m.data.source},
+		Clock:   clock.Boot{}, Changed: func() { m.reporter.Send() }, Log: m.log.WithName("contact"),
+	})
+}
