@@ -95,6 +95,7 @@ func (c *Cluster) DefaultStored(before *Cluster) {
 	defaultPersisted(c, before)
 	defaultRelayLogFlush(c, before)
 	defaultRewind(c, before)
+	defaultInstanceServices(c, before)
 }
 
 // defaultTuning is not part of Default: a Cluster that was stored without tuning keeps its my.cnf.
@@ -281,4 +282,21 @@ func defaultRewind(c, before *Cluster) {
 		c.Spec.FailoverPolicy = &FailoverPolicy{}
 	}
 	orDefault(&c.Spec.FailoverPolicy.Rewind, rewind)
+}
+
+// defaultInstanceServices leaves a group headless: group communication has not been tested through kube-proxy.
+func defaultInstanceServices(c, before *Cluster) {
+	var kind InstanceServiceKind
+	switch {
+	case before != nil:
+		kind = before.managedServices().InstanceServices
+	case c.UsesLease():
+		kind = InstanceServiceClusterIP
+	}
+	if kind == "" {
+		return
+	}
+	orDefault(&c.Spec.Managed, &ManagedConfiguration{})
+	orDefault(&c.Spec.Managed.Services, &ManagedServices{})
+	orDefault(&c.Spec.Managed.Services.InstanceServices, kind)
 }

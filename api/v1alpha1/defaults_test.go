@@ -210,3 +210,31 @@ func TestRewindIsStoredInNewClustersOnly(t *testing.T) {
 		}
 	}
 }
+
+func TestClusterIPInstanceServicesAreStoredInNewAsyncClustersOnly(t *testing.T) {
+	with := func(kind api.InstanceServiceKind) *api.Cluster {
+		c := minimal()
+		c.Spec.Managed = &api.ManagedConfiguration{Services: &api.ManagedServices{InstanceServices: kind}}
+		return c
+	}
+	group := minimal()
+	group.Spec.Replication.Mode = api.ReplicationGroup
+	const headless, clusterIP = api.InstanceServiceHeadless, api.InstanceServiceClusterIP
+	for name, c := range map[string]struct {
+		before, manifest *api.Cluster
+		want             *api.ManagedConfiguration
+	}{
+		"new":                         {nil, minimal(), with(clusterIP).Spec.Managed},
+		"new and headless":            {nil, with(headless), with(headless).Spec.Managed},
+		"a new group":                 {nil, group, nil},
+		"stored without the field":    {minimal(), minimal(), nil},
+		"replaced, and was ClusterIP": {with(clusterIP), minimal(), with(clusterIP).Spec.Managed},
+		"replaced, and was headless":  {with(headless), minimal(), with(headless).Spec.Managed},
+		"changed":                     {with(clusterIP), with(headless), with(headless).Spec.Managed},
+	} {
+		c.manifest.DefaultStored(c.before)
+		if diff := cmp.Diff(c.want, c.manifest.Spec.Managed); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}

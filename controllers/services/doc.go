@@ -1,5 +1,5 @@
 // Package services maintains the Services of a Cluster: one for each role (rw, ro, r) and one for each instance,
-// headless by default.
+// headless unless the spec says ClusterIP.
 //
 // Invariants:
 //   - Nothing is written in the steady state.

@@ -2906,7 +2906,8 @@ spec:
                         description: |-
                           InstanceServices is the kind of each instance's own Service, through which replicas reach the primary. Headless
                           resolves to the Pod's address. ClusterIP keeps one address when the Pod is recreated, so a DNS cache cannot delay
-                          replication. Changing it recreates these Services. Default: Headless.
+                          replication. Changing it recreates these Services. New Clusters store ClusterIP, except with Group Replication.
+                          If unset, they are headless.
                         enum:
                         - Headless
                         - ClusterIP
