@@ -176,9 +176,14 @@ func (r *Reconciler) follow(ctx context.Context, c *api.Cluster, pods map[string
 	}
 	var targets []observer.Target
 	for name, pod := range pods {
-		if pod.Status.Phase != corev1.PodFailed && pod.Status.Phase != corev1.PodSucceeded {
-			targets = append(targets, observer.Target{Instance: name, PodUID: string(pod.UID), PodIP: pod.Status.PodIP})
+		if pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded {
+			continue
 		}
+		t := observer.Target{Instance: name, PodUID: string(pod.UID), PodIP: pod.Status.PodIP}
+		if name == c.Status.CurrentPrimary && c.FencesByAcknowledgements() {
+			t.Primary = observer.Primary{Generation: c.Status.CurrentPrimaryGeneration, FailureTimeout: c.FailureTimeout()}
+		}
+		targets = append(targets, t)
 	}
 	if err := r.Instances.Follow(client.ObjectKeyFromObject(c), string(c.UID), certificate, targets); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "cannot watch the instances", "secret", c.ClientTLSSecretName())

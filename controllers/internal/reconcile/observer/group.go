@@ -30,6 +30,8 @@ type group struct {
 	watchers    map[string]*watcher
 	client      atomic.Pointer[ask.Client]
 	surrendered Holder
+	// primary is the target with a Primary; zero if there is none.
+	primary Target
 }
 
 // use sets the credentials. If they have changed, the streams reconnect.
@@ -62,9 +64,14 @@ func (g *group) dial(ctx context.Context, instance string) (net.Conn, error) {
 // follow starts and stops watchers, so that each target with an address has one.
 func (g *group) follow(targets []Target) {
 	next := map[string]*watcher{}
+	g.primary = Target{}
 	for _, t := range targets {
 		if t.PodIP == "" {
 			continue
+		}
+		if t.Primary != (Primary{}) {
+			// A watcher outlives its instance's role.
+			g.primary, t.Primary = t, Primary{}
 		}
 		if w := g.watchers[t.Instance]; w != nil && w.target == t {
 			next[t.Instance] = w
@@ -84,6 +91,7 @@ func (g *group) follow(targets []Target) {
 			g.observer.wait.Go(w.run)
 		}
 	}
+	g.suspect()
 }
 
 func (g *group) close() {

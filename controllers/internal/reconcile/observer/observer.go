@@ -33,6 +33,8 @@ type Target struct {
 	PodUID   string
 	// PodIP is empty while the Pod has none. The observer then does not connect.
 	PodIP string
+	// Primary is zero unless this is the current primary and replicas report their contact with it.
+	Primary Primary
 }
 
 // Sight is what the observer knows about one instance.

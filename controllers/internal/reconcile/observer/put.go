@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -11,30 +12,63 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
+// SetSemiSync sets the number of acknowledgements on an instance. It fails if the instance is not observed, is
+// unreachable, or refuses.
+func (o *Observer) SetSemiSync(ctx context.Context, cluster types.NamespacedName, instance string, s protocol.SemiSyncSettings) error {
+	_, err := put(ctx, o, cluster, instance, protocol.PathSemiSync, s)
+	return err
+}
+
 // SetPasswords sends an instance the desired state of the built-in accounts. Its reports show the outcome.
 func (o *Observer) SetPasswords(ctx context.Context, cluster types.NamespacedName, instance string, p protocol.Passwords) error {
-	return put(ctx, o, cluster, instance, protocol.PathPasswords, p)
+	_, err := put(ctx, o, cluster, instance, protocol.PathPasswords, p)
+	return err
 }
 
 // SetQueries replaces an instance's custom queries.
 func (o *Observer) SetQueries(ctx context.Context, cluster types.NamespacedName, instance string, set protocol.QuerySet) error {
-	return put(ctx, o, cluster, instance, protocol.PathQueries, set)
+	_, err := put(ctx, o, cluster, instance, protocol.PathQueries, set)
+	return err
 }
 
-// put sends desired state to a route that answers only with a status code.
-func put[T protocol.Passwords | protocol.QuerySet](ctx context.Context, o *Observer, cluster types.NamespacedName, instance, path string, state T) error {
+// Declare sends the desired schema and accounts of one object to an instance. It fails if the instance is not observed,
+// is unreachable, or is not the writable primary of the declaration's generation.
+func (o *Observer) Declare(ctx context.Context, cluster types.NamespacedName, instance string, d protocol.Declaration) (protocol.DeclarationResult, error) {
+	body, err := put(ctx, o, cluster, instance, protocol.PathAccounts, d)
+	if err != nil {
+		return protocol.DeclarationResult{}, err
+	}
+	var result protocol.DeclarationResult
+	if err := json.Unmarshal(body, &result); err != nil {
+		return protocol.DeclarationResult{}, fmt.Errorf("parsing the response of %s: %w", instance, err)
+	}
+	return result, nil
+}
+
+// desired is a state that the operator sends to instances.
+type desired interface {
+	protocol.SemiSyncSettings | protocol.Passwords | protocol.QuerySet | protocol.Declaration
+}
+
+// put sends desired state to an instance, and returns the body of the response.
+func put[T desired](ctx context.Context, o *Observer, cluster types.NamespacedName, instance, path string, state T) ([]byte, error) {
 	w := o.watcher(cluster, instance)
 	if w == nil {
-		return fmt.Errorf("instance %s of %s is not observed", instance, cluster)
+		return nil, fmt.Errorf("instance %s of %s is not observed", instance, cluster)
 	}
 	body, err := json.Marshal(state)
 	if err != nil {
-		return fmt.Errorf("encoding the request to %s: %w", path, err)
+		return nil, fmt.Errorf("encoding the request to %s: %w", path, err)
 	}
+	ctx, cancel := w.unlessFailed(ctx)
+	defer cancel()
 	response, err := w.group.client.Load().Do(ctx, instance, http.MethodPut, path, body)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	_ = response.Body.Close()
-	return nil
+	defer func() { _ = response.Body.Close() }()
+	if body, err = io.ReadAll(io.LimitReader(response.Body, protocol.MaxReport)); err != nil {
+		return nil, fmt.Errorf("reading the response of %s: %w", instance, err)
+	}
+	return body, nil
 }

@@ -2,9 +2,6 @@ package observer
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
-	"net/http"
 	"sync"
 
 	"github.com/go-logr/logr"
@@ -14,7 +11,7 @@ import (
 )
 
 // Refresh requests a new report from all instances of a Cluster, and returns those that arrive within a second, by
-// name. They also become the instances' last reports.
+// name. They also become the instances' last reports. It does not wait for a failed primary.
 func (o *Observer) Refresh(ctx context.Context, cluster types.NamespacedName) map[string]*protocol.Report {
 	ctx, cancel := context.WithTimeout(ctx, protocol.RefreshTimeout)
 	defer cancel()
@@ -25,6 +22,8 @@ func (o *Observer) Refresh(ctx context.Context, cluster types.NamespacedName) ma
 	)
 	for _, w := range o.all(cluster) {
 		group.Go(func() {
+			ctx, cancel := w.unlessFailed(ctx)
+			defer cancel()
 			r, err := w.fetch(ctx)
 			if err != nil {
 				w.log().V(1).Info("status request to an instance failed", "error", err.Error())
@@ -52,25 +51,6 @@ func (o *Observer) all(cluster types.NamespacedName) []*watcher {
 		list = append(list, w)
 	}
 	return list
-}
-
-// SetSemiSync sets the number of acknowledgements on an instance. It fails if the instance is not observed, is
-// unreachable, or refuses.
-func (o *Observer) SetSemiSync(ctx context.Context, cluster types.NamespacedName, instance string, s protocol.SemiSyncSettings) error {
-	w := o.watcher(cluster, instance)
-	if w == nil {
-		return fmt.Errorf("instance %s of %s is not observed", instance, cluster)
-	}
-	body, err := json.Marshal(s)
-	if err != nil {
-		return fmt.Errorf("encoding the semi-sync settings: %w", err)
-	}
-	response, err := w.group.client.Load().Do(ctx, instance, http.MethodPut, protocol.PathSemiSync, body)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = response.Body.Close() }()
-	return nil
 }
 
 // fetch requests one fresh report.

@@ -25,7 +25,7 @@ const (
 
 var (
 	errTimeout   = errors.New("timed out waiting for a report")
-	errReconnect = errors.New("reconnecting with new credentials")
+	errReconnect = errors.New("reconnecting")
 )
 
 // watcher streams the reports of one Pod.
@@ -35,9 +35,10 @@ type watcher struct {
 	ctx    context.Context //nolint:containedctx // the life of the watcher
 	stop   context.CancelFunc
 
-	mu      sync.Mutex
-	asked   bool
-	report  *protocol.Report
+	mu     sync.Mutex
+	asked  bool
+	report *protocol.Report
+	// arrived is when the last report arrived, or when the watcher started.
 	arrived time.Time
 	// silence is why the last attempt failed; empty while there is a report.
 	silence string
@@ -48,11 +49,18 @@ type watcher struct {
 	cancelStream context.CancelCauseFunc
 	// retired is set when the Pod is gone. The watcher then does not reconnect.
 	retired atomic.Bool
+	// alive ends with fail when the instance is a failed primary. Its next report replaces both.
+	alive context.Context //nolint:containedctx // ends the requests to the instance
+	fail  context.CancelFunc
+	// suspected is true while verify runs. The observer's lock guards it.
+	suspected bool
 }
 
 func newWatcher(g *group, t Target) *watcher {
 	ctx, stop := context.WithCancel(g.observer.ctx)
-	return &watcher{group: g, target: t, ctx: ctx, stop: stop, read: g.observer.o.Now()}
+	alive, fail := context.WithCancel(context.Background())
+	now := g.observer.o.Now()
+	return &watcher{group: g, target: t, ctx: ctx, stop: stop, alive: alive, fail: fail, arrived: now, read: now}
 }
 
 // reconnectBackoff doubles from firstPause to longestPause and then stays there.
@@ -146,6 +154,9 @@ func (w *watcher) store(r *protocol.Report) {
 	first := old == nil
 	w.asked, w.report, w.arrived, w.shape = true, r, w.group.observer.o.Now(), next
 	w.silence = ""
+	if w.alive.Err() != nil {
+		w.alive, w.fail = context.WithCancel(context.Background())
+	}
 	if r.MySQL != nil || old != nil && old.MySQL != nil {
 		w.read = w.arrived
 	}
@@ -155,6 +166,11 @@ func (w *watcher) store(r *protocol.Report) {
 	}
 	if changed {
 		w.group.observer.wake(w.group.key)
+	}
+	if c := r.PrimaryContact; c != nil && c.SilentMillis > 0 {
+		w.group.observer.mu.Lock()
+		defer w.group.observer.mu.Unlock()
+		w.group.suspect()
 	}
 }
 
@@ -174,7 +190,7 @@ func (w *watcher) markUnreachable(err error) {
 	}
 }
 
-// reconnect closes the current stream, so that the next one uses the current credentials.
+// reconnect closes the current stream, so that the next one uses a new connection and the current credentials.
 func (w *watcher) reconnect() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -51,6 +51,9 @@ type manager struct {
 	streams  int
 	mute     bool
 	slow     time.Duration
+	// hung makes queries wait until the client gives up. queries counts them all.
+	hung    bool
+	queries int
 	// broken is returned with status 500 instead of a report, unless it is nil.
 	broken   *string
 	subject  string
@@ -121,6 +124,14 @@ func (m *manager) status(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if r.URL.Query().Get("watch") != "true" {
+		m.mu.Lock()
+		m.queries++
+		hung := m.hung
+		m.mu.Unlock()
+		if hung {
+			<-r.Context().Done()
+			return
+		}
 		time.Sleep(slow)
 		_ = json.NewEncoder(w).Encode(m.next(nil))
 		return
