@@ -158,9 +158,8 @@ func (e *Environment) ScaleOperator(ctx context.Context, replicas int) error {
 		return e.OperatorReady(ctx)
 	}
 	return Await(ctx, "the operator to stop", time.Minute, func(ctx context.Context) (bool, string, error) {
-		pods := &corev1.PodList{}
-		err := e.Client.List(ctx, pods, client.InNamespace(OperatorNamespace), client.MatchingLabels{"app.kubernetes.io/component": "operator"})
-		return len(pods.Items) == 0, fmt.Sprintf("%d Pods", len(pods.Items)), err
+		pods, err := e.OperatorPods(ctx, OperatorNamespace)
+		return len(pods) == 0, fmt.Sprintf("%d Pods", len(pods)), err
 	})
 }
 

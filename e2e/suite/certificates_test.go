@@ -282,15 +282,9 @@ func theWebhooksCertificateIsRenewedUnnoticed(t *testing.T) {
 		}
 		return in.ConnectionState().PeerCertificates[0].SerialNumber.String(), nil
 	}
-	restarts := func() string {
-		out, err := e.Kubectl(t.Context(), "-n", framework.OperatorNamespace, "get", "pods", "-l", "app.kubernetes.io/component=operator", "-o", "jsonpath={.items[*].status.containerStatuses[*].restartCount}")
-		must(t, err)
-		return out
-	}
 	before, err := served()
 	must(t, err)
 	var refused error
-	started := restarts()
 	triggerRenewal(t, e, client.ObjectKey{Namespace: framework.OperatorNamespace, Name: framework.OperatorName + "-webhook"})
 	NewWithT(t).Eventually(func() (string, error) {
 		if err := e.Client.Create(t.Context(), newCluster("asked-for", 1), client.DryRunAll); err != nil {
@@ -298,8 +292,7 @@ func theWebhooksCertificateIsRenewedUnnoticed(t *testing.T) {
 		}
 		return served()
 	}, "3m", "2s").ShouldNot(Equal(before), "the kubelet brings the new files within two minutes")
-	// An operator that loses its leader lease through CPU starvation restarts, and serves no webhook meanwhile.
-	if refused != nil && restarts() == started {
+	if refused != nil {
 		t.Errorf("a Cluster was refused: %v", refused)
 	}
 }

@@ -232,7 +232,7 @@ func accountsNoPasswordShown(a *accountsLab) {
 	a.await(u, api.ReasonApplied)
 	commands := [][]string{
 		{"-n", a.key.Namespace, "get", "mysql,mydatabase,myuser,events", "-o", "yaml"},
-		{"-n", framework.OperatorNamespace, "logs", "deployment/" + framework.OperatorName},
+		framework.OperatorLogsCommand(framework.OperatorNamespace),
 	}
 	for _, instance := range status(a.T, a.e, a.key).Status.InstanceNames {
 		commands = append(commands, []string{"-n", a.key.Namespace, "logs", instance, "--all-containers"})

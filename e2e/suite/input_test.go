@@ -43,7 +43,7 @@ func patch(content string) func(*testing.T, *framework.Environment, client.Objec
 // tryPatch is patch, but returns the refusal. It also works in a test's cleanup.
 func tryPatch(t *testing.T, e *framework.Environment, key client.ObjectKey, content string) (refused error) {
 	t.Helper()
-	// An operator that loses its leader lease through CPU starvation restarts, and then serves the webhook again.
+	// On a saturated host, a call of the webhook can time out.
 	NewWithT(t).Eventually(func() error {
 		_, refused = e.Kubectl(context.WithoutCancel(t.Context()), "-n", key.Namespace, "patch", "mysql", key.Name, "--type=merge", "-p", content)
 		if refused != nil && strings.Contains(refused.Error(), "failed calling webhook") {

@@ -124,7 +124,7 @@ func worksAlone(t *testing.T, e *framework.Environment, l limited, all []limited
 	if _, err := e.Kubectl(t.Context(), "-n", l.namespaces[0], "patch", "mysql", "works", "--type=merge", "--dry-run=server", "-p", `{"spec":{"mysql":{"parameters":{"server_id":"7"}}}}`); err == nil {
 		t.Errorf("%s does not validate the Clusters of its namespaces", l.operator)
 	}
-	log, err := e.Kubectl(t.Context(), "-n", l.operator, "logs", "deployment/"+framework.OperatorName)
+	log, err := e.OperatorLogs(t.Context(), l.operator)
 	must(t, err)
 	for line := range strings.Lines(log) {
 		if strings.Contains(line, "forbidden") || strings.Contains(line, "may not read") || strings.Contains(line, "cannot check") {

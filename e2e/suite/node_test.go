@@ -21,8 +21,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// awayFromHelpers moves the primary to a node where neither the operator nor the cluster's DNS runs, and
-// returns both.
+// awayFromHelpers moves the primary to a node where the cluster's DNS does not run, and returns both.
 func awayFromHelpers(t *testing.T, e *framework.Environment, key client.ObjectKey) (primary, node string) {
 	t.Helper()
 	p := withoutHelpers(t, e, key)
@@ -39,7 +38,7 @@ func withoutHelpers(t *testing.T, e *framework.Environment, key client.ObjectKey
 	all := &corev1.PodList{}
 	must(t, e.Client.List(t.Context(), all))
 	for _, p := range all.Items {
-		if p.Namespace == framework.OperatorNamespace || p.Namespace == "kube-system" {
+		if p.Namespace == "kube-system" {
 			busy[p.Spec.NodeName] = true
 		}
 	}
@@ -50,7 +49,7 @@ func withoutHelpers(t *testing.T, e *framework.Environment, key client.ObjectKey
 			return &pods[n]
 		}
 	}
-	t.Fatalf("the operator or the cluster's DNS runs on every node with an instance: %v", slices.Sorted(maps.Keys(busy)))
+	t.Fatalf("the cluster's DNS runs on every node with an instance: %v", slices.Sorted(maps.Keys(busy)))
 	return nil
 }
 
@@ -188,29 +187,11 @@ func leadFrom(t *testing.T, e *framework.Environment, node string) {
 	t.Helper()
 	nodes := &corev1.NodeList{}
 	must(t, e.Client.List(t.Context(), nodes))
-	taint := func(how string, which func(name string) bool) {
-		for _, n := range nodes.Items {
-			if which(n.Name) {
-				_, err := e.Kubectl(context.WithoutCancel(t.Context()), "taint", "nodes", n.Name, "--overwrite", "e2e.cnmsql.co/elsewhere"+how)
-				must(t, err)
-			}
-		}
+	other := slices.IndexFunc(nodes.Items, func(n corev1.Node) bool { return n.Name != node && len(n.Spec.Taints) == 0 })
+	if other < 0 {
+		t.Fatal("no other node can run the standby")
 	}
-	on, off := "=:NoSchedule", ":NoSchedule-"
-	is := func(name string) bool { return name == node }
-	isNot := func(name string) bool { return name != node }
-	t.Cleanup(func() {
-		// No taint is left unless something failed.
-		_, _ = e.Kubectl(context.WithoutCancel(t.Context()), "taint", "nodes", "--all", "e2e.cnmsql.co/elsewhere-")
-		must(t, e.ScaleOperator(context.WithoutCancel(t.Context()), 1))
-	})
-	must(t, e.ScaleOperator(t.Context(), 0))
-	taint(on, isNot)
-	must(t, e.ScaleOperator(t.Context(), 1))
-	taint(off, isNot)
-	taint(on, is)
-	must(t, e.ScaleOperator(t.Context(), 2))
-	taint(off, is)
+	must(t, e.PlaceOperators(t.Context(), node, nodes.Items[other].Name))
 }
 
 // A node is partitioned that has one Cluster's primary, another's replica, and the leading operator. The old primary

@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// killOperator kills the operator's Pod without a grace period.
+// killOperator kills the leader's and the standby's Pod without a grace period.
 func killOperator(t *testing.T, e *framework.Environment) {
 	t.Helper()
 	_, err := e.Kubectl(t.Context(), "-n", framework.OperatorNamespace, "delete", "pod", "-l", "app.kubernetes.io/component=operator", "--grace-period=0", "--force")
@@ -89,11 +89,8 @@ func TestAHibernatedClusterWakesWithItsPrimaryAndEverythingWritten(t *testing.T)
 		}, "3m", "200ms").Should(Equal(api.ReasonHibernated))
 		killOperator(t, e)
 		must(t, e.OperatorReady(t.Context()))
-		operator, err := e.Kubectl(t.Context(), "-n", framework.OperatorNamespace, "get", "pods", "-l", "app.kubernetes.io/component=operator", "-o", "jsonpath={.items[0].metadata.name}")
+		_, err := e.OperatorLeader(t.Context())
 		must(t, err)
-		g.Eventually(func() (string, error) {
-			return e.Kubectl(t.Context(), "-n", framework.OperatorNamespace, "get", "lease", "operator.cnmsql.co", "-o", "jsonpath={.spec.holderIdentity}")
-		}, readyWithin, "500ms").Should(HavePrefix(operator+"_"), "the next operator reconciles nothing until the killed one's lease has expired")
 		version := comesToRest(t, e, key, 3*time.Second)
 		pods, err := e.Pods(t.Context(), key)
 		must(t, err)
@@ -122,7 +119,7 @@ func TestOperatorOutageBlocksOnlySpecChanges(t *testing.T) {
 	quick(featureOperator).require(t)
 	e, key := shared(t)
 	t.Cleanup(func() {
-		if err := e.ScaleOperator(context.Background(), 1); err != nil {
+		if err := e.ScaleOperator(context.Background(), framework.OperatorReplicas); err != nil {
 			t.Error(err)
 		}
 	})
@@ -150,7 +147,7 @@ func TestSpecsCanChangeDuringOperatorRollout(t *testing.T) {
 	extended(featureOperator).require(t)
 	e, key := shared(t)
 	t.Cleanup(func() {
-		if err := e.ScaleOperator(context.Background(), 1); err != nil {
+		if err := e.ScaleOperator(context.Background(), framework.OperatorReplicas); err != nil {
 			t.Error(err)
 		}
 	})

@@ -81,27 +81,23 @@ func clouded(s *corev1.Service) bool {
 	return s.Annotations["cloud.example.com/checked"] == "9" && len(s.Status.LoadBalancer.Ingress) == 1 && s.Status.LoadBalancer.Ingress[0].IP == "192.0.2.10"
 }
 
-// operatorMetrics returns the operator's metrics.
+// operatorMetrics returns the metrics of the leading operator.
 func operatorMetrics(t *testing.T, e *framework.Environment) (string, error) {
-	pods := &corev1.PodList{}
-	must(t, e.Client.List(t.Context(), pods, client.InNamespace(framework.OperatorNamespace), client.MatchingLabels{"app.kubernetes.io/component": "operator"}))
-	for n := range pods.Items {
-		if !framework.PodReady(&pods.Items[n]) {
-			continue
-		}
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+net.JoinHostPort(pods.Items[n].Status.PodIP, "8443")+"/metrics", http.NoBody)
-		must(t, err)
-		// The server's identity does not matter here.
-		transport := &http.Transport{DialContext: e.Dial, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true} // #nosec G402
-		response, err := (&http.Client{Transport: transport}).Do(request)
-		if err != nil {
-			return "", err
-		}
-		defer response.Body.Close()
-		body, err := io.ReadAll(response.Body)
-		return string(body), err
+	leader, err := e.OperatorLeader(t.Context())
+	if err != nil {
+		return "", err
 	}
-	return "", fmt.Errorf("no operator is Ready")
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+net.JoinHostPort(leader.Status.PodIP, "8443")+"/metrics", http.NoBody)
+	must(t, err)
+	// The server's identity does not matter here.
+	transport := &http.Transport{DialContext: e.Dial, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true} // #nosec G402
+	response, err := (&http.Client{Transport: transport}).Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	return string(body), err
 }
 
 // reconciled counts the Service reconciles of all Clusters.
