@@ -172,12 +172,15 @@ type ClusterStatus struct {
 	// +listType=set
 	// +optional
 	StoppedInstances []string `json:"stoppedInstances,omitempty"`
-	// Reinit lists the instances whose data is being deleted for a re-clone, as requested with kubectl cnmsql reinit or
-	// the annotation mysql.cnmsql.co/reinit. Only the PVCs named here are deleted.
+	// Reinit lists the instances whose data is being deleted for a re-clone: one that you requested, or one that
+	// failoverPolicy.autoReinit allows. Only the PVCs named here are deleted.
 	// +listType=map
 	// +listMapKey=instance
 	// +optional
 	Reinit []ReinitStatus `json:"reinit,omitempty"`
+	// AutoReinit is the state of automatic re-clones; absent without failoverPolicy.autoReinit.
+	// +optional
+	AutoReinit *AutoReinitStatus `json:"autoReinit,omitempty"`
 	// ReplicationBrokenInstances are reachable replicas whose replication stopped with an error, that cannot connect to
 	// the primary, or that need transactions which the primary has purged from its binary logs.
 	// +optional
@@ -323,6 +326,9 @@ type ReinitStatus struct {
 	Claims []DiscardedClaim `json:"claims,omitempty"`
 	// StartedAt is when the deletion started.
 	StartedAt metav1.Time `json:"startedAt"`
+	// Cause is the fault that an automatic re-clone repairs; absent for one that you requested.
+	// +optional
+	Cause ReinitCause `json:"cause,omitempty"`
 }
 
 // DiscardedClaim identifies exactly one PVC to delete.

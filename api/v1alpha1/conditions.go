@@ -159,7 +159,7 @@ const (
 	// ReasonConfigurationNotApplied: a running server does not have the configured settings yet, or a volume is smaller
 	// than requested.
 	ReasonConfigurationNotApplied = "ConfigurationNotApplied"
-	// ReasonReinitialising: an instance's data is being deleted for a requested re-clone.
+	// ReasonReinitialising: an instance's data is being deleted for a re-clone.
 	ReasonReinitialising = "Reinitialising"
 	// ReasonReinitialised: the instance's old data is deleted, and the instance is cloned again.
 	ReasonReinitialised = "Reinitialised"
@@ -256,7 +256,7 @@ const (
 	EventAccountsRepaired = "AccountsRepaired"
 	// EventCredentialsIncomplete: a password Secret is missing or incomplete.
 	EventCredentialsIncomplete = "CredentialsIncomplete"
-	// EventReinitialising: an instance's Pod and PVCs are being deleted for a requested re-clone.
+	// EventReinitialising: an instance's Pod and PVCs are being deleted for a re-clone.
 	EventReinitialising = "Reinitialising"
 	// EventDataDiscarded: an instance's old data is deleted, and the instance is cloned again.
 	EventDataDiscarded = "DataDiscarded"

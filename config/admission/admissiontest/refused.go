@@ -45,6 +45,7 @@ var Fields = map[string]string{
 	"rewinds":                    `[{instance: c1-1, generation: 4}]`,
 	"rollout":                    `{state: Halted, instances: [c1-1]}`,
 	"failback":                   `{instance: c1-2, reason: none, attempts: 1, endedAt: "2026-01-02T03:30:00Z"}`,
+	"autoReinit":                 `{generation: 4, checkedVolumes: {c1-2: u2}}`,
 	"primaryLease":               `{holder: c1-2/u2}`,
 	"semiSync":                   `{effective: 0}`,
 	"groupReplication":           `{hasQuorum: true, primaryMember: c1-2}`,

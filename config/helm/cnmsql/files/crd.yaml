@@ -6154,6 +6154,113 @@ spec:
                       if the volumes do not record it.
                     type: string
                 type: object
+              autoReinit:
+                description: AutoReinit is the state of automatic re-clones; absent
+                  without failoverPolicy.autoReinit.
+                properties:
+                  checkedVolumes:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      CheckedVolumes maps instances to the UIDs of their data PVCs, if those are known to hold no acknowledged commit
+                      that the primary lacks. No other data is discarded automatically.
+                    type: object
+                  generation:
+                    description: Generation is the currentPrimaryGeneration that checkedVolumes
+                      refers to.
+                    format: int64
+                    type: integer
+                  history:
+                    description: History is that primary's GTID numbering, which changes
+                      with a reset of its binary log.
+                    format: int64
+                    type: integer
+                  promotionGTIDExecuted:
+                    description: PromotionGTIDExecuted is what that primary was promoted
+                      with. Its successor must have all of it.
+                    type: string
+                  repairs:
+                    description: Repairs lists the replicas that have a listed fault,
+                      or were re-cloned automatically in the last 24 hours.
+                    items:
+                      description: Repair is the automatic re-clone of one instance.
+                      properties:
+                        attempts:
+                          description: Attempts are the starts of its automatic re-clones
+                            in the last 24 hours.
+                          items:
+                            format: date-time
+                            type: string
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        cause:
+                          description: Cause is its fault.
+                          enum:
+                          - diverged
+                          - binlogsPurged
+                          - damaged
+                          - nodeDeleted
+                          type: string
+                        errant:
+                          description: Errant is the copy of its errant transactions.
+                          properties:
+                            file:
+                              description: File is the binary log in the holder's
+                                container; absent unless something was saved.
+                              type: string
+                            gtidSet:
+                              description: GTIDSet holds the transactions to save.
+                              type: string
+                            holder:
+                              description: Holder is the instance on whose volume
+                                they are saved.
+                              type: string
+                            problem:
+                              description: Problem is why some or all of the transactions
+                                were not saved.
+                              type: string
+                            requestedAt:
+                              description: RequestedAt is when the operator requested
+                                the copy.
+                              format: date-time
+                              type: string
+                          required:
+                          - gtidSet
+                          - holder
+                          - requestedAt
+                          type: object
+                        instance:
+                          description: Instance is the faulty replica.
+                          type: string
+                        message:
+                          description: Message explains the state.
+                          type: string
+                        rule:
+                          description: Rule is the code of the rule that delays or
+                            refuses the re-clone.
+                          type: string
+                        since:
+                          description: Since is when the fault was first observed.
+                            The delay starts then.
+                          format: date-time
+                          type: string
+                        state:
+                          description: State is Delayed, Pending, Recloning, Ended,
+                            Refused or GaveUp.
+                          type: string
+                      required:
+                      - cause
+                      - instance
+                      - since
+                      - state
+                      type: object
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - instance
+                    x-kubernetes-list-type: map
+                required:
+                - generation
+                type: object
               backup:
                 description: Backup summarizes the backups and the recoverable window.
                 properties:
@@ -7274,13 +7381,22 @@ spec:
                 type: object
               reinit:
                 description: |-
-                  Reinit lists the instances whose data is being deleted for a re-clone, as requested with kubectl cnmsql reinit or
-                  the annotation mysql.cnmsql.co/reinit. Only the PVCs named here are deleted.
+                  Reinit lists the instances whose data is being deleted for a re-clone: one that you requested, or one that
+                  failoverPolicy.autoReinit allows. Only the PVCs named here are deleted.
                 items:
                   description: |-
                     ReinitStatus tracks the deletion of one instance's data for a re-clone. It is removed once the Pod and PVCs that it
                     names are gone.
                   properties:
+                    cause:
+                      description: Cause is the fault that an automatic re-clone repairs;
+                        absent for one that you requested.
+                      enum:
+                      - diverged
+                      - binlogsPurged
+                      - damaged
+                      - nodeDeleted
+                      type: string
                     claims:
                       description: Claims are the PVCs to delete.
                       items:
