@@ -236,6 +236,12 @@ bench-load: build image bin/kubectl ## Measure throughput and lag; needs sysbenc
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
 	@bin/bench load -archive bin/operator.tar $(BENCH)
 
+.PHONY: bench-clients
+bench-clients: build image bin/kubectl ## Measure the downtime that five drivers see; installs them
+	@$(TELL) "installing the clients" e2e/clients/install.sh bin/client-programs
+	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench-clients ./clients
+	@bin/bench-clients $(BENCH)
+
 .PHONY: bench-backup
 bench-backup: ## Measure backup and restore (SIZE=2GiB); needs zstd
 	@command -v zstd >/dev/null || { echo "install zstd, which the backup is compared with" >&2; exit 1; }
