@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -10,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
 )
 
@@ -26,6 +28,8 @@ type bench struct {
 	archive       string
 	out, progress io.Writer
 	begin         time.Time
+	// installed is true once this run has installed the operator.
+	installed bool
 }
 
 // side is one of the systems that are compared.
@@ -44,6 +48,8 @@ type side struct {
 	prepare func(ctx context.Context) error
 	// ways are the faults that this side supports.
 	ways map[string]way
+	// operated is true on a side with a Cluster. It must lose no write, and its former primary must rejoin.
+	operated bool
 	// resident, if set, is the resident memory of the largest instance manager, in bytes.
 	resident func(ctx context.Context) (int64, error)
 	// observe adds the side's state changes to a timeline until ctx ends.
@@ -58,15 +64,24 @@ func (b *bench) run(ctx context.Context) error {
 		return err
 	}
 	defer table.print(b.out)
+	b.say("results go to %s; continue with BENCH=\"-results %[1]s\"", b.results)
 	// An interrupted chaos run leaves a DNS server on every node, and nodeWay needs a node without one.
 	if err := b.e.ScaleDNS(ctx, 1); err != nil {
 		return err
 	}
 	setUp := map[string]func(context.Context) (*side, error){
-		product: b.ours, mariadb: b.oursOnMariaDB, productGroup: b.oursAsGroup,
-		"scripted": b.scripted, bareGroup: b.groupFast, "gr-default": b.groupByDefault,
+		product:      b.async(product, framework.MySQL(), api.FencingLease),
+		productAcks:  b.async(productAcks, framework.MySQL(), api.FencingAcknowledgements),
+		mariadb:      b.async(mariadb, framework.MariaDB(framework.NewestMariaDB), api.FencingLease),
+		mariadbAcks:  b.async(mariadbAcks, framework.MariaDB(framework.NewestMariaDB), api.FencingAcknowledgements),
+		productGroup: b.oursAsGroup,
+		"scripted":   b.scripted, bareGroup: b.groupFast, "gr-default": b.groupByDefault,
 	}
 	for _, name := range b.sides {
+		missing := b.missingWays(table, name)
+		if len(missing) == 0 {
+			continue
+		}
 		b.say("setting up: %s", name)
 		if err := b.freshNamespace(ctx); err != nil {
 			return err
@@ -75,7 +90,7 @@ func (b *bench) run(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("setting up %s: %w", name, err)
 		}
-		for _, way := range b.ways {
+		for _, way := range missing {
 			if err := b.repeat(ctx, s, way, table); err != nil {
 				return err
 			}
@@ -87,29 +102,50 @@ func (b *bench) run(ctx context.Context) error {
 	return b.e.DeleteNamespace(ctx, namespace)
 }
 
-// repeat measures one way the requested number of times, if the side supports it.
+// repeat measures one way until the table has the requested number of runs, if the side supports it.
 func (b *bench) repeat(ctx context.Context, s *side, way string, table *table) error {
 	if s.ways[way].do == nil {
 		return nil
 	}
 	var slowest result
-	for n := range b.runs {
+	for n := len(table.of(way, s.name)) + 1; n <= b.runs; n++ {
 		r, err := b.measure(ctx, s, way)
+		for tries := 1; errors.Is(err, errMisplaced) && tries < 3; tries++ {
+			b.say("    %v; preparing again", err)
+			r, err = b.measure(ctx, s, way)
+		}
+		// A run that found wrong data stays in the results, so that continuing them cannot hide it.
+		if err == nil || r.rejoin == unequal {
+			b.report(way, s.name, n, r)
+			err = errors.Join(err, table.add(way, s.name, r))
+		}
 		if err != nil {
-			return fmt.Errorf("%s, %s, run %d: %w", s.name, way, n+1, err)
+			b.printTrace(way, s.name, r)
+			return fmt.Errorf("%s, %s, run %d: %w", s.name, way, n, err)
 		}
-		if err := table.add(way, s.name, r); err != nil {
-			return err
-		}
-		b.say("%-10s %-10s run %d: service %s, direct %s%s", way, s.name, n+1, serviceFigure(r), seconds(r.direct), lostFigure(r))
 		if max(r.direct, r.service) > max(slowest.direct, slowest.service) {
 			slowest = r
 		}
 	}
-	if r := slowest; r.trace != nil {
-		r.trace.print(b.out, fmt.Sprintf("%s, %s: writes stood still for %s through the Service, %s directly", way, s.name, serviceFigure(r), seconds(r.direct)), r.since)
-	}
+	b.printTrace(way, s.name, slowest)
 	return nil
+}
+
+func (b *bench) report(way, side string, n int, r result) {
+	came := ""
+	if r.rejoin != "" {
+		came = ", " + string(r.rejoin)
+	}
+	b.say("%-10s %-12s run %d: service %s, direct %s%s%s, steal %.0f%%", way, side, n, serviceFigure(r), seconds(r.direct), lostFigure(r), came, 100*r.steal)
+	if r.trace != nil {
+		b.say("    ms: %s", r.trace.stages(r.since))
+	}
+}
+
+func (b *bench) printTrace(way, side string, r result) {
+	if r.trace != nil {
+		r.trace.print(b.out, fmt.Sprintf("%s, %s: write downtime %s through the Service, %s directly", way, side, serviceFigure(r), seconds(r.direct)), r.since)
+	}
 }
 
 func (b *bench) freshNamespace(ctx context.Context) error {

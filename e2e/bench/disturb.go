@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-
-	"cnmsql.co/operator/e2e/framework"
 )
 
 // way is a fault or a planned change of the primary.
@@ -22,6 +19,8 @@ type way struct {
 	do func(ctx context.Context, t *timeline, primary, other string) error
 	// heal, if set, repairs the fault after another instance has been promoted and accepts writes.
 	heal func(ctx context.Context, primary string) error
+	// cleanUp, if set, repairs the fault after a failed run, so that the next run finds a whole lab.
+	cleanUp func(ctx context.Context) error
 	// mayResume is set if the primary can be back in a new Pod before a replica is promoted.
 	mayResume bool
 }
@@ -51,76 +50,6 @@ func (b *bench) deletePod(ctx context.Context, pod string) error {
 func (b *bench) forceDeletePod(ctx context.Context, pod string) error {
 	_, err := b.e.Kubectl(ctx, "-n", namespace, "delete", "pod", pod, "--force", "--grace-period=0", "--wait=false")
 	return err
-}
-
-// nodeOf returns a Pod's node.
-func (b *bench) nodeOf(ctx context.Context, pod string) (string, error) {
-	p := &corev1.Pod{}
-	if err := b.e.Client.Get(ctx, podKey(pod), p); err != nil {
-		return "", fmt.Errorf("reading Pod %s: %w", pod, err)
-	}
-	return p.Spec.NodeName, nil
-}
-
-// nodeFault holds the lab commands that fail a node and restore it.
-type nodeFault struct{ do, undo string }
-
-var (
-	crashed   = nodeFault{"kill", "start"}
-	unplugged = nodeFault{"cut", "heal"}
-)
-
-// nodeWay fails the primary's node. It first moves the primary to a node that nothing else depends on, because losing
-// the operator or DNS is a different experiment.
-func (b *bench) nodeWay(fault nodeFault, instances []string, primary func(context.Context) (string, error), move func(ctx context.Context, primary, other string) error) way {
-	lost := ""
-	return way{
-		prepare: func(ctx context.Context) error {
-			now, err := primary(ctx)
-			if err != nil {
-				return err
-			}
-			to, err := b.alone(ctx, now, instances)
-			if err != nil || to == now {
-				return err
-			}
-			return move(ctx, now, to)
-		},
-		do: func(ctx context.Context, _ *timeline, primary, _ string) (err error) {
-			if lost, err = b.nodeOf(ctx, primary); err != nil {
-				return err
-			}
-			return b.e.Lab.Node(ctx, fault.do, lost)
-		},
-		heal: func(ctx context.Context, _ string) error { return b.e.Lab.Node(ctx, fault.undo, lost) },
-	}
-}
-
-// alone returns an instance on a node without the operator, DNS or another instance. It prefers the current primary.
-func (b *bench) alone(ctx context.Context, primary string, instances []string) (string, error) {
-	needed, hosted := map[string]bool{}, map[string]int{}
-	all := &corev1.PodList{}
-	if err := b.e.Client.List(ctx, all); err != nil {
-		return "", fmt.Errorf("listing Pods: %w", err)
-	}
-	for _, p := range all.Items {
-		if p.Namespace == framework.OperatorNamespace || p.Namespace == "kube-system" {
-			needed[p.Spec.NodeName] = true
-		}
-		if p.Namespace == namespace && slices.Contains(instances, p.Name) {
-			hosted[p.Spec.NodeName]++
-		}
-	}
-	for _, name := range append([]string{primary}, instances...) {
-		node, err := b.nodeOf(ctx, name)
-		if err != nil {
-			return "", err
-		}
-		if !needed[node] && hosted[node] == 1 {
-			return name, nil
-		}
-	}
-	return "", fmt.Errorf("each of %s shares its node with another of them, the operator or the cluster's DNS", strings.Join(instances, ", "))
 }
 
 // hungry touches 128 MiB once.

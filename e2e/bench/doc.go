@@ -3,9 +3,11 @@
 //
 // It measures several sides one after the other, on the same nodes and with the same server settings:
 //
-//   - ours: a Cluster of three.
+//   - ours: a Cluster of three with semi-sync, fenced by the lease.
 //   - mariadb: the same with MariaDB 11.8. The result has its ratios to ours, and the resident memory of the instance
 //     manager for both.
+//   - ours-acks, mariadb-acks: the same two with fencing: acknowledgements. The result has a table of their targets,
+//     as ratios to a lost node of gr. -targets measures only what that table needs.
 //   - ours-gr: a Cluster of three with Group Replication. The result has the difference between its figure through
 //     the Service and the direct figure of gr.
 //   - scripted: three plain Pods. A script runs the SQL steps over open connections and patches the labels for the
@@ -24,22 +26,27 @@
 //     with cgroup v2, the whole container.
 //   - container: all processes of the container are killed, as by an OOM kill with cgroup v2.
 //   - node: the primary's node crashes and loses its network, so no connection is closed. The script is notified.
-//     Neither the operator nor the cluster's DNS runs on that node.
+//     Neither the operator's leader nor the cluster's DNS runs on that node.
 //   - cut: such a node is partitioned, and its server keeps running. Only for cnmsql.
+//   - leader: as node, but the operator's leader runs there, and its standby elsewhere. Only for cnmsql.
 //
 // Each run has two figures. "service" is the longest time between two acknowledged writes through the Service of the
 // primary. "direct" is the longest time in which no server acknowledged a write to clients that try each of them
 // continuously; it excludes routing and reconnecting. A bare group has no Service. Its applications would use a router
 // that polls all members, so compare its direct figure.
 //
-// After each run the program reads every instance. It fails if an acknowledged write is missing on only some instances,
-// or if cnmsql lost one. The table shows what the other sides lose.
+// No figure depends on a client's timeout. The direct clients have a connection to each server. While the client of the
+// Service waits, it also tries a new connection every 100 ms.
 //
-// -results appends each result to a file and includes earlier results in the table, so a measurement can be split into
-// parts. -trace prints a timeline of the run with the longest pause for each way and side. It shows the API objects,
-// the instance managers, the operator, the script and the writers, in milliseconds since the last write before the
-// pause. An API change has the time at which its watch event arrived, and a log line has its own timestamp. Tracing
-// takes CPU, so take figures without it.
+// After each run the program reads every instance. It fails if an acknowledged write is missing on only some instances,
+// if cnmsql lost one, or if a Cluster's checksums differ. The table shows what the other sides lose. A former primary
+// counts as rejoined if its PVC has the same UID afterwards.
+//
+// Each result is appended to a file at once. -results continues such a file, and measures only the runs that it lacks.
+// -trace prints when each run reached each stage of the failover, and a timeline of the run with the longest pause for
+// each way and side, or of a failed run. It shows the API objects, the instance managers, the operators, the script and
+// the writers, in milliseconds since the last write before the pause. An API change has the time at which its watch
+// event arrived, and a log line has its own timestamp. Tracing takes CPU, so take figures without it.
 //
 // "bench load", or `make bench-load`, measures commit rates, replica lag and write gaps under sysbench instead. Its
 // files are load*.go, and docs/benchmarks.md describes its method.

@@ -43,7 +43,7 @@ func (b *bench) followLogs(ctx context.Context, key client.ObjectKey, t *timelin
 		return fmt.Errorf("listing the operator's Pods: %w", err)
 	}
 	for i := range operators.Items {
-		l.follow(ctx, &operators.Items[i], "operator", func(line map[string]any) bool { return line["msg"] == "decided" })
+		l.follow(ctx, &operators.Items[i], "operator "+operators.Items[i].Spec.NodeName, func(line map[string]any) bool { return line["msg"] == "decided" })
 	}
 	return b.follow(ctx, &corev1.PodList{}, func(e watch.Event) {
 		if p, ok := e.Object.(*corev1.Pod); ok && p.Status.Phase == corev1.PodRunning {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"cnmsql.co/operator/e2e/framework"
 )
@@ -22,6 +23,7 @@ type options struct {
 	runs    int
 	trace   bool
 	keep    bool
+	targets bool
 	ways    []string
 	sides   []string
 	results string
@@ -29,8 +31,8 @@ type options struct {
 
 // The values of -ways and -sides.
 var (
-	ways  = []string{"switchover", "kill", "delete", "force", "oom", "container", "node", "cut"}
-	sides = []string{product, mariadb, productGroup, "scripted", bareGroup, "gr-default"}
+	ways  = []string{"switchover", "kill", "delete", "force", "oom", "container", "node", "cut", "leader"}
+	sides = []string{product, mariadb, productAcks, mariadbAcks, productGroup, "scripted", bareGroup, "gr-default"}
 )
 
 func main() {
@@ -52,18 +54,32 @@ func startFailover(ctx context.Context) error {
 	o := options{}
 	flag.StringVar(&o.archive, "archive", "bin/operator.tar", "the `file` with the operator's image")
 	flag.IntVar(&o.nodes, "nodes", 3, "how many nodes a lab gets that is made for this")
-	flag.IntVar(&o.runs, "runs", 10, "how often each way is measured")
-	flag.BoolVar(&o.trace, "trace", false, "print the timeline of the run of each way with the longest write downtime")
+	flag.IntVar(&o.runs, "runs", 10, "how many runs of each way the results must have")
+	flag.BoolVar(&o.trace, "trace", false, "print the stages of each run, and the timeline of the run of each way with the longest write downtime")
 	flag.BoolVar(&o.keep, "keep", false, "use what an earlier run with -keep left (with the operator of that time), and leave it")
 	chosenWays := flag.String("ways", strings.Join(ways, ","), "which `ways` to measure")
 	chosenSides := flag.String("sides", strings.Join(sides, ","), "which `sides` to measure")
-	flag.StringVar(&o.results, "results", "", "a `file` to which every result is added at once; the table has those of earlier runs, too")
+	flag.StringVar(&o.results, "results", "", "the `file` to which every result is added at once; only the runs that it lacks are measured (default: a new one in dist/bench-failover)")
+	flag.BoolVar(&o.targets, "targets", false, "measure only what the targets of fencing by acknowledgements need")
 	flag.Parse()
 	o.ways, o.sides = strings.Split(*chosenWays, ","), strings.Split(*chosenSides, ",")
 	if err := errors.Join(allOf("way", o.ways, ways), allOf("side", o.sides, sides)); err != nil {
 		return err
 	}
+	if o.results == "" {
+		o.results = filepath.Join("dist", "bench-failover", time.Now().UTC().Format("20060102-150405")+".jsonl")
+	}
+	if err := os.MkdirAll(filepath.Dir(o.results), 0o755); err != nil {
+		return fmt.Errorf("creating the folder for results: %w", err)
+	}
 	return start(ctx, o)
+}
+
+// missingWays are the chosen ways of which the table has too few runs on a side.
+func (o *options) missingWays(t *table, side string) []string {
+	return slices.DeleteFunc(slices.Clone(o.ways), func(way string) bool {
+		return o.targets && !slices.Contains(targetWays[side], way) || len(t.of(way, side)) >= o.runs
+	})
 }
 
 // allOf rejects unknown names, because a misspelt name would measure nothing.

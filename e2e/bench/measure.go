@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"cnmsql.co/operator/e2e/framework"
 )
 
@@ -26,21 +28,28 @@ type result struct {
 	lost int
 	// resident is the memory of the largest instance manager at the end, in bytes; 0 on a side without one.
 	resident int64
+	// rejoin is empty on a side without the operator.
+	rejoin rejoin
+	// steal is the share of CPU time that the hypervisor took until writes had resumed.
+	steal float64
 	// trace is the run's timeline, if requested, with the start of the pause.
 	trace *timeline
 	since time.Time
 }
 
 // measure disturbs a side once under the writers, and checks every instance against their ledgers.
-func (b *bench) measure(ctx context.Context, s *side, name string) (result, error) {
+func (b *bench) measure(ctx context.Context, s *side, name string) (r result, err error) {
 	how := s.ways[name]
 	if err := prepare(ctx, s, how); err != nil {
-		return result{}, err
+		return r, err
+	}
+	if how.cleanUp != nil {
+		defer func() { err = errors.Join(err, how.cleanUp(context.WithoutCancel(ctx))) }()
 	}
 	t := newTimeline(b.trace)
 	w, err := startWriters(ctx, s, t)
 	if err != nil {
-		return result{}, err
+		return r, err
 	}
 	defer w.stop()
 	observing, stop := context.WithCancel(ctx)
@@ -48,34 +57,86 @@ func (b *bench) measure(ctx context.Context, s *side, name string) (result, erro
 	if b.trace {
 		// Start before the wait for calm, so that the watches have delivered the initial state when the fault begins.
 		if err := s.observe(observing, t); err != nil {
-			return result{}, err
+			return r, err
 		}
 	}
 	if err := w.awaitCalm(ctx); err != nil {
+		return r, err
+	}
+	primary, err := s.primary(ctx)
+	if err != nil {
+		return r, err
+	}
+	volume, err := b.e.ClaimUID(ctx, podKey(primary))
+	if err != nil {
+		return r, err
+	}
+	if r, err = timeFault(ctx, s, name, primary, t, w); err != nil {
+		return r, err
+	}
+	w.stop()
+	stop()
+	if !s.operated {
+		r.lost, err = w.verify(ctx, s)
+		return r, err
+	}
+	if r.lost, r.rejoin, err = b.checkRejoin(ctx, s, w, primary, volume); err != nil {
+		return r, err
+	}
+	r.resident, err = s.resident(ctx)
+	return r, err
+}
+
+// timeFault disturbs the primary, waits until the side is whole and writes are calm, and returns the pauses. They are
+// also returned with an error, for the trace.
+func timeFault(ctx context.Context, s *side, name, primary string, t *timeline, w *writers) (result, error) {
+	before, err := cpuTime()
+	if err != nil {
 		return result{}, err
 	}
 	begin := time.Now()
-	if err := disturb(ctx, s, name, t, w); err != nil {
-		return result{}, err
-	}
-	if err := errors.Join(s.settle(ctx), w.awaitCalm(ctx)); err != nil {
-		return result{}, err
+	err = disturb(ctx, s, name, primary, t, w)
+	repaired := time.Now()
+	after, statErr := cpuTime()
+	if err = errors.Join(err, statErr); err == nil {
+		err = errors.Join(s.settle(ctx), w.awaitCalmSince(ctx, repaired))
 	}
 	end := time.Now()
-	w.stop()
-	stop()
-	r := result{trace: t}
+	r := result{trace: t, steal: after.StealSince(before)}
 	if w.service != nil {
-		r.service = w.service.ledger.Gap(begin, end)
+		var since time.Time
+		since, r.service = w.service.ledger.Pause(begin, end)
+		t.reach(stageService, since.Add(r.service))
 	}
 	r.since, r.direct = w.direct.ledger.Pause(begin, end)
-	if r.lost, err = w.verify(ctx, s); err == nil && r.lost > 0 && slices.Contains([]string{product, mariadb, productGroup}, s.name) {
-		err = fmt.Errorf("%d acknowledged writes are lost", r.lost)
-	}
-	if err == nil && s.resident != nil {
-		r.resident, err = s.resident(ctx)
-	}
+	t.reach(stageDirect, r.since.Add(r.direct))
 	return r, err
+}
+
+// checkRejoin requires that every instance of a Cluster has every acknowledged write and the same checksums, and
+// reports whether the former primary has kept its volume. settle has replaced the volume if the status said diverged.
+func (b *bench) checkRejoin(ctx context.Context, s *side, w *writers, former string, volume types.UID) (lost int, how rejoin, err error) {
+	if lost, err = w.verify(ctx, s); lost > 0 {
+		err = fmt.Errorf("%d acknowledged writes are lost", lost)
+	}
+	for _, a := range w.applications() {
+		if err == nil {
+			err = s.db.AwaitEqualChecksums(ctx, s.instances, a.table, "id, written", time.Minute)
+		}
+	}
+	switch {
+	case ctx.Err() != nil:
+		return 0, "", ctx.Err()
+	case err != nil:
+		return lost, unequal, err
+	}
+	switch now, err := b.e.ClaimUID(ctx, podKey(former)); {
+	case err != nil:
+		return 0, "", err
+	case now != volume:
+		return 0, recloned, nil
+	}
+	return 0, rejoined, nil
 }
 
 func prepare(ctx context.Context, s *side, how way) error {
@@ -95,14 +156,11 @@ const resumeWithin = 20 * time.Second
 
 // disturb injects the fault, waits until another instance is the primary and all writers have written again, and
 // repairs the fault.
-func disturb(ctx context.Context, s *side, name string, t *timeline, w *writers) error {
+func disturb(ctx context.Context, s *side, name, primary string, t *timeline, w *writers) error {
 	how := s.ways[name]
-	primary, err := s.primary(ctx)
-	if err != nil {
-		return err
-	}
 	other := s.instances[slices.IndexFunc(s.instances, func(name string) bool { return name != primary })]
 	t.add("bench", "%s of %s begins", name, primary)
+	t.startStages()
 	if err := how.do(ctx, t, primary, other); err != nil {
 		return err
 	}
@@ -111,7 +169,7 @@ func disturb(ctx context.Context, s *side, name string, t *timeline, w *writers)
 	if how.mayResume {
 		limit = resumeWithin
 	}
-	err = framework.Await(ctx, "another primary than "+primary, limit, func(ctx context.Context) (bool, string, error) {
+	err := framework.Await(ctx, "another primary than "+primary, limit, func(ctx context.Context) (bool, string, error) {
 		now, err := s.primary(ctx)
 		return now != "" && now != primary, now, err
 	})

@@ -1,12 +1,13 @@
 package main
 
 import (
-	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -15,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/e2e/framework"
 )
 
 // aspect is one observed property of an object.
@@ -44,7 +46,16 @@ func (o *observer) see(who string, object client.Object, aspects []aspect) {
 			continue
 		}
 		o.t.add(who, "%s: %s → %s", a.name, orNone(before), orNone(a.value))
+		if s, ok := stageOf[a.name]; ok && a.value != "" {
+			o.t.reach(s, time.Now())
+		}
 	}
+}
+
+// stageOf maps an aspect to the stage that its next value marks.
+var stageOf = map[string]stage{
+	"leader": stageLeader, "transition": stageRecorded, "elected": stageElected, "holder": stageLease,
+	"currentPrimary": stagePromoted, "labelled primary": stageLabelled, "ready": stageEndpoint,
 }
 
 func orNone(value string) string {
@@ -56,7 +67,7 @@ func orNone(value string) string {
 
 // follow watches until ctx ends. It restarts a watch that the server closes.
 func (b *bench) follow(ctx context.Context, list client.ObjectList, tell func(watch.Event), options ...client.ListOption) error {
-	options = append(options, client.InNamespace(namespace))
+	options = append([]client.ListOption{client.InNamespace(namespace)}, options...)
 	w, err := b.e.Client.Watch(ctx, list, options...)
 	if err != nil {
 		return fmt.Errorf("watching: %w", err)
@@ -95,8 +106,12 @@ func podAspects(p *corev1.Pod, roleLabel string) []aspect {
 	for _, s := range p.Status.ContainerStatuses {
 		restarts += s.RestartCount
 	}
+	primary := ""
+	if p.Labels[roleLabel] == api.RolePrimary {
+		primary = "yes"
+	}
 	return []aspect{
-		{"object", string(p.UID)}, {"label role", p.Labels[roleLabel]}, {"label routable", p.Labels[api.LabelRoutable]},
+		{"labelled primary", primary}, {"object", string(p.UID)}, {"label role", p.Labels[roleLabel]}, {"label routable", p.Labels[api.LabelRoutable]},
 		{"Ready", ready}, {"phase", string(p.Status.Phase)}, {"restarts", fmt.Sprint(restarts)},
 		{"deletion", fmt.Sprint(p.DeletionTimestamp != nil)},
 	}
@@ -106,9 +121,20 @@ func podAspects(p *corev1.Pod, roleLabel string) []aspect {
 func (b *bench) followEndpoints(ctx context.Context, o *observer, service string) error {
 	return b.follow(ctx, &discoveryv1.EndpointSliceList{}, func(e watch.Event) {
 		if s, ok := e.Object.(*discoveryv1.EndpointSlice); ok {
-			o.see("Endpoints", s, []aspect{{service, endpoints(s)}})
+			o.see("Endpoints", s, []aspect{{service, endpoints(s)}, {"ready", readyAddresses(s)}})
 		}
 	}, client.MatchingLabels{discoveryv1.LabelServiceName: service})
+}
+
+func readyAddresses(s *discoveryv1.EndpointSlice) string {
+	var list []string
+	for _, e := range s.Endpoints {
+		if e.Conditions.Ready == nil || *e.Conditions.Ready {
+			list = append(list, e.Addresses...)
+		}
+	}
+	slices.Sort(list)
+	return strings.Join(list, ", ")
 }
 
 func endpoints(s *discoveryv1.EndpointSlice) string {
@@ -137,6 +163,7 @@ func (b *bench) observeCluster(ctx context.Context, key client.ObjectKey, t *tim
 		func() error { return b.followEndpoints(ctx, o, key.Name+"-rw") },
 		func() error { return b.followStatus(ctx, o) },
 		func() error { return b.followLease(ctx, o) },
+		func() error { return b.followLeader(ctx, o) },
 		func() error { return b.followLogs(ctx, key, t) },
 	} {
 		if err := begin(); err != nil {
@@ -155,19 +182,29 @@ func (b *bench) followStatus(ctx context.Context, o *observer) error {
 }
 
 func clusterAspects(s *api.ClusterStatus) []aspect {
-	transition := ""
+	transition, elected := "", ""
 	if t := s.PrimaryTransition; t != nil {
-		transition = fmt.Sprintf("%s %s to %s, generation %d", t.Kind, t.From, cmp.Or(t.To, "no target yet"), t.Generation)
+		text, _ := json.Marshal(t) // a struct of the API always encodes
+		transition, elected = string(text), t.To
 	}
 	view := ""
 	if g := s.GroupReplication; g != nil {
 		view = fmt.Sprintf("%s, quorum %t, %v", g.ViewID, g.HasQuorum, g.Members)
 	}
 	return []aspect{
-		{"view", view}, {"phase", string(s.Phase)}, {"reason", s.PhaseReason}, {"targetPrimary", s.TargetPrimary}, {"transition", transition},
+		{"view", view}, {"phase", string(s.Phase)}, {"reason", s.PhaseReason}, {"targetPrimary", s.TargetPrimary}, {"transition", transition}, {"elected", elected},
 		{"currentPrimary", s.CurrentPrimary}, {"generation", fmt.Sprint(s.CurrentPrimaryGeneration)},
 		{"readyInstances", fmt.Sprint(s.ReadyInstances)}, {"diverged", strings.Join(s.DivergedInstances, ", ")},
 	}
+}
+
+// followLeader records which operator leads.
+func (b *bench) followLeader(ctx context.Context, o *observer) error {
+	return b.follow(ctx, &coordinationv1.LeaseList{}, func(e watch.Event) {
+		if l, ok := e.Object.(*coordinationv1.Lease); ok && l.Spec.HolderIdentity != nil {
+			o.see("Operator", l, []aspect{{"leader", *l.Spec.HolderIdentity}})
+		}
+	}, client.InNamespace(framework.OperatorNamespace))
 }
 
 func (b *bench) followLease(ctx context.Context, o *observer) error {

@@ -16,14 +16,12 @@ const (
 	clusterName = "bench"
 )
 
-func (b *bench) ours(ctx context.Context) (*side, error) {
-	f := framework.MySQL()
-	return b.operated(ctx, product, f, f.SmallCluster(client.ObjectKey{Namespace: namespace, Name: clusterName}, instances))
-}
-
-func (b *bench) oursOnMariaDB(ctx context.Context) (*side, error) {
-	f := framework.MariaDB(framework.NewestMariaDB)
-	return b.operated(ctx, mariadb, f, f.SmallCluster(client.ObjectKey{Namespace: namespace, Name: clusterName + "-mariadb"}, instances))
+// async returns the set-up of a side with a semi-sync Cluster.
+func (b *bench) async(name string, f framework.Flavor, fencing api.FencingMethod) func(context.Context) (*side, error) {
+	return func(ctx context.Context) (*side, error) {
+		c := f.SmallCluster(client.ObjectKey{Namespace: namespace, Name: clusterName + "-" + name}, instances)
+		return b.operated(ctx, name, f, framework.WithFencing(c, fencing))
+	}
 }
 
 func (b *bench) oursAsGroup(ctx context.Context) (*side, error) {
@@ -40,10 +38,13 @@ func (b *bench) operated(ctx context.Context, name string, f framework.Flavor, c
 		c.Spec.Affinity.PodAntiAffinityType = "required"
 	}
 	there := b.keep && b.e.Client.Get(ctx, key, &api.Cluster{}) == nil
-	if !there {
+	if !there && !b.installed {
 		if err := b.e.Install(ctx, b.archive); err != nil {
 			return nil, fmt.Errorf("installing the operator: %w", err)
 		}
+		b.installed = true
+	}
+	if !there {
 		if err := b.e.LoadServer(ctx, f); err != nil {
 			return nil, err
 		}
@@ -63,10 +64,10 @@ func (b *bench) operated(ctx context.Context, name string, f framework.Flavor, c
 		return nil, err
 	}
 	return &side{
-		name: name, db: db, service: now.ServiceName("rw"), instances: now.Status.InstanceNames,
+		name: name, operated: true, db: db, service: now.ServiceName("rw"), instances: now.Status.InstanceNames,
 		primary:  func(ctx context.Context) (string, error) { return b.ourPrimary(ctx, key) },
 		settle:   func(ctx context.Context) error { return b.settleCluster(ctx, key) },
-		ways:     b.ourWays(key, now.Status.InstanceNames),
+		ways:     b.ourWays(key),
 		resident: func(ctx context.Context) (int64, error) { return b.managerMemory(ctx, key) },
 		observe:  func(ctx context.Context, t *timeline) error { return b.observeCluster(ctx, key, t) },
 	}, nil
@@ -80,7 +81,7 @@ func (b *bench) ourPrimary(ctx context.Context, key client.ObjectKey) (string, e
 	return c.Status.CurrentPrimary, nil
 }
 
-func (b *bench) ourWays(key client.ObjectKey, names []string) map[string]way {
+func (b *bench) ourWays(key client.ObjectKey) map[string]way {
 	promote := func(ctx context.Context, other string, flags ...string) error {
 		_, err := b.e.Plugin(ctx, key.Namespace, append([]string{"promote", key.Name, other}, flags...)...)
 		return err
@@ -99,8 +100,9 @@ func (b *bench) ourWays(key client.ObjectKey, names []string) map[string]way {
 		"force":      {do: doing(b.forceDeletePod), mayResume: true},
 		"oom":        {do: doing(b.exhaustMemory)},
 		"container":  {do: doing(b.killContainer)},
-		"node":       b.nodeWay(crashed, names, primary, move),
-		"cut":        b.nodeWay(unplugged, names, primary, move),
+		"node":       b.placedWay(crashed, b.awayFromLeader(key), primary, move),
+		"cut":        b.placedWay(unplugged, b.awayFromLeader(key), primary, move),
+		"leader":     b.placedWay(crashed, b.withLeader(key), primary, move),
 	}
 }
 

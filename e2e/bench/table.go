@@ -11,10 +11,13 @@ import (
 	"time"
 )
 
-// The sides with the operator: on MySQL, on MariaDB, and on MySQL with Group Replication.
+// The sides with the operator: on MySQL and on MariaDB, fenced by the lease or by acknowledgements, and on MySQL with
+// Group Replication.
 const (
 	product      = "ours"
 	mariadb      = "mariadb"
+	productAcks  = "ours-acks"
+	mariadbAcks  = "mariadb-acks"
 	productGroup = "ours-gr"
 )
 
@@ -34,6 +37,7 @@ type cell struct{ way, through, side string }
 type table struct {
 	file        string
 	ways, sides []string
+	records     []record
 	pauses      map[cell][]time.Duration
 	// lost counts the acknowledged writes that each run lost. Its cells have an empty through.
 	lost map[cell][]int
@@ -51,6 +55,10 @@ type record struct {
 	Lost int `json:"lost,omitempty"`
 	// Resident is the memory of the largest instance manager, in bytes.
 	Resident int64 `json:"resident,omitempty"`
+	// Rejoin is how the former primary came back; empty on a side without the operator.
+	Rejoin rejoin `json:"rejoin,omitempty"`
+	// Steal is the share of the host's CPU time that the hypervisor took during the run.
+	Steal float64 `json:"steal,omitempty"`
 }
 
 // openTable reads the results of earlier runs from a file, which may be missing. With an empty name, nothing is stored.
@@ -74,7 +82,7 @@ func openTable(file string) (*table, error) {
 }
 
 func (t *table) add(way, side string, r result) error {
-	line := record{way, side, r.service, r.direct, r.lost, r.resident}
+	line := record{way, side, r.service, r.direct, r.lost, r.resident, r.rejoin, r.steal}
 	t.note(line)
 	if t.file == "" {
 		return nil
@@ -94,7 +102,13 @@ func (t *table) add(way, side string, r result) error {
 	return nil
 }
 
+// of returns the runs of a way on a side.
+func (t *table) of(way, side string) []record {
+	return slices.DeleteFunc(slices.Clone(t.records), func(r record) bool { return r.Way != way || r.Side != side })
+}
+
 func (t *table) note(r record) {
+	t.records = append(t.records, r)
 	if !slices.Contains(t.ways, r.Way) {
 		t.ways = append(t.ways, r.Way)
 	}
@@ -139,10 +153,11 @@ func (t *table) print(out io.Writer) {
 		_, _ = fmt.Fprintln(w, strings.Join(row, "\t"))
 	}
 	_ = w.Flush()
-	for _, line := range slices.Concat(t.verdicts(), t.flavorRatios(), t.memory()) {
+	for _, line := range slices.Concat(t.verdicts(), t.flavorRatios(), t.memory(), t.stealLines()) {
 		_, _ = fmt.Fprintln(out, line)
 	}
 	t.printOverhead(out)
+	t.printTargets(out)
 }
 
 func figures(list []time.Duration) string {
@@ -190,11 +205,7 @@ var targets = []struct {
 func (t *table) verdicts() []string {
 	var lines []string
 	say := func(met bool, format string, args ...any) {
-		word := "missed"
-		if met {
-			word = "met"
-		}
-		lines = append(lines, word+": "+fmt.Sprintf(format, args...))
+		lines = append(lines, metOrMissed(met)+": "+fmt.Sprintf(format, args...))
 	}
 	for _, target := range targets {
 		if list := t.pauses[cell{target.way, throughService, product}]; len(list) > 0 {

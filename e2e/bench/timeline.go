@@ -14,6 +14,8 @@ type timeline struct {
 
 	mu     sync.Mutex
 	events []event
+	// reached is nil before the fault.
+	reached map[stage]time.Time
 }
 
 type event struct {

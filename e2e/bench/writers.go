@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -47,7 +48,7 @@ func startWriters(ctx context.Context, s *side, t *timeline) (*writers, error) {
 	routed.RejectReadOnly = s.sticky
 	err := makeTables(ctx, s, w.applications())
 	if err == nil && w.service != nil {
-		err = w.service.open(running, routed.Open, s.service, t)
+		err = errors.Join(w.service.open(running, routed.Open, s.service, t), w.service.openHedge(running, routed.Open, s.service, t))
 	}
 	for _, name := range s.instances {
 		if err == nil {
@@ -112,8 +113,10 @@ func (a *application) open(ctx context.Context, connect func(host string) (*sql.
 	return nil
 }
 
+func (a *application) insert() string { return "INSERT INTO " + a.table + " (id) VALUES (?)" }
+
 func (a *application) write(ctx context.Context, db *sql.DB, seen *outcomes) {
-	insert := "INSERT INTO " + a.table + " (id) VALUES (?)"
+	insert := a.insert()
 	for ctx.Err() == nil {
 		key, wait, sent := a.ledger.Next(), cmp.Or(a.every, writeEvery), time.Now()
 		_, err := db.ExecContext(ctx, insert, key)
@@ -133,8 +136,10 @@ func (a *application) write(ctx context.Context, db *sql.DB, seen *outcomes) {
 }
 
 // awaitCalm waits until the writes of all applications have been acknowledged for a while.
-func (w *writers) awaitCalm(ctx context.Context) error {
-	from := time.Now()
+func (w *writers) awaitCalm(ctx context.Context) error { return w.awaitCalmSince(ctx, time.Now()) }
+
+// awaitCalmSince is awaitCalm for a wait that began earlier.
+func (w *writers) awaitCalmSince(ctx context.Context, from time.Time) error {
 	return framework.Await(ctx, "calm writes", calmWithin, func(context.Context) (bool, string, error) {
 		now, pause, last := time.Now(), time.Duration(0), error(nil)
 		for _, a := range w.applications() {
