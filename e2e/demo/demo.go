@@ -20,6 +20,8 @@ import (
 const (
 	// settle is how long the application goes on writing after a disruption, so that a second gap would show.
 	settle = 2 * time.Second
+	// writeTimeout ends a write on a connection to a lost node, which would otherwise hang for longer than the failover.
+	writeTimeout = 2 * time.Second
 	// maxDowntime is how long writes may stall: usually a second or two, seven for a group's election, and more on a busy
 	// machine.
 	maxDowntime = 30 * time.Second
@@ -45,6 +47,8 @@ type demo struct {
 	writer *framework.Writer
 	bucket *framework.Bucket
 	gaps   []gap
+	// successor is the instance to switch over to; empty for any.
+	successor string
 }
 
 // gap is the write downtime of one disruption.
@@ -137,7 +141,9 @@ func (d *demo) firstData(ctx context.Context) error {
 		return err
 	}
 	return d.say.step("application: writes through demo-rw, reads back through demo-ro", func() error {
-		if d.writer, err = d.db.StartWriter(ctx, "ledger"); err != nil {
+		impatient := *d.db
+		impatient.Patience = writeTimeout
+		if d.writer, err = impatient.StartWriter(ctx, "ledger"); err != nil {
 			return err
 		}
 		db, err := d.db.Service("ro")
@@ -158,50 +164,67 @@ func (d *demo) firstData(ctx context.Context) error {
 // awaiting waits until a Cluster is healthy again.
 type awaiting func(ctx context.Context, key client.ObjectKey, limit time.Duration, progress func(string)) error
 
-// disrupt removes the primary in three ways while the application keeps writing.
+// disrupt removes the primary in three ways while the application keeps writing, and on a lab of three nodes in a fourth.
 func (d *demo) disrupt(ctx context.Context) error {
 	planned, unplanned := d.env.AwaitUnharmed, d.env.AwaitHealed
 	if d.group {
 		planned, unplanned = d.env.AwaitRejoined, d.env.AwaitRejoined
 	}
-	for _, way := range []struct {
-		begin func(ctx context.Context, primary, other string) (what string, do func() error)
-		well  awaiting
-	}{
-		{d.switchOver, planned}, {d.killServer, unplanned}, {d.deletePod, unplanned},
-	} {
-		c, err := d.env.Cluster(ctx, d.cluster)
-		if err != nil {
+	lost, err := d.expendable(ctx)
+	if err != nil {
+		return err
+	}
+	steps := []func() error{
+		func() error { return d.removePrimary(ctx, d.switchOver, planned) },
+		func() error { return d.removePrimary(ctx, d.killServer, unplanned) },
+		func() error { return d.removePrimary(ctx, d.deletePod, unplanned) },
+	}
+	if lost != nil {
+		if steps, err = d.withNodeLoss(ctx, steps, lost, unplanned); err != nil {
 			return err
 		}
-		primary := c.Status.CurrentPrimary
-		others := slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool { return name == primary })
-		if len(others) == 0 {
-			return errors.New("the Cluster has no replica")
-		}
-		what, do := way.begin(ctx, primary, others[0])
-		err = d.say.step(what, func() error {
-			released, err := d.watchLease(ctx, c)
-			if err != nil {
-				return err
-			}
-			begin := time.Now()
-			if err := do(); err != nil {
-				return err
-			}
-			if err := d.after(ctx, what, c, begin, way.well); err != nil {
-				return err
-			}
-			if !released() {
-				return errors.New("the primary lease was not released: writes were blocked until it expired")
-			}
-			return nil
-		})
-		if err != nil {
+	}
+	for _, step := range steps {
+		if err := step(); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// removal describes a way to remove the primary, and returns the function that does it.
+type removal func(ctx context.Context, primary, other string) (what string, do func() error)
+
+// removePrimary is one disruption of a primary whose manager keeps running, and so releases the lease.
+func (d *demo) removePrimary(ctx context.Context, how removal, well awaiting) error {
+	c, err := d.env.Cluster(ctx, d.cluster)
+	if err != nil {
+		return err
+	}
+	primary := c.Status.CurrentPrimary
+	others := slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool { return name == primary })
+	if len(others) == 0 {
+		return errors.New("the Cluster has no replica")
+	}
+	what, do := how(ctx, primary, others[max(0, slices.Index(others, d.successor))])
+	return d.say.step(what, func() error {
+		released, err := d.watchLease(ctx, c)
+		if err != nil {
+			return err
+		}
+		begin := time.Now()
+		if err := do(); err != nil {
+			return err
+		}
+		if err := d.after(ctx, what, c, begin, well); err != nil {
+			return err
+		}
+		// After a revocation the successor takes an unreleased lease at once.
+		if !released() && d.gaps[len(d.gaps)-1].long > api.PrimaryLeaseTTL/2 {
+			return errors.New("the primary lease was not released: writes were blocked until it expired")
+		}
+		return nil
+	})
 }
 
 // watchLease is Environment.WatchLease, for a Cluster that may have no Lease.
