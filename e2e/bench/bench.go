@@ -114,8 +114,8 @@ func (b *bench) repeat(ctx context.Context, s *side, way string, table *table) e
 			b.say("    %v; preparing again", err)
 			r, err = b.measure(ctx, s, way)
 		}
-		// A run that found wrong data stays in the results, so that continuing them cannot hide it.
-		if err == nil || r.rejoin == unequal {
+		// A run in which the Cluster failed stays in the results, so that continuing them cannot hide it.
+		if err == nil || r.rejoin == failed {
 			b.report(way, s.name, n, r)
 			err = errors.Join(err, table.add(way, s.name, r))
 		}

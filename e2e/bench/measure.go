@@ -72,6 +72,10 @@ func (b *bench) measure(ctx context.Context, s *side, name string) (r result, er
 		return r, err
 	}
 	if r, err = timeFault(ctx, s, name, primary, t, w); err != nil {
+		// Without a pause, the fault was not injected.
+		if s.operated && ctx.Err() == nil && r.service > calmPause && !errors.Is(err, errMisplaced) {
+			r.rejoin = failed
+		}
 		return r, err
 	}
 	w.stop()
@@ -128,7 +132,7 @@ func (b *bench) checkRejoin(ctx context.Context, s *side, w *writers, former str
 	case ctx.Err() != nil:
 		return 0, "", ctx.Err()
 	case err != nil:
-		return lost, unequal, err
+		return lost, failed, err
 	}
 	switch now, err := b.e.ClaimUID(ctx, podKey(former)); {
 	case err != nil:

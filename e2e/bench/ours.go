@@ -55,6 +55,9 @@ func (b *bench) operated(ctx context.Context, name string, f framework.Flavor, c
 	if err := b.e.AwaitReady(ctx, key, 2*readyWithin, func(now string) { b.say("    %s", now) }); err != nil {
 		return nil, err
 	}
+	if err := b.settleCluster(ctx, key); err != nil {
+		return nil, err
+	}
 	db, err := b.e.Database(ctx, key)
 	if err != nil {
 		return nil, err
@@ -116,5 +119,8 @@ func (b *bench) settleCluster(ctx context.Context, key client.ObjectKey) error {
 	if c.UsesGroup() {
 		await = b.e.AwaitRejoined
 	}
-	return await(ctx, key, readyWithin, func(now string) { b.say("    %s", now) })
+	if err := await(ctx, key, readyWithin, func(now string) { b.say("    %s", now) }); err != nil {
+		return err
+	}
+	return b.e.AwaitAckers(ctx, key, readyWithin)
 }

@@ -13,7 +13,7 @@ type stage string
 
 const (
 	stageLeader   stage = "standby leads"
-	stageRecorded stage = "failover recorded"
+	stageRecorded stage = "transition recorded"
 	stageElected  stage = "replica elected"
 	stageLease    stage = "lease taken"
 	stagePromoted stage = "promoted"

@@ -39,8 +39,8 @@ const (
 	// rejoined: on its own volume, not diverged, and with the checksums of the others.
 	rejoined rejoin = "rejoined"
 	recloned rejoin = "re-cloned"
-	// unequal: with other checksums, or without an acknowledged write.
-	unequal rejoin = "unequal"
+	// failed: the Cluster did not recover, or its data did not pass the checks.
+	failed rejoin = "FAILED"
 )
 
 func metOrMissed(met bool) string {
@@ -63,8 +63,8 @@ func (t *table) printTargets(out io.Writer) {
 			ours, ratio, result := t.pauses[cell{target.way, throughService, side}], "-", "not measured"
 			if len(ours) > 0 && len(baseline) > 0 {
 				r := median(ours).Seconds() / median(baseline).Seconds()
-				lost := slices.Max(t.lost[cell{way: target.way, side: side}]) > 0
-				ratio, result = fmt.Sprintf("%.3f", r), metOrMissed(r <= target.limit && !lost)
+				broken := slices.ContainsFunc(t.of(target.way, side), func(r record) bool { return r.Rejoin == failed })
+				ratio, result = fmt.Sprintf("%.3f", r), metOrMissed(r <= target.limit && !broken)
 			}
 			_, _ = fmt.Fprintf(w, "%s, %s\t%s\t%s\t%s\t%.3f\t%s\n", side, target.way, figures(ours), figures(baseline), ratio, target.limit, result)
 		}

@@ -24,7 +24,7 @@ func TestTargetsAreRatiosToTheBareGroup(t *testing.T) {
 	addRuns(t, table, 1, "node", productAcks, result{service: 4 * time.Second})
 	addRuns(t, table, 1, "cut", productAcks, result{service: 6 * time.Second})
 	addRuns(t, table, 1, "leader", productAcks, result{service: 12 * time.Second})
-	addRuns(t, table, 1, "node", mariadbAcks, result{service: 4 * time.Second, lost: 1})
+	addRuns(t, table, 1, "node", mariadbAcks, result{service: 4 * time.Second, lost: 1, rejoin: failed})
 	got := printed(opened(t, file))
 	for _, want := range []string{
 		"ours-acks, node 4.000 s / 4.000 s (1) 8.000 s / 8.000 s (1) 0.500 0.650 met",
@@ -79,7 +79,7 @@ func TestStagesAreTimedFromTheLastWrite(t *testing.T) {
 	line.reach(stageRecorded, at(2100))
 	line.reach(stageLease, at(2400))
 	line.reach(stageRecorded, at(2500))
-	if got, want := line.stages(at(100)), "failover recorded 2000, lease taken 2300"; got != want {
+	if got, want := line.stages(at(100)), "transition recorded 2000, lease taken 2300"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -59,6 +59,9 @@ func (d *demo) loseNode(ctx context.Context, primary *corev1.Pod, well awaiting)
 	node := primary.Spec.NodeName
 	what := "node loss: power off " + node + ", the node of " + primary.Name + ", the primary"
 	return d.say.step(what, func() (err error) {
+		if err := d.env.AwaitAckers(ctx, d.cluster, time.Minute); err != nil {
+			return err
+		}
 		before, err := d.env.Cluster(ctx, d.cluster)
 		if err != nil {
 			return err

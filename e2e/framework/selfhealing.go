@@ -87,3 +87,19 @@ func (d *Database) AwaitEqualChecksums(ctx context.Context, hosts []string, tabl
 		return len(distinct) == 1, fmt.Sprint(sums), nil
 	})
 }
+
+// AwaitAckers waits until every replica of a semi-sync Cluster acknowledges. Before that, a failover may wait for the
+// lease.
+func (e *Environment) AwaitAckers(ctx context.Context, key client.ObjectKey, limit time.Duration) error {
+	return Await(ctx, "all replicas of "+key.String()+" to acknowledge", limit, func(ctx context.Context) (bool, string, error) {
+		c, err := e.Cluster(ctx, key)
+		if err != nil || !c.SemiSyncEnabled() {
+			return true, "", err
+		}
+		s := &c.Status
+		missing := slices.DeleteFunc(slices.Clone(s.InstanceNames), func(name string) bool {
+			return name == s.CurrentPrimary || s.SemiSync != nil && slices.Contains(s.SemiSync.Ackers, name)
+		})
+		return len(missing) == 0, fmt.Sprintf("%v do not", missing), nil
+	})
+}
