@@ -229,7 +229,7 @@ comma := ,
 group-bench := -sides ours-gr,gr -ways switchover,delete,kill,node
 bench-failover: build image bin/kubectl ## Measure write downtime (RUNS= BENCH="-ways kill,node")
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
-	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(if $(mariadb),-sides ours$(comma)mariadb) $(if $(group),$(group-bench)) $(BENCH)
+	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(if $(mariadb),-sides ours$(comma)mariadb) $(if $(group),$(group-bench)) $(if $(TARGETS),-targets) $(BENCH)
 
 .PHONY: bench-load
 bench-load: build image bin/kubectl ## Measure throughput and lag; needs sysbench and gcc
