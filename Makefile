@@ -12,7 +12,7 @@ RUNS    ?= 10
 # imports an image archive into its nodes; kind needs none.
 CONTEXT :=
 LOAD    :=
-# make build-installer: a folder of config, and any of config/components (high-availability network-policy).
+# make build-installer: a folder of config, and any of config/components (such as network-policy).
 OVERLAY    ?= default
 COMPONENTS ?=
 # make release; see docs/releasing.md. REGISTRY and REPOSITORY are read from the command line only.

@@ -301,19 +301,20 @@ func TestOfTwoOperatorsOneStaysUp(t *testing.T) {
 				t.Errorf("%s: it stays on a node that is %s: %+v", name, taint, pod.Tolerations)
 			}
 		}
-		want := int32(1)
-		if strings.Contains(name, "high-availability") {
-			want = 2
-			budget := of[*policyv1.PodDisruptionBudget](t, o)
-			marked := labels.Set(operator.Spec.Template.Labels)
-			selector, err := metav1.LabelSelectorAsSelector(budget[0].Spec.Selector)
-			if err != nil || budget[0].Namespace != operator.Namespace || !selector.Matches(marked) || budget[0].Spec.MaxUnavailable.IntValue() != 1 {
-				t.Errorf("%s: budget %+v", name, budget[0])
-			}
-			spread := pod.TopologySpreadConstraints
-			if len(spread) != 1 || !labels.SelectorFromSet(spread[0].LabelSelector.MatchLabels).Matches(marked) || spread[0].TopologyKey != corev1.LabelHostname {
-				t.Errorf("%s: spread by %+v", name, spread)
-			}
+		want := int32(2)
+		if name == "development" {
+			want = 1
+		}
+		budget := of[*policyv1.PodDisruptionBudget](t, o)
+		marked := labels.Set(operator.Spec.Template.Labels)
+		selector, err := metav1.LabelSelectorAsSelector(budget[0].Spec.Selector)
+		if err != nil || budget[0].Namespace != operator.Namespace || !selector.Matches(marked) || budget[0].Spec.MaxUnavailable.IntValue() != 1 {
+			t.Errorf("%s: budget %+v", name, budget[0])
+		}
+		spread := pod.TopologySpreadConstraints
+		if len(spread) != 1 || !labels.SelectorFromSet(spread[0].LabelSelector.MatchLabels).Matches(marked) ||
+			spread[0].TopologyKey != corev1.LabelHostname || spread[0].WhenUnsatisfiable != corev1.ScheduleAnyway {
+			t.Errorf("%s: spread by %+v", name, spread)
 		}
 		if *operator.Spec.Replicas != want || !slices.Contains(operator.Spec.Template.Spec.Containers[0].Args, "--leader-elect") {
 			t.Errorf("%s: %d operators, %v", name, *operator.Spec.Replicas, operator.Spec.Template.Spec.Containers[0].Args)

@@ -10,6 +10,7 @@ import (
 
 	cmv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -25,6 +26,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/backup/archive"
 	"cnmsql.co/operator/controllers/internal/backup/schedule"
 	"cnmsql.co/operator/controllers/internal/monitoring"
+	"cnmsql.co/operator/controllers/internal/reconcile/leader"
 	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
 	"cnmsql.co/operator/controllers/internal/reconcile/observer"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
@@ -47,6 +49,9 @@ type Options struct {
 	OperatorImage string
 	// MaxConcurrentReconciles is how many Clusters each controller works on at once; 0 means one.
 	MaxConcurrentReconciles int
+	// LeaderLease is the Lease on which operators elect their leader; the manager must then not run its own election.
+	// An empty namespace means the Pod's. Without a name, the controllers reconcile whenever the manager runs them.
+	LeaderLease types.NamespacedName
 }
 
 // Scheme returns a scheme with every kind that the controllers use.
@@ -74,7 +79,7 @@ func Rights(ctx context.Context, live client.Reader, names ...string) (scope.Rig
 
 // SetupWithManager registers all controllers.
 func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error {
-	mgr, err := namespaces.Guard(mgr)
+	mgr, err := guard(mgr, o)
 	if err != nil {
 		return err
 	}
@@ -88,7 +93,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 	if err := mgr.Add(scope.AwaitFeatures{Live: mgr.GetAPIReader(), Rights: o.Rights}); err != nil {
 		return fmt.Errorf("adding the check for missing CRDs: %w", err)
 	}
-	instances := observer.New(observer.Options{Log: mgr.GetLogger().WithName("observer")})
+	instances := newObserver(mgr)
 	if err := mgr.Add(instances); err != nil {
 		return fmt.Errorf("adding the observer of instances: %w", err)
 	}
@@ -153,6 +158,23 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 		}
 	}
 	return nil
+}
+
+// guard returns mgr with a client that writes only as the leader, and creates nothing in a terminating namespace.
+func guard(mgr manager.Manager, o Options) (manager.Manager, error) {
+	mgr, err := namespaces.Guard(mgr)
+	if err != nil || o.LeaderLease.Name == "" {
+		return mgr, err
+	}
+	return leader.Elect(mgr, o.LeaderLease)
+}
+
+func newObserver(mgr manager.Manager) *observer.Observer {
+	o := observer.Options{Log: mgr.GetLogger().WithName("observer")}
+	if gate := leader.GateOf(mgr); gate != nil {
+		o.BeforeWrite = gate.Confirm
+	}
+	return observer.New(o)
 }
 
 // setupBackups registers the controllers of backups. Without their CRDs or permissions the others run alone.

@@ -55,7 +55,7 @@ func TestBadArgumentsAreRefused(t *testing.T) {
 }
 
 // A dead node, or a load balancer that has dropped the connection, accepts data and never responds.
-func TestDeadConnectionTimesOutBeforeLeaderLease(t *testing.T) {
+func TestDeadConnectionTimesOutBeforeTheLeaderResigns(t *testing.T) {
 	for name := range healthCheckEnv {
 		t.Setenv(name, "")
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -31,7 +32,7 @@ const (
 
 // healthCheckEnv makes a connection to the API server count as dead if it is idle for 2 s and then answers no ping within 5 s.
 // client-go reads these timeouts only from the environment. With its defaults, every reconcile and every watch would
-// hang for 45 s, and another operator would become the leader meanwhile.
+// hang for 45 s.
 var healthCheckEnv = map[string]string{"HTTP2_READ_IDLE_TIMEOUT_SECONDS": "2", "HTTP2_PING_TIMEOUT_SECONDS": "5"}
 
 // enableHealthChecks applies those timeouts to all later connections, unless the user has set the variables.
@@ -97,16 +98,10 @@ func run(ctx context.Context, c config) error {
 
 func newManager(c config, kubernetes *rest.Config, scheme *runtime.Scheme, watched cache.Options) (manager.Manager, error) {
 	options := ctrl.Options{
-		Scheme:                  scheme,
-		Cache:                   watched,
-		Metrics:                 server.Options{BindAddress: c.metricsAddress, SecureServing: c.metricsCertDir != "", CertDir: c.metricsCertDir},
-		HealthProbeBindAddress:  c.probeAddress,
-		LeaderElection:          c.leaderElect,
-		LeaderElectionID:        leaderElectionID,
-		LeaderElectionNamespace: c.leaderElectionNamespace,
-		// Release the lease so that the next operator need not wait. That is safe because the process exits right after
-		// the controllers stop.
-		LeaderElectionReleaseOnCancel: true,
+		Scheme:                 scheme,
+		Cache:                  watched,
+		Metrics:                server.Options{BindAddress: c.metricsAddress, SecureServing: c.metricsCertDir != "", CertDir: c.metricsCertDir},
+		HealthProbeBindAddress: c.probeAddress,
 	}
 	if c.webhookCertDir != "" {
 		options.WebhookServer = webhook.NewServer(webhook.Options{Port: c.webhookPort, CertDir: c.webhookCertDir})
@@ -120,6 +115,9 @@ func newManager(c config, kubernetes *rest.Config, scheme *runtime.Scheme, watch
 
 // setup registers the controllers, the webhooks and the probes.
 func setup(ctx context.Context, mgr manager.Manager, c config, o controllers.Options) error {
+	if c.leaderElect {
+		o.LeaderLease = types.NamespacedName{Namespace: c.leaderElectionNamespace, Name: leaderElectionID}
+	}
 	if err := controllers.SetupWithManager(ctx, mgr, o); err != nil {
 		return err
 	}

@@ -1,5 +1,5 @@
-# For developing the operator on kind or the lab: debug logging, no image pulls, and Clusters stay editable while the
-# operator is down. Not for production.
+# For developing the operator on kind or the lab: one replica, debug logging, no image pulls, and Clusters stay editable
+# while the operator is down. Not for production.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -7,6 +7,9 @@ resources:
 patches:
 - target: {kind: Deployment}
   patch: |-
+    - op: replace
+      path: /spec/replicas
+      value: 1
     - op: add
       path: /spec/template/spec/containers/0/args/-
       value: --log-level=debug

@@ -168,7 +168,7 @@ func TestTheChartInstallsWhatTheOverlaysInstall(t *testing.T) {
 			resources: []string{"../namespaced"}, components: []string{"../components/high-availability", "../components/network-policy"},
 		},
 		{
-			name: "for development", values: "{logLevel: debug, image: {pullPolicy: Never}, webhook: {failurePolicy: Ignore}, resources: {limits: null, requests: {cpu: 1m, memory: 32Mi}}}",
+			name: "for development", values: "{replicas: 1, logLevel: debug, image: {pullPolicy: Never}, webhook: {failurePolicy: Ignore}, resources: {limits: null, requests: {cpu: 1m, memory: 32Mi}}}",
 			resources: []string{"../development"},
 		},
 	} {

@@ -3,6 +3,7 @@ kind: Kustomization
 resources:
 - namespace.yaml
 - operator.yaml
+- disruption_budget.yaml
 - metrics_service.yaml
 # Change the image here (or with `kustomize edit set image`), nowhere else.
 images:

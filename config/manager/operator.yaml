@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/name: cnmsql
     app.kubernetes.io/component: operator
 spec:
-  replicas: 1
+  replicas: 2
   selector:
     matchLabels:
       app.kubernetes.io/name: cnmsql
@@ -30,6 +30,16 @@ spec:
       tolerations:
       - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
       - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
+      # Prefer different nodes. The Pods that a rolling update replaces are not counted.
+      topologySpreadConstraints:
+      - maxSkew: 1
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
+        matchLabelKeys: [pod-template-hash]
+        labelSelector:
+          matchLabels:
+            app.kubernetes.io/name: cnmsql
+            app.kubernetes.io/component: operator
       securityContext:
         runAsNonRoot: true
         seccompProfile:

@@ -14,6 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
+
+	"cnmsql.co/operator/controllers/internal/reconcile/leader"
 )
 
 // How often the policies are checked. They change only with an installation, but while some are missing the user may be
@@ -37,7 +39,15 @@ func init() { metrics.Registry.MustRegister(absent) }
 // means all.
 func SetupWithManager(mgr manager.Manager, namespaces ...string) error {
 	w := &watch{live: mgr.GetAPIReader(), namespaces: namespaces, log: mgr.GetLogger().WithName("policies")}
-	if err := mgr.Add(manager.RunnableFunc(w.run)); err != nil {
+	run := manager.RunnableFunc(w.run)
+	if gate := leader.GateOf(mgr); gate != nil {
+		gate.OnResign(absent.Reset)
+		run = func(ctx context.Context) error {
+			gate.EachTerm(ctx, func(term context.Context) { _ = w.run(term) }) // it always returns nil
+			return nil
+		}
+	}
+	if err := mgr.Add(run); err != nil {
 		return fmt.Errorf("adding the admission policy check: %w", err)
 	}
 	return nil

@@ -63,7 +63,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	if o.Events != nil {
 		b.Source(o.Events)
 	}
-	return b.Complete(r)
+	return b.OnResign(r.memory.Clear).Complete(r)
 }
 
 // watchedStatus returns the status fields that trigger a reconcile. They include this reconciler's own counts, because

@@ -44,6 +44,7 @@ var (
 var measures = []interface {
 	prometheus.Collector
 	DeletePartialMatch(prometheus.Labels) int
+	Reset()
 }{
 	clusterReady, unacknowledged, instancesAsked, instancesReady, generationReached, promotions, failoverDuration, blocked, cooldown, divergent, lastFailover, certificateEnd,
 	groupQuorum, groupBootstrapped, groupViewSize, groupMembers,

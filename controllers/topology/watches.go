@@ -45,7 +45,7 @@ type Options struct {
 	MaxConcurrentReconciles int
 }
 
-// SetupWithManager registers the reconciler. Every Cluster is reconciled once when the operator starts.
+// SetupWithManager registers the reconciler. Every Cluster is reconciled once when the operator starts to lead.
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &Reconciler{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Secrets: o.Secrets,
@@ -66,6 +66,8 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		Watches(&coordinationv1.Lease{}, r.leaseHandler()).
 		Source(secretSource(o.Secrets)).
 		Source(o.Instances.Changes()).
+		Standby(r.standby).
+		OnResign(r.resign).
 		Complete(r)
 }
 

@@ -7,8 +7,8 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# With 2, one replica stays up during a restart or node drain. They get a disruption budget and are spread over nodes.
-replicas: 1
+# One replica leads, and a standby takes over within seconds. They prefer different nodes and share a disruption budget.
+replicas: 2
 
 # Namespaces to watch, which must exist. The operator has no access to others. Empty means all namespaces, and then
 # this must be the only operator.

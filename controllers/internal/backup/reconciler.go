@@ -127,6 +127,14 @@ func (r *reconciler) release(ctx context.Context, b *api.Backup) error {
 	return r.jobs.Release(ctx, b.Namespace, job.Name)
 }
 
+// resign drops what is remembered of all Backups.
+func (r *reconciler) resign() {
+	r.progressAt.Clear()
+	r.turn.Lock()
+	defer r.turn.Unlock()
+	clear(r.started)
+}
+
 // forget drops what is remembered of a Backup that no longer runs.
 func (r *reconciler) forget(backup client.ObjectKey) {
 	r.progressAt.Delete(backup)

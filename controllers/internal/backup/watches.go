@@ -58,6 +58,7 @@ func (r *reconciler) register(ctx context.Context, mgr ctrl.Manager, concurrency
 		Owns(&batchv1.Job{}).
 		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(r.queuedBehind), stoppedRunning()).
 		Watches(&api.Cluster{}, handler.EnqueueRequestsFromMapFunc(r.followersOf), predicate.GenerationChangedPredicate{}).
+		OnResign(r.resign).
 		Complete(r)
 }
 

@@ -171,8 +171,10 @@ func (r *Runner) emptySecret(ctx context.Context, job *batchv1.Job) error {
 	return r.patch(ctx, secret, func() { secret.Data = nil })
 }
 
+// patch fails on another object of the same name. Job names are reused, and the request may arrive late.
 func (r *Runner) patch(ctx context.Context, o client.Object, change func()) error {
 	before, _ := o.DeepCopyObject().(client.Object)
+	before.SetUID("") // puts the UID into the patch
 	change()
 	return ignoreNotFound("updating", o.GetName(), r.Client.Patch(ctx, o, client.MergeFrom(before), client.FieldOwner(Manager)))
 }

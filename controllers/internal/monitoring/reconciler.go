@@ -69,6 +69,7 @@ func setup(mgr ctrl.Manager, o Options, poll time.Duration) error {
 		For(&api.Cluster{}, scope.Changed(lookedAt)).
 		Owns(&corev1.Pod{}, predicate.LabelChangedPredicate{}).
 		Source(o.Changes).
+		OnResign(r.polled.Clear).
 		Complete(r)
 }
 

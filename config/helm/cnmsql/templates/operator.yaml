@@ -45,15 +45,15 @@ spec:
       affinity:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- if gt (int .Values.replicas) 1 }}
+      # Prefer different nodes. The Pods that a rolling update replaces are not counted.
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
+        matchLabelKeys: [pod-template-hash]
         labelSelector:
           matchLabels:
             {{- include "cnmsql.selector" . | nindent 12 }}
-      {{- end }}
       securityContext:
         runAsNonRoot: true
         seccompProfile:
@@ -164,7 +164,6 @@ spec:
   - name: metrics
     port: 8443
     targetPort: metrics
-{{- if gt (int .Values.replicas) 1 }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -175,7 +174,7 @@ metadata:
     {{- include "cnmsql.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       {{- include "cnmsql.selector" . | nindent 6 }}
-{{- end }}

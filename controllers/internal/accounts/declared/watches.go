@@ -52,7 +52,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	} else {
 		r.watchObjects(ctx, b, o.Secrets)
 	}
-	return b.Complete(r)
+	return b.OnResign(r.memories.Clear).Complete(r)
 }
 
 func (r *reconciler) watchObjects(ctx context.Context, b *register.Builder, secrets cache.Cache) {

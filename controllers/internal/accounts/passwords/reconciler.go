@@ -79,6 +79,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		For(&api.Cluster{}, scope.Changed(used)).
 		Secrets(ctx, o.Secrets, indexSecrets, secretNames).
 		Source(o.Changes).
+		OnResign(r.converged.Clear).
 		Complete(r)
 }
 

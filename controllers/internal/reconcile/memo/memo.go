@@ -1,7 +1,7 @@
 // Package memo holds what a reconciler remembers about each Cluster between passes.
 //
-// An operator restart empties it, so a reconciler must stay correct without it. Nothing expires: the reconciler deletes
-// the entry of a deleted Cluster.
+// A restart or a change of leader empties it, so a reconciler must stay correct without it. Nothing expires: the
+// reconciler deletes the entry of a deleted Cluster.
 package memo
 
 import (
@@ -51,6 +51,13 @@ func (m *Map[T]) Delete(key types.NamespacedName) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.values, key)
+}
+
+// Clear removes all values.
+func (m *Map[T]) Clear() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	clear(m.values)
 }
 
 // All returns a shallow copy of all entries.

@@ -25,6 +25,8 @@ type Options struct {
 	Port int
 	// Silence is how long a stream may go without a report. Default: three heartbeats.
 	Silence time.Duration
+	// BeforeWrite can delay or refuse a request that changes an instance. Default: none.
+	BeforeWrite func(context.Context) error
 }
 
 // Target is an instance's current Pod.

@@ -304,6 +304,14 @@ func TestSetSemiSync(t *testing.T) {
 	}
 }
 
+func TestRefusedWriteIsNotSent(t *testing.T) {
+	b := newBench(t, 1)
+	b.observer.o.BeforeWrite = func(context.Context) error { return os.ErrPermission }
+	b.follow(b.managers[0])
+	b.Expect(b.observer.SetSemiSync(t.Context(), shop, "c1-1", protocol.SemiSyncSettings{Generation: 3})).To(gomega.MatchError(os.ErrPermission))
+	b.Expect(b.managers[0].settings).To(gomega.BeEmpty())
+}
+
 func TestGoroutinesAndConnectionsDoNotLeak(t *testing.T) {
 	b := newBench(t, 3)
 	dead := b.managers[2]

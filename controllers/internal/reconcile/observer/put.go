@@ -62,6 +62,11 @@ func put[T desired](ctx context.Context, o *Observer, cluster types.NamespacedNa
 	}
 	ctx, cancel := w.unlessFailed(ctx)
 	defer cancel()
+	if o.o.BeforeWrite != nil {
+		if err := o.o.BeforeWrite(ctx); err != nil {
+			return nil, err
+		}
+	}
 	response, err := w.group.client.Load().Do(ctx, instance, http.MethodPut, path, body)
 	if err != nil {
 		return nil, err

@@ -1,7 +1,7 @@
 // Package register adds a reconciler to the manager with the settings that all reconcilers share.
 //
-// Every controller recovers from panics, fills its caches before leader election, bounds its retry delay and stays
-// quiet in a terminating namespace. A reconciler only lists what it watches.
+// Every controller recovers from panics, watches on a standby but reconciles only on the leader, bounds its retry
+// delay and stays quiet in a terminating namespace. A reconciler only lists what it watches and remembers.
 package register
 
 import (
@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/leader"
 	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
@@ -30,6 +31,8 @@ type Builder struct {
 	mgr     manager.Manager
 	name    string
 	builder *builder.Builder
+	kind    client.Object
+	standby reconcile.Reconciler
 	err     error
 }
 
@@ -44,8 +47,7 @@ func options(concurrency int) controller.Options {
 		MaxConcurrentReconciles: concurrency,
 		// A panic over one Cluster must not stop the others.
 		RecoverPanic: new(true),
-		// A standby operator watches too. When it is elected, its caches are full and it already knows how long each
-		// primary has gone without renewing its Lease.
+		// Watch from the start, also under a manager that runs its own leader election.
 		EnableWarmup: new(true),
 		RateLimiter:  workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](scope.FirstRetry, scope.LongestRetry),
 	}
@@ -53,6 +55,7 @@ func options(concurrency int) controller.Options {
 
 // For sets the kind that the controller reconciles.
 func (b *Builder) For(kind client.Object, filters ...predicate.Predicate) *Builder {
+	b.kind = kind
 	b.builder.For(kind, builder.WithPredicates(filters...))
 	return b
 }
@@ -89,6 +92,23 @@ func (b *Builder) Secrets(ctx context.Context, secrets cache.Cache, index string
 	return b.Index(ctx, &api.Cluster{}, index, names).Source(scope.UsersOfSecrets(secrets, b.mgr.GetClient(), index))
 }
 
+// Standby sets what runs in place of the reconciler while this operator does not lead. It must not write.
+func (b *Builder) Standby(pass reconcile.Func) *Builder {
+	b.standby = pass
+	return b
+}
+
+// OnResign runs each function when this operator has stopped leading. They must drop the reconciler's metrics, and all
+// that it remembers and another leader could make wrong.
+func (b *Builder) OnResign(forget ...func()) *Builder {
+	if gate := leader.GateOf(b.mgr); gate != nil {
+		for _, f := range forget {
+			gate.OnResign(f)
+		}
+	}
+	return b
+}
+
 // Complete registers r.
 func (b *Builder) Complete(r reconcile.Reconciler) error {
 	_, err := b.Build(r)
@@ -97,8 +117,16 @@ func (b *Builder) Complete(r reconcile.Reconciler) error {
 
 // Build registers r and returns its controller, to which the caller can add watches later.
 func (b *Builder) Build(r reconcile.Reconciler) (c controller.Controller, err error) {
+	r = namespaces.Quiet(b.mgr.GetClient(), r)
+	if gate := leader.GateOf(b.mgr); gate != nil {
+		g := &gated{
+			gate: gate, leading: r, standby: b.standby, kind: b.kind, cache: b.mgr.GetClient(), log: b.mgr.GetLogger().WithValues("controller", b.name),
+		}
+		b.Source(g)
+		r = g
+	}
 	if err = b.err; err == nil {
-		c, err = b.builder.Build(namespaces.Quiet(b.mgr.GetClient(), r))
+		c, err = b.builder.Build(r)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("setting up the %s reconciler: %w", b.name, err)

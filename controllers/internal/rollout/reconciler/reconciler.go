@@ -78,6 +78,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		For(&api.Cluster{}, predicate.Or[client.Object](scope.Changed(watched), annotated)).
 		Owns(&corev1.Pod{}, predicate.ResourceVersionChangedPredicate{}).
 		Source(o.Changes).
+		OnResign(rolloutState.Reset).
 		Complete(r)
 }
 

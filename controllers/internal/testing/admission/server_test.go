@@ -41,6 +41,7 @@ func TestAdmission(t *testing.T) {
 		{"policies limit instances", policiesLimitInstances},
 		{"shorthand is stored in the released form", shorthandIsExpanded},
 		{"a group scales to nine instances", groupsScaleToNine},
+		{"a failover calls no webhook", failoverCallsNoWebhook},
 		{"remedies work", remediesWork},
 		{"durations and quantities stay as written", valuesStayAsWritten},
 	} {

@@ -1,13 +1,12 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: cnmsql-operator
+  name: operator
   namespace: system
-  labels:
-    app.kubernetes.io/part-of: cnmsql
-    app.kubernetes.io/managed-by: kustomize
 spec:
   maxUnavailable: 1
+  # An operator that is not Ready must not block a drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: cnmsql
