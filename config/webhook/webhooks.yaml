@@ -14,7 +14,8 @@ webhooks:
   failurePolicy: Ignore
   matchConditions:
   - expression: request.operation == 'CREATE' || object.spec != oldObject.spec ||
-      has(object.metadata.annotations) && ['restart', 'reload', 'reinit', 'fencing'].exists(name,
+      !(has(request.options.fieldManager) && request.options.fieldManager == 'cnmsql-topology')
+      && has(object.metadata.annotations) && ['restart', 'reload', 'reinit', 'fencing'].exists(name,
       'cnmsql.cnmsql.co/' + name in object.metadata.annotations)
     name: the-specification-changes
   matchPolicy: Equivalent
