@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -84,6 +85,9 @@ func sum(g Gomega, name, label string) float64 {
 
 // The test plays the other operator by writing the Lease.
 func TestOperatorAlternatesBetweenStandbyAndLeader(t *testing.T) {
+	if os.Getenv("CNMSQL_TEST_ALL") == "" {
+		t.Skip("an extended test: set CNMSQL_TEST_ALL=1")
+	}
 	s, g := apitest.Start(t), NewWithT(t)
 	g.SetDefaultEventuallyTimeout(time.Minute)
 	g.SetDefaultEventuallyPollingInterval(50 * time.Millisecond)

@@ -139,8 +139,13 @@ func (r *reconciler) commit(ctx context.Context, f *facts, p *plan, now metav1.C
 		p.recheckIn(wait)
 		return nil
 	}
-	fields := status.Fields{Conditions: []metav1.Condition{now}, ResizingPVC: p.resizing, GrownStorage: p.grown, ReachedStorage: p.reached}
+	// The sizes build on the stored ones, so a late write could lower them.
+	fields := status.Fields{Conditions: []metav1.Condition{now}, ResizingPVC: p.resizing, GrownStorage: p.grown, ReachedStorage: p.reached, Unchanged: true}
 	written, err := status.Apply(ctx, r.client, Manager, c, status.Owns{Volumes: true}, fields)
+	if apierrors.IsConflict(err) {
+		p.recheckIn(scope.StaleAgain)
+		return nil
+	}
 	if !written {
 		return client.IgnoreNotFound(err)
 	}

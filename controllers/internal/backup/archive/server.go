@@ -107,7 +107,7 @@ func (p *pass) issue(ctx context.Context, cert *cmv1.Certificate, owner *appsv1.
 	}
 	// cert-manager leaves a Secret without an owner behind, private key included.
 	if len(s.OwnerReferences) == 0 && s.Labels[api.LabelCluster] == p.cluster.Name {
-		patch := client.MergeFrom(s.DeepCopy())
+		patch := client.MergeFromWithOptions(s.DeepCopy(), client.MergeFromWithOptimisticLock{})
 		s.OwnerReferences = cert.OwnerReferences
 		if err := p.Client.Patch(ctx, s, patch, client.FieldOwner(Manager)); err != nil {
 			return nil, fmt.Errorf("setting the owner of Secret %s: %w", s.Name, err)
