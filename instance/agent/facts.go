@@ -30,6 +30,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 		AckCount:       c.AckCount(),
 		RelayLogChosen: !relaylog.PolicyOf(c).EveryEvent,
 	}
+	i.Rewound = slices.ContainsFunc(s.Rewinds, func(r api.RewindStatus) bool { return r.Instance == instance })
 	if s := c.Spec.MySQL.SemiSync; s != nil {
 		i.AckTimeoutMillis = min(s.TimeoutMillis, api.LongestSemiSyncTimeout)
 		i.AcksBeginWith = c.AcksBeginWith()

@@ -5,10 +5,12 @@ import (
 	"sync"
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/role"
 )
 
 // Process controls the mysqld process; see mysqld.Supervisor.
@@ -194,11 +196,20 @@ func (i *Instance) Stage() (mysqld.State, *protocol.Provision) {
 type ServerFencer struct {
 	Instance *Instance
 	Server   Writes
+	// Source provides the Cluster, which decides whether blocked commits are released or mysqld is killed. If it is nil,
+	// they are released.
+	Source ClusterSource
+}
+
+// ClusterSource returns the Cluster as last seen, or nil.
+type ClusterSource interface {
+	Cluster() *api.Cluster
 }
 
 // Demote implements Fencer.
 func (f ServerFencer) Demote(ctx context.Context, drain time.Duration, admit bool) error {
-	return f.Server.Demote(ctx, mysql.DemoteOptions{DrainAfter: drain, Admit: admit})
+	kill := f.Source != nil && role.FenceKillsBlocked(f.Source.Cluster())
+	return f.Server.Demote(ctx, mysql.DemoteOptions{DrainAfter: drain, Admit: admit, KillIfBlocked: kill})
 }
 
 // Gone implements Fencer.

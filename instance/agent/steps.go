@@ -59,7 +59,7 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 	s := l.o.Server
 	switch d.Step.Kind {
 	case role.Demote:
-		return l.stepDown(ctx, d.Step)
+		return l.stepDown(ctx, d.Step, role.DemoteKillsBlocked(m.facts, m.intent, m.cluster))
 	case role.AcquireLease:
 		return l.o.Keeper.Acquire(ctx)
 	case role.ReleaseLease:
@@ -127,16 +127,17 @@ func (h *stepDownRun) endIfWithdrawn(c *api.Cluster, name string) {
 
 // stepDown makes the server read-only. A step-down for a transition is aborted when the transition is cancelled,
 // because clients are refused meanwhile and rolling back a large statement can take an hour.
-func (l *Loop) stepDown(ctx context.Context, s role.Step) error {
+func (l *Loop) stepDown(ctx context.Context, s role.Step, killIfBlocked bool) error {
+	o := mysql.DemoteOptions{DrainAfter: pace.StepDownDrain, Admit: s.Reads, KillIfBlocked: killIfBlocked}
 	if s.Attempt == "" {
-		return l.demote(ctx, s.Reads)
+		return l.demote(ctx, o)
 	}
 	asked, end := context.WithCancel(ctx)
 	defer end()
 	l.stepDownRun.set(end)
 	defer l.stepDownRun.set(nil)
 	l.stepDownRun.endIfWithdrawn(l.o.Watcher.Cluster(), l.o.Name)
-	err := l.demote(asked, s.Reads)
+	err := l.demote(asked, o)
 	if err != nil && asked.Err() != nil && ctx.Err() == nil {
 		return fmt.Errorf("%w: the primary transition was cancelled", errStale)
 	}
@@ -144,12 +145,12 @@ func (l *Loop) stepDown(ctx context.Context, s role.Step) error {
 }
 
 // demote makes the server read-only. If the server stays writable, external changes are still detected afterwards.
-func (l *Loop) demote(ctx context.Context, reads bool) error {
+func (l *Loop) demote(ctx context.Context, o mysql.DemoteOptions) error {
 	l.releaseUntil.Store(0)
 	opened := l.readOnlyWatch.opened
 	l.readOnlyWatch.opened = 0
 	serving, end := l.o.Instance.Serving(ctx)
-	err := l.o.Server.Demote(serving, mysql.DemoteOptions{DrainAfter: pace.StepDownDrain, Admit: reads})
+	err := l.o.Server.Demote(serving, o)
 	end()
 	if err == nil {
 		return nil

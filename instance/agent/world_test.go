@@ -41,6 +41,8 @@ func gtids(t testing.TB, text string) gtid.Set {
 
 // testServer is a fake mysqld: both the process and its SQL interface.
 type testServer struct {
+	killIfBlocked bool // the option of the last Demote
+
 	mu      sync.Mutex
 	clock   clock.Clock
 	state   mysqld.State
@@ -288,6 +290,7 @@ func (s *testServer) Follow(ctx context.Context, source mysql.Source, _ gtid.Set
 func (s *testServer) Demote(ctx context.Context, o mysql.DemoteOptions) error {
 	s.mu.Lock()
 	busy := s.busy
+	s.killIfBlocked = o.KillIfBlocked
 	s.facts.Offline = s.facts.Offline || busy
 	s.mu.Unlock()
 	if busy {
@@ -444,7 +447,7 @@ func newWorld(t *testing.T, options ...func(*holder.Options)) *world {
 	w.instance = NewInstance(w.server, func() { w.wake() })
 	w.voters = &agenttest.Voters{Clock: w.clock}
 	o := holder.Options{
-		API: w.api, Clock: w.clock, Instance: self, Holder: self + "/1", Fencer: ServerFencer{w.instance, w.server},
+		API: w.api, Clock: w.clock, Instance: self, Holder: self + "/1", Fencer: ServerFencer{w.instance, w.server, w},
 		Voters: w.voters, View: func() lease.View { return holder.ViewOf(w.watcher.Cluster(), self) },
 		Changed: func() { w.wake() }, Log: logr.Discard(),
 	}

@@ -76,11 +76,16 @@ func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog
 	return a
 }
 
+// watched provides the Cluster to the lease holder, which is created before the watcher.
+type watched struct{ m *manager }
+
+func (w watched) Cluster() *api.Cluster { return w.m.watcher.Cluster() }
+
 // newHolder creates the lease holder. guard may be nil.
 func (m *manager) newHolder(client kube.LeaseAPI, others holder.Voters, guard *watchdog.Guard) *holder.Holder {
 	o := holder.Options{
 		API: client, Clock: clock.Boot{}, Instance: m.Instance, Holder: api.LeaseHolder(m.Instance, m.PodUID), Boot: m.boot,
-		Fencer: agent.ServerFencer{Instance: m.instance, Server: m.server}, Voters: others,
+		Fencer: agent.ServerFencer{Instance: m.instance, Server: m.server, Source: watched{m}}, Voters: others,
 		View:     func() lease.View { return holder.ViewOf(m.watcher.Cluster(), m.Instance) },
 		Attached: m.attached, Changed: m.wake, Log: m.log.WithName("lease"),
 		Stopping: func() bool {

@@ -19,6 +19,9 @@ type DemoteOptions struct {
 	// Admit lets clients reconnect after their sessions are killed. They can then read while no other instance is going
 	// to take their writes.
 	Admit bool
+	// KillIfBlocked kills the server instead of releasing client commits whose acknowledgements do not come. They then
+	// stay prepared in InnoDB, and a rewind can roll them back. It needs Options.Kill.
+	KillIfBlocked bool
 }
 
 // Demote makes a writable server read-only. Only this order ensures that no client sees a commit succeed that the
@@ -31,6 +34,8 @@ type DemoteOptions struct {
 //  3. Only then, if commits still wait for acknowledgements, disable the semi-sync source to release them. Any
 //     earlier, their clients would have seen unacknowledged commits succeed.
 //  4. When the statement has returned, verify that the server is read-only.
+//
+// With KillIfBlocked, each round of step 2 first waits for the commits in flight, and kills the server if they are blocked.
 //
 // On a flavor where a kill ends the wait for an acknowledgement, steps 2 and 3 would be unsafe; see withoutReleasing.
 //
@@ -58,7 +63,7 @@ func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 			return fmt.Errorf("refusing clients: %w", err)
 		}
 	}
-	released, err := c.disconnectClients(ctx)
+	released, err := c.disconnectClients(ctx, o.KillIfBlocked && s.o.Kill != nil)
 	if err != nil {
 		if released {
 			// Do this before the statement is killed, or the sessions queued behind it would commit without an
@@ -74,9 +79,15 @@ func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 
 // disconnectClients returns when the switch to read-only has succeeded and no result can reach a client that connected before
 // it. released is true if that required ending the wait for acknowledgements.
-func (c *readOnlySwitch) disconnectClients(ctx context.Context) (released bool, err error) {
+func (c *readOnlySwitch) disconnectClients(ctx context.Context, killIfBlocked bool) (released bool, err error) {
 	var upTo uint64 // later sessions are already blocked from writing
 	for {
+		// An open transaction can still start to commit while the switch waits for running statements.
+		if killIfBlocked && !released {
+			if err := c.killIfBlocked(ctx); err != nil {
+				return false, err
+			}
+		}
 		closed := c.finished()
 		if closed && c.err != nil {
 			return released, fmt.Errorf("making the server read-only: %w", c.err)

@@ -51,7 +51,7 @@ type Options struct {
 	// Interrupt interrupts the system call in which a server thread is blocked, given its kernel thread ID. Without it,
 	// a receiver whose source is unreachable takes 2 s to stop.
 	Interrupt func(thread int) error
-	// Kill kills the server process. Demote calls it before it returns ErrCommitsInFlight. It may be nil.
+	// Kill kills the server process. Demote calls it before it returns ErrCommitsInFlight or ErrCommitsBlocked. It may be nil.
 	Kill func()
 	// RowsOnly logs the manager's own writes as rows, not as statements. A replication group requires that.
 	RowsOnly bool

@@ -214,6 +214,8 @@ type Intent struct {
 	PromotionUnreadable bool
 	// Diverged is true if the operator found errant transactions on this instance.
 	Diverged bool
+	// Rewound is true if this instance was rewound as a former primary, which gave it a new server UUID.
+	Rewound bool
 	// Leaving is true if a scale-down is removing or has removed this instance. Its held set must stop growing.
 	Leaving bool
 	// Awaited is set while a switchover that the user requested waits for this instance to catch up.

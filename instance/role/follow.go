@@ -105,16 +105,16 @@ func keepReplica(f Facts, i Intent) Decision {
 }
 
 // MayMislead reports whether a stale route may have sent the primary's clients to this replica, where a pooled
-// connection would stay forever. That is so if the replica admits clients and was once the primary. Its own GTIDs prove
-// the latter, even after a manager restart. The result is false during a transition and until the replica follows the
-// new primary, because commits may be waiting for it and that comes first.
+// connection would stay forever. That is so if the replica admits clients and was once the primary. Its own GTIDs or a
+// rewind prove the latter, even after a manager restart. The result is false during a transition and until the replica
+// follows the new primary, because commits may be waiting for it and that comes first.
 func MayMislead(f Facts, i Intent) bool {
 	m := f.MySQL
 	if m == nil || m.Offline || i.CurrentPrimary == f.Instance || i.Transition != nil && i.Transition.Generation > i.Generation {
 		return false
 	}
 	follows := m.Replication != nil && m.Replication.IORunning && protocol.HostInstance(m.Replication.SourceHost) == i.CurrentPrimary
-	return follows && !i.Timeline.BySource(m.Executed, m.ServerUUID).IsEmpty()
+	return follows && (i.Rewound || !i.Timeline.BySource(m.Executed, m.ServerUUID).IsEmpty())
 }
 
 // notLoaded returns the cause and the remedy for a semi-sync side whose plugin is not loaded.

@@ -25,6 +25,7 @@ func (w *World) answeredAlone(s *server, id txn) {
 // answeredUnheld handles such a commit where it is allowed.
 func (w *World) answeredUnheld(s *server, id txn) {
 	w.say(name(s.n), "transaction %d is committed without an acknowledgement", id)
+	w.led.succeeded.add(id)
 	if w.api.cluster.c.Status.CurrentPrimary == name(s.n) {
 		w.led.lastAck = w.t
 	}

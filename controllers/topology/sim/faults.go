@@ -328,7 +328,7 @@ func (s *server) flushTables() {
 	}
 	if id, ok := s.w.led.fresh(); ok {
 		s.w.led.strays[id] = s.w.t
-		s.append(entry{id: id, source: uint8(s.n), number: s.numbers(s.log)[s.n] + 1}) // #nosec G115 -- at most five
+		s.append(entry{id: id, source: s.id(), number: s.numbers(s.log)[s.id()] + 1})
 		s.kick()
 	}
 }

@@ -179,6 +179,10 @@ func (m *manager) startServer() {
 		m.recoverThen(0, m.bootServer)
 		return
 	}
+	if m.w.cfg.Rewind {
+		m.rewindThen(0, false, m.bootServer)
+		return
+	}
 	m.bootServer()
 }
 

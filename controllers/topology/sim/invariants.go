@@ -11,8 +11,8 @@ import (
 
 // Violation is a violated invariant, and the time of the violation.
 type Violation struct {
-	// Invariant is the name: I1 to I7, A1 for the archive, F1 and F2 for fencing, R1 to R4 for rollouts, or C1 to C4
-	// for a contract.
+	// Invariant is the name: I1 to I7, A1 for the archive, F1 and F2 for fencing, R1 to R4 for rollouts, W1 and W2
+	// for rewinds, or C1 to C4 for a contract.
 	Invariant string
 	At        time.Duration
 	Text      string
@@ -91,6 +91,7 @@ func (w *World) begun(s *server) {
 // says.
 func (w *World) acknowledged(s *server, id txn) {
 	w.say(name(s.n), "transaction %d is acknowledged", id)
+	w.led.succeeded.add(id)
 	st := &w.api.cluster.c.Status
 	primary := ordinal(st.CurrentPrimary)
 	if primary == s.n {

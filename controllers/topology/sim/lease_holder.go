@@ -294,7 +294,7 @@ func (k *leaseHolder) tryFence(fence int) {
 		k.tick()
 		return
 	}
-	k.m.demote(pace.FenceDrain, 5*time.Second, func(ok bool) {
+	k.m.demote(pace.FenceDrain, 5*time.Second, role.FenceKillsBlocked(k.m.cluster.cluster()), func(ok bool) {
 		switch {
 		case k.fence != fence:
 		case ok:

@@ -19,6 +19,8 @@ type ledger struct {
 	alone   content
 	told    [maxTxns]time.Duration
 	watched time.Duration
+	// succeeded is every commit that returned success, whatever was promised for it.
+	succeeded content
 	// forgotten is what node crashes dropped from relay logs.
 	forgotten content
 	// lineage is what the current primary held at its promotion, and everything that it has logged since.

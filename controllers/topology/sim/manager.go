@@ -81,10 +81,11 @@ type manager struct {
 	stalled, watching bool
 	noticing          bool
 	telling           bool
-	// timeline resolved the GTIDs in peers. recovering is set while a crashed MariaDB primary waits for a successor.
+	// timeline resolved the GTIDs in peers. recovering is set while a crashed primary waits for a successor.
 	timeline   gtid.Timeline
 	recovering bool
 	config     configuration
+	ackWatch   role.AckWatch
 	// tuningFlush is set while a step of tuneFlush is due.
 	tuningFlush bool
 }
@@ -208,6 +209,7 @@ func (m *manager) read(timeout time.Duration, then func(*protocol.MySQL)) {
 }
 
 func (m *manager) moment(facts *protocol.MySQL) moment {
+	m.watchAcks(facts)
 	mo := moment{cluster: m.cluster, intent: m.intentOf(m.cluster), reported: facts}
 	now := m.now()
 	s := m.srv()

@@ -34,7 +34,7 @@ var mariadbCapabilities = func() flavor.Capabilities {
 // MariaDB has: semi-sync is no plugin, and a replayed binary log is not modeled.
 func (p Plan) OnMariaDB() Plan {
 	p.Config.MariaDB, p.Config.SemiSync, p.Config.Archiving = true, min(p.Config.SemiSync, 1), false
-	p.Faults = slices.Clone(p.Faults)
+	p.Config.Rewind, p.Faults = false, slices.Clone(p.Faults)
 	for n, f := range p.Faults {
 		if f.Kind == LosePlugins || f.Kind == ReplayLog {
 			p.Faults[n].Kind = DamageRelayLog

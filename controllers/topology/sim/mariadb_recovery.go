@@ -33,19 +33,5 @@ func (m *manager) recoverThen(waited time.Duration, start func()) {
 
 // crash is what the manager knows before it starts the server.
 func (m *manager) crash(waited time.Duration) role.Crash {
-	crash := role.Crash{Instance: m.me(), Unclean: m.srv().unclean, Replica: m.srv().configured, Waited: waited}
-	if m.cluster == nil {
-		return crash
-	}
-	c := m.cluster.c
-	st := &c.Status
-	crash.CurrentPrimary, crash.Generation = st.CurrentPrimary, st.CurrentPrimaryGeneration
-	crash.SemiSync, crash.Alone, crash.FailoverDelayed = c.SemiSyncEnabled(), len(st.InstanceNames) < 2, c.Spec.FailoverDelay > 0
-	if t := st.PendingTransition(); t != nil {
-		crash.Target = t.To
-	}
-	for _, e := range st.MariaDBTimeline {
-		crash.Tenures = append(crash.Tenures, role.Tenure{Generation: e.Generation, Instance: e.Instance, Lossless: e.Lossless})
-	}
-	return crash
+	return role.Crash{Instance: m.me(), Unclean: m.srv().unclean, Replica: m.srv().configured, Waited: waited}.WithCluster(m.cluster.cluster())
 }

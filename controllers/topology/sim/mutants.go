@@ -43,7 +43,7 @@ func FindMutant(name string) (Mutant, bool) {
 }
 
 // Mutants lists all mutants.
-var Mutants = slices.Concat(sharedMutants, mariadbMutants, flushMutants, rolloutMutants)
+var Mutants = slices.Concat(sharedMutants, mariadbMutants, flushMutants, rolloutMutants, rewindMutants)
 
 var sharedMutants = []Mutant{
 	{Name: "elections compare received transactions too", change: executedOnly, scene: unapplied},
@@ -132,8 +132,11 @@ func (m Mutant) Plan(seed uint64) Plan {
 		c.Instances, c.SemiSync, c.Drift, c.Rules = cmp.Or(c.Instances, 3), cmp.Or(c.SemiSync, 1), 50_000, m.Rules()
 		return Plan{Config: c, Faults: m.scene, Seed: seed}
 	}
-	if m.Kinds == nil {
-		return Random(seed, m.Rules())
+	kinds := m.Kinds
+	if kinds == nil {
+		kinds = Kinds
 	}
-	return RandomOf(seed, m.Rules(), m.Kinds)
+	p := RandomOf(seed, m.Rules(), kinds)
+	p.Config.Rewind = false // a rewind removes the errant transactions that expose several mutants
+	return p
 }

@@ -36,7 +36,7 @@ func Pairs() iter.Seq[Plan] {
 	return func(yield func(Plan) bool) {
 		for _, first := range firsts() {
 			for second := range seconds(first) {
-				p := Plan{Config: Config{Instances: 3, SemiSync: 1}, Seed: 1, Faults: []Fault{first, second}}
+				p := Plan{Config: Config{Instances: 3, SemiSync: 1, Rewind: true}, Seed: 1, Faults: []Fault{first, second}}
 				if !yield(p) {
 					return
 				}

@@ -44,6 +44,7 @@ func (s *server) connect() {
 	}
 	s.connections++
 	s.connected, s.upstream, s.pos, s.heard, s.met = s.connections, source, 0, w.t, true
+	s.metID = source.id()
 	w.attachedTo(s)
 	s.pod.mgr.noticed()
 	s.receive()
@@ -64,7 +65,7 @@ func (s *server) ahead(source *server) bool {
 	if s.w.cfg.MariaDB {
 		return s.forkedFrom(source)
 	}
-	return s.held()[source.n] > source.numbers(source.log)[source.n]
+	return s.held()[source.id()] > source.numbers(source.log)[source.id()]
 }
 
 // disconnected closes the connections to a source whose process has exited.

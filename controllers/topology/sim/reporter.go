@@ -78,7 +78,7 @@ func (m *manager) draft() protocol.Report {
 	}
 	r.Role.Attempt = noAttempt
 	r.Volumes = spacious
-	r.Stopping = m.stopping
+	r.Stopping, r.Rewind = m.stopping, s.rewind
 	if s.full {
 		r.Volumes = full
 	}
@@ -99,6 +99,8 @@ func (m *manager) draft() protocol.Report {
 		r.Server.State = protocol.ServerFenced
 	case m.held:
 		r.Server.State = protocol.ServerStopping
+	case !s.p.alive && m.recovering && m.w.cfg.Rewind:
+		r.Server.State = protocol.ServerStarting
 	case !s.p.alive:
 		r.Server.State = protocol.ServerDown
 	case !s.ready:
@@ -107,6 +109,7 @@ func (m *manager) draft() protocol.Report {
 		r.Server.State, r.Server.Since = protocol.ServerRunning, s.readySince
 		if !s.p.paused {
 			r.MySQL = s.facts()
+			m.watchAcks(r.MySQL)
 			r.MySQL.SemiSync.Stalled = m.stalled
 			r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.lapseUnrecorded()
 		}

@@ -23,7 +23,7 @@ type Rules struct {
 	Rollout func(rollout.Input) rollout.Decision
 	Role    func(role.Facts, role.Intent) role.Decision
 	Times   lease.Times
-	// Timeline interprets MariaDB positions, and Recovery decides whether a crashed MariaDB server truncates its binary log.
+	// Timeline interprets MariaDB positions, and Recovery decides whether a crashed server truncates its binary log.
 	Timeline func(*api.ClusterStatus) gtid.Timeline
 	Recovery func(role.Crash) role.Recovery
 
@@ -63,6 +63,8 @@ type Rules struct {
 	// MarkLate stores the record of an unflushed relay log after the server stops flushing. UnmarkEarly removes it before
 	// the last flush.
 	MarkLate, UnmarkEarly bool
+	// ReleaseBlocked releases blocked commits although a rewind could follow. KeepUUID does not rename a rewound server.
+	ReleaseBlocked, KeepUUID bool
 	// PresentSpec builds every instance from the present spec, whatever the rollout lists.
 	PresentSpec bool
 	// actFirst runs all actions before the status is committed.

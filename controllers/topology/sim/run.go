@@ -47,6 +47,8 @@ type Result struct {
 	Took       time.Duration
 	// LetGo counts the acknowledged transactions whose loss was allowed and reported.
 	LetGo int
+	// Rewinds counts the cuts of MySQL binary logs.
+	Rewinds int
 	// Flush is which cases of the background flush the run reached.
 	Flush FlushCases
 	// Excused is true if no instance was left that may be promoted, so that having no primary is correct.
@@ -91,7 +93,11 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 	if recovered && p.Config.Rollouts {
 		w.finishRollout(p)
 	}
+	if recovered && p.Config.Rewind {
+		w.finishRewind(p)
+	}
 	r := Result{
+		Rewinds:   w.rewinds,
 		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo, Flush: w.flush,
 		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered,
 	}
@@ -223,5 +229,6 @@ func RandomOf(seed uint64, rules *Rules, kinds []FaultKind) Plan {
 	if r.IntN(2) == 0 {
 		p.Config.SwitchoverDelay = 20
 	}
+	p.Config.Rewind = cfg.SemiSync > 0 && seed%5 != 0
 	return p
 }

@@ -35,6 +35,9 @@ func (c Config) String() string {
 	if c.AckTimeout > 0 {
 		text += fmt.Sprintf(", acknowledgements within %d s", c.AckTimeout)
 	}
+	if c.Rewind {
+		text += ", rewind"
+	}
 	if c.Kept {
 		text += ", lease not renewed"
 	}
@@ -135,6 +138,7 @@ func readHead(line string) (c Config, from, to uint64, err error) {
 		c.Background = c.Background || part == "background flush"
 		c.Unwaited = c.Unwaited || part == "not waiting yet"
 		c.Archiving = c.Archiving || part == "archiving"
+		c.Rewind = c.Rewind || part == "rewind"
 		c.Kept = c.Kept || part == "lease not renewed"
 		c.Rollouts = c.Rollouts || part == "rollouts"
 		c.RestartPrimary = c.RestartPrimary || part == "primary restarted in place"

@@ -34,10 +34,11 @@ type volume struct {
 	// hangs is true if the disk does not respond. That is worse than a full disk, because a process that waits for it
 	// cannot exit.
 	hangs bool
-	// ever is every transaction that this log has ever held.
+	// ever is every transaction that this log has ever held, unless a rewind removed it.
 	ever content
 	mariadbVolume
 	flushVolume
+	rewindVolume
 }
 
 // server is an instance's mysqld with its volume.
@@ -168,7 +169,7 @@ func (s *server) write() {
 		s.stuck = true
 		return
 	}
-	source := s.n
+	source := s.id()
 	if s.w.replays == s.p && s.w.replayBoot == s.p.boot {
 		source = foreign
 	}
@@ -177,7 +178,7 @@ func (s *server) write() {
 	if !ok {
 		return
 	}
-	s.append(entry{id: id, source: uint8(source), number: next}) // #nosec G115 -- at most six
+	s.append(entry{id: id, source: source, number: next})
 	s.wrote++
 	s.w.say(name(s.n), "a client writes transaction %d", id)
 	if s.sourceOn && !s.lapsed {
@@ -224,6 +225,8 @@ func (s *server) crash(lost int) {
 	s.w.noteFlows()
 	if s.w.cfg.MariaDB {
 		s.crashed()
+	} else if s.w.cfg.Rewind {
+		s.leavePrepared()
 	}
 	s.p.kill()
 	s.ready, s.closing, s.applying, s.stuck = false, false, false, false
@@ -259,7 +262,7 @@ func (s *server) boot(ready func()) {
 func (s *server) facts() *protocol.MySQL {
 	w := s.w
 	m := &protocol.MySQL{
-		ServerUUID: uuid[s.n], ReadOnly: s.readOnly, SuperReadOnly: s.readOnly, Offline: s.offline,
+		ServerUUID: uuid[s.id()], ReadOnly: s.readOnly, SuperReadOnly: s.readOnly, Offline: s.offline,
 		Executed: w.sets.of(s.executed()),
 		SemiSync: protocol.SemiSync{
 			SourceEnabled: s.sourceOn, ReplicaEnabled: s.replicaOn, SourceActive: s.sourceOn && !s.lapsed,
@@ -292,7 +295,7 @@ func (s *server) replication() *protocol.Replication {
 		SQLRunning: s.sql, IOErrno: s.ioErrno, Received: s.w.sets.of(s.received), HeartbeatAgeMillis: -1,
 	}
 	if s.met {
-		r.SourceUUID = uuid[s.source]
+		r.SourceUUID = uuid[s.metID]
 	}
 	if s.configured && s.io && s.receives() {
 		r.HeartbeatAgeMillis = int64(s.w.between(0, 2*time.Second) / time.Millisecond)

@@ -52,8 +52,11 @@ func (c *content) count() int {
 }
 
 // numbers is a GTID set: the last sequence number of each server. A server sends its log in order, so there are no
-// gaps. The last entry is for a server outside the Cluster.
-type numbers [MaxInstances + 1]uint8
+// gaps. After the instances come a server outside the Cluster, and the new identities of rewound servers.
+type numbers [MaxInstances + 1 + spareUUIDs]uint8
+
+// spareUUIDs is how many rewinds a run can have.
+const spareUUIDs = 4
 
 // foreign is the server whose transactions the user replays through the primary.
 const foreign = MaxInstances
@@ -75,13 +78,17 @@ func (n numbers) contains(m numbers) bool {
 }
 
 // uuid is the server_uuid of an instance's server.
-var uuid = [MaxInstances + 1]string{
+var uuid = [len(numbers{})]string{
 	"aaaaaaaa-0000-4000-8000-000000000001",
 	"aaaaaaaa-0000-4000-8000-000000000002",
 	"aaaaaaaa-0000-4000-8000-000000000003",
 	"aaaaaaaa-0000-4000-8000-000000000004",
 	"aaaaaaaa-0000-4000-8000-000000000005",
 	"ffffffff-0000-4000-8000-000000000006",
+	"bbbbbbbb-0000-4000-8000-000000000001",
+	"bbbbbbbb-0000-4000-8000-000000000002",
+	"bbbbbbbb-0000-4000-8000-000000000003",
+	"bbbbbbbb-0000-4000-8000-000000000004",
 }
 
 // Sets converts numbers to GTID sets. It caches them, because a set is immutable. It is not safe for concurrent use.

@@ -48,7 +48,7 @@ func TestAPlanAlwaysRunsTheSameWay(t *testing.T) {
 func TestEverySingleFaultAtEveryMomentViolatesNothing(t *testing.T) {
 	sets := &Sets{}
 	n := 0
-	for _, cfg := range []Config{{Instances: 2, SemiSync: 1}, {Instances: 3, SemiSync: 1}} {
+	for _, cfg := range []Config{{Instances: 2, SemiSync: 1, Rewind: true}, {Instances: 3, SemiSync: 1, Rewind: true}} {
 		if r := Run(Plan{Config: cfg}, sets, nil); r.Violation != nil {
 			t.Fatalf("without any fault: %s", r.Violation)
 		}
@@ -123,7 +123,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 		return // not all mutants ran
 	}
 	// A check that never fails would let everything pass.
-	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "A1", "F1", "F2", "R1", "R2", "R3", "R4", "C1", "C2", "C3", "C4"} {
+	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "A1", "F1", "F2", "R1", "R2", "R3", "R4", "W1", "W2", "C1", "C2", "C3", "C4"} {
 		if !found[invariant] {
 			t.Errorf("no mutant violates %s", invariant)
 		}

@@ -42,7 +42,7 @@ func (m *manager) take(mo *moment, d role.Decision) {
 	switch d.Step.Kind {
 	case role.Demote:
 		m.closing.opened = 0
-		m.demote(pace.StepDownDrain, pace.DemoteTimeout, done)
+		m.demote(pace.StepDownDrain, pace.DemoteTimeout, role.DemoteKillsBlocked(mo.facts, mo.intent, mo.cluster.cluster()), done)
 	case role.AcquireLease:
 		m.leaseHolder.acquire(done)
 	case role.ReleaseLease:
@@ -152,8 +152,8 @@ func (m *manager) follow(d role.Decision, done func(bool)) {
 }
 
 // demote makes the server read-only in the shipped order: it blocks new commits, kills the client sessions, and then
-// releases the waiting commits.
-func (m *manager) demote(drain, timeout time.Duration, done func(bool)) {
+// releases the waiting commits. With killIfBlocked, it kills the server instead of releasing them.
+func (m *manager) demote(drain, timeout time.Duration, killIfBlocked bool, done func(bool)) {
 	s := m.srv()
 	if m.w.rules.AnswerWaiters {
 		m.statement(timeout, func() bool { s.setSemiSync(false, s.replicaOn, 0); return true }, func(bool) {})
@@ -162,6 +162,10 @@ func (m *manager) demote(drain, timeout time.Duration, done func(bool)) {
 		s.closing = true
 		if s.waiting > 0 && m.w.cfg.MariaDB {
 			m.w.after(s.p, drain, m.endWaitingSessions)
+			return true
+		}
+		if s.waiting > 0 && killIfBlocked && !m.w.rules.ReleaseBlocked {
+			m.w.after(s.p, drain, m.killIfBlocked)
 			return true
 		}
 		if s.waiting > 0 {

@@ -26,6 +26,14 @@ func (w *World) newStored(version int, c *api.Cluster, before *stored) *stored {
 	return s
 }
 
+// cluster returns the Cluster, or nil if none has been read.
+func (s *stored) cluster() *api.Cluster {
+	if s == nil {
+		return nil
+	}
+	return s.c
+}
+
 // resolve interprets the server's GTIDs on the timeline of the Cluster as it was just read, as the agent does.
 func (m *manager) resolve(mo *moment, f *role.Facts) {
 	t := mo.intent.Timeline

@@ -13,6 +13,8 @@ type Totals struct {
 	// Excused counts the schedules that left no instance that may be promoted.
 	Excused    int
 	Promotions int64
+	// Rewinds counts the cuts of MySQL binary logs.
+	Rewinds int
 	// Background are the schedules that start with the background flush. Forgot, Elected and TargetForgot count those that
 	// reached each of the FlushCases, and LetGo those with a loss that an election reported.
 	Background, Forgot, Elected, TargetForgot, LetGo int
@@ -33,6 +35,7 @@ func (t *Totals) Add(p Plan, r Result) {
 	t.Passes += r.Passes
 	t.Turns += r.Turns
 	t.Promotions += r.Promotions
+	t.Rewinds += r.Rewinds
 	for _, f := range p.Faults {
 		t.Faults[f.Kind]++
 	}
@@ -73,6 +76,7 @@ func (t *Totals) String() string {
 		fmt.Fprintf(&b, "  %8d  %s\n", t.Faults[k], k)
 	}
 	fmt.Fprintf(&b, "promotions %d, decisions of the operator %d, of instances %d, events %d\n", t.Promotions, t.Passes, t.Turns, t.Events)
+	fmt.Fprintf(&b, "former MySQL primaries rewound %d\n", t.Rewinds)
 	fmt.Fprintf(&b, "schedules with the background flush %d; a replica lost an acknowledged commit in %d, an election ran while no replica had it in %d, "+
 		"the target of a promotion lost transactions in %d; a failover reported and caused a loss in %d\n", t.Background, t.Forgot, t.Elected, t.TargetForgot, t.LetGo)
 	fmt.Fprintf(&b, "longest from the last repair to a writable primary: %s (seed %d); schedules that left no eligible instance: %d", t.Slowest.Round(time.Millisecond), t.Seed, t.Excused)

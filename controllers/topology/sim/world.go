@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -34,6 +35,8 @@ type Config struct {
 	// AckTimeout is mysql.semiSync.timeoutMillis in seconds, after which the primary continues without
 	// acknowledgements; 0 for the default, which is to wait indefinitely.
 	AckTimeout int
+	// Rewind is failoverPolicy.rewind on MySQL. MariaDB always rewinds.
+	Rewind bool
 	// Archiving archives the binary log, and reports the disowned transactions to the operator.
 	Archiving bool
 	// Drift is the maximum difference between the rate of a machine's clock and world time, in parts per million.
@@ -87,6 +90,8 @@ type World struct {
 	// letGo counts the acknowledged transactions that a promotion lost and reported.
 	letGo int
 	flush FlushCases
+	// rewinds counts the cuts of MySQL binary logs.
+	rewinds int
 	// replays is the server through which the user replays another server's log, until it exits or is no longer the
 	// primary; nil if there is none. Its writes then have the other server's GTIDs. replayBoot is its boot number.
 	replays    *proc
@@ -246,6 +251,10 @@ func specOf(cfg Config) *api.Cluster {
 		c.Spec.Flavor = api.FlavorMariaDB
 	}
 	c.Spec.FailoverPolicy = policyOf(cfg)
+	if cfg.Rewind {
+		c.Spec.FailoverPolicy = cmp.Or(c.Spec.FailoverPolicy, &api.FailoverPolicy{})
+		c.Spec.FailoverPolicy.Rewind = new(true)
+	}
 	c.Default()
 	return c
 }

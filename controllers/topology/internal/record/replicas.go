@@ -24,6 +24,7 @@ const Interval = 30 * time.Second
 func Replicas(p *plan.Plan) {
 	recordDivergence(p)
 	recordKnown(p)
+	recordRewinds(p)
 	p.Status.ReplicationBrokenInstances = p.Names(func(i *snapshot.Instance) bool { return health.Broken(p.View, i) })
 	recordErrors(p)
 	for _, name := range added(p.Cluster.Status.ReplicationBrokenInstances, p.Status.ReplicationBrokenInstances) {

@@ -15,6 +15,7 @@ import (
 // Record appends the current primary's entry and drops those that are no longer needed. It must run before a completed
 // transition is removed. Every later transition is written together with this entry, so no primary goes unrecorded.
 func Record(p *plan.Plan) {
+	recordPromotions(p)
 	if p.Snapshot.Timeline.IsZero() {
 		return
 	}
@@ -64,7 +65,7 @@ func needed(view *plan.View) []gtid.Set {
 // truncate its binary log only across lossless transitions.
 func Classify(p *plan.Plan) {
 	t := p.Pending()
-	if p.Snapshot.Timeline.IsZero() || len(p.Status.MariaDBTimeline) == 0 || t == nil || t.Attempt != p.Snapshot.NewAttempt {
+	if !recorded(p.View) || t == nil || t.Attempt != p.Snapshot.NewAttempt {
 		return
 	}
 	elected := t.From != "" && t.To != "" && t.Cause != api.CauseAcceptedLoss

@@ -31,7 +31,7 @@ func (f *Reader) sets(results [][]map[string]string) (*protocol.MySQL, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.Writable() {
+	if !m.ReadOnly { // super_read_only already shows ON while a step-down waits for these commits
 		if m.Committing, err = parseOwned(results[0][0]["owned"]); err != nil {
 			return nil, fmt.Errorf("gtid_owned: %w", err)
 		}

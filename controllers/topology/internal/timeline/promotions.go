@@ -1,0 +1,21 @@
+package timeline
+
+import (
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+)
+
+// recordPromotions maintains status.promotions. The list starts again when rewind or semi-sync is enabled, so a former
+// primary from before that is not rewound.
+func recordPromotions(p *plan.Plan) {
+	if c := p.Cluster; c.Spec.Flavor == api.FlavorMariaDB || !c.RewindEnabled() || !c.SemiSyncEnabled() {
+		p.Status.Promotions = nil
+		return
+	}
+	p.Status.Promotions = p.Status.RecentPromotions()
+}
+
+// recorded reports whether the status keeps a list of primaries for the Cluster's flavor.
+func recorded(view *plan.View) bool {
+	return len(view.Status.Promotions) > 0 || !view.Snapshot.Timeline.IsZero() && len(view.Status.MariaDBTimeline) > 0
+}

@@ -1,0 +1,46 @@
+package sim
+
+import (
+	"testing"
+	"time"
+)
+
+// W2 fails a run in which the primary does not rejoin. The lengths let its node return before, during and after the
+// failover.
+func TestAKilledOrPartitionedPrimaryRejoins(t *testing.T) {
+	sets := &Sets{}
+	for _, kind := range rewoundAfter {
+		rewinds := 0
+		for seed := range uint64(24) {
+			length := time.Duration(1+seed*2) * time.Second // #nosec G115 -- small
+			// Slow receivers keep commits waiting, so that a kill finds some.
+			p := Plan{Config: Config{Instances: 3, SemiSync: 1, Rewind: true}, Seed: seed, Faults: []Fault{{Kind: kind, At: 4 * time.Second, For: length}}}
+			if kind != Isolate && kind != IsolatePod {
+				p.Faults = append(p.Faults, Fault{Kind: SlowReceiver, A: 1, For: 5 * time.Second}, Fault{Kind: SlowReceiver, A: 2, For: 5 * time.Second})
+			}
+			r := Run(p, sets, nil)
+			if r.Violation != nil || !p.failsOnlyThePrimary() {
+				story, _ := Tell(p)
+				t.Fatalf("%v\n%s", r.Violation, story)
+			}
+			rewinds += r.Rewinds
+		}
+		if rewinds == 0 {
+			t.Errorf("%s: no run had a rewind", kind)
+		}
+	}
+}
+
+func TestRewindScenesViolateNothing(t *testing.T) {
+	sets := &Sets{}
+	for _, m := range rewindMutants {
+		for seed := range uint64(10) {
+			p := m.Plan(seed)
+			p.Config.Rules = nil
+			if r := Run(p, sets, nil); r.Violation != nil {
+				story, _ := Tell(p)
+				t.Fatalf("%s: %s\n%s", m.Name, r.Violation, story)
+			}
+		}
+	}
+}
