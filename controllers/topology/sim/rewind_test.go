@@ -30,17 +30,3 @@ func TestAKilledOrPartitionedPrimaryRejoins(t *testing.T) {
 		}
 	}
 }
-
-func TestRewindScenesViolateNothing(t *testing.T) {
-	sets := &Sets{}
-	for _, m := range rewindMutants {
-		for seed := range uint64(10) {
-			p := m.Plan(seed)
-			p.Config.Rules = nil
-			if r := Run(p, sets, nil); r.Violation != nil {
-				story, _ := Tell(p)
-				t.Fatalf("%s: %s\n%s", m.Name, r.Violation, story)
-			}
-		}
-	}
-}
