@@ -30,3 +30,19 @@ func TestAKilledOrPartitionedPrimaryRejoins(t *testing.T) {
 		}
 	}
 }
+
+func TestRewindsAmidOtherFaultsViolateNothing(t *testing.T) {
+	sets, total := &Sets{}, Totals{}
+	for seed := range uint64(100) {
+		p := Rewinding(seed, nil)
+		r := Run(p, sets, nil)
+		if r.Violation != nil {
+			story, _ := Tell(Shrink(p))
+			t.Fatalf("seed %d: %s\n%s", seed, r.Violation, story)
+		}
+		total.Add(p, r)
+	}
+	if total.Rewinds < 10 {
+		t.Errorf("only %d rewinds", total.Rewinds)
+	}
+}

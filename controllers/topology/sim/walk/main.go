@@ -29,6 +29,7 @@ func main() {
 	raising := flag.Bool("raising", false, "lower and raise the number of acknowledgements in each schedule")
 	rolling := flag.Bool("rolling", false, "change the spec in each schedule, so that a rollout meets the faults")
 	flushing := flag.Bool("flushing", false, "crash nodes in each schedule while replicas have unflushed relay logs")
+	rewinding := flag.Bool("rewinding", false, "kill or partition the primary in each schedule while its commits wait")
 	background := flag.Bool("background", false, "run the schedules with relayLogFlush: background")
 	file := flag.String("file", "", "print the story of the schedule in this file, using its first seed that causes a violation")
 	mutant := flag.String("mutant", "", "run with this guard removed")
@@ -54,6 +55,8 @@ func main() {
 		plan, again = drawnBy(sim.Rolling, rules), again+" ROLLING=1"
 	case *flushing:
 		plan, again = drawnBy(sim.Flushing, rules), again+" FLUSHING=1"
+	case *rewinding:
+		plan, again = drawnBy(sim.Rewinding, rules), again+" REWINDING=1"
 	}
 	if *background {
 		plan, again = inBackground(plan), again+" BACKGROUND=1"
