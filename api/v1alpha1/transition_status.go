@@ -77,6 +77,9 @@ type PrimaryTransition struct {
 	// has lost any of it since, as after a crash of its node.
 	// +optional
 	ElectedGTIDSet string `json:"electedGTIDSet,omitempty"`
+	// Revocation is set in a failover that fences the old primary by acknowledgements.
+	// +optional
+	Revocation *Revocation `json:"revocation,omitempty"`
 }
 
 // PendingTransition is the change of primary in progress, or nil. A transition is over once its target, or any other

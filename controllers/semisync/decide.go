@@ -54,6 +54,10 @@ func Decide(f Facts) Decision {
 	if f.prefersAvailability() {
 		want = min(want, d.availableAcks(f, primary, ackers))
 	}
+	if c.Status.PendingRevocation() != nil {
+		// The replicas have stopped on purpose. A lower count would let the remaining ones acknowledge alone.
+		want = max(want, min(f.configured(), int32(c.Status.Acknowledgements()))) // #nosec G115 -- from an int32
+	}
 	now := &api.SemiSyncStatus{Configured: c.Spec.MinSyncReplicas, Ackers: ackers}
 	if before := c.Status.SemiSync; before != nil {
 		now.Effective, now.Active, now.Lapse = min(before.Effective, want), before.Active, before.Lapse

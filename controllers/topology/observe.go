@@ -153,7 +153,7 @@ func (r *Reconciler) storageClasses(ctx context.Context) *storagev1.StorageClass
 // process state from its stream still counts, but the facts read from mysqld do not.
 func (r *Reconciler) sight(cluster types.NamespacedName, pod *corev1.Pod, asked *answers) facts.Sight {
 	seen := r.Instances.Look(cluster, pod.Name)
-	s := facts.Sight{Report: seen.Report, Age: seen.Age, Asked: seen.Asked, Silence: seen.Silence, Unread: seen.Unread}
+	s := facts.Sight{Report: seen.Report, Last: seen.Last, Age: seen.Age, Asked: seen.Asked, Silence: seen.Silence, Unread: seen.Unread}
 	if asked == nil {
 		return s
 	}

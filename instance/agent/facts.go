@@ -3,6 +3,8 @@ package agent
 import (
 	"slices"
 
+	"k8s.io/utils/ptr"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/async/relaylog"
@@ -38,8 +40,11 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 	if t := s.PrimaryTransition; t != nil {
 		i.Transition = &role.Transition{
 			Attempt: t.Attempt, Kind: role.Kind(t.Kind), From: t.From, To: t.To, Generation: t.Generation, Unserved: t.Unserved(),
-			Elected: t.ElectedGTIDSet,
+			Elected: t.ElectedGTIDSet, Revocation: ptr.Deref(t.Revocation, api.Revocation{}),
 		}
+	}
+	if c.FencesByAcknowledgements() {
+		i.SpecGeneration = c.Generation
 	}
 	// A MariaDB primary has an empty position until the first write.
 	if text := s.PromotionGTIDExecuted; text != "" || len(i.Timeline.Entries()) > 0 {
@@ -55,7 +60,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 // peersToQuery returns the peers to query. A replica compares itself only with the primary.
 func peersToQuery(c *api.Cluster, i role.Intent, instance string) []string {
 	if t := i.Transition; i.CurrentPrimary == "" || i.CurrentPrimary == instance || (t != nil && t.To == instance) {
-		return kube.OtherInstances(c, instance)
+		return i.WithoutRevoked(kube.OtherInstances(c, instance))
 	}
 	return []string{i.CurrentPrimary}
 }

@@ -61,7 +61,7 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 	case role.Demote:
 		return l.stepDown(ctx, d.Step, role.DemoteKillsBlocked(m.facts, m.intent, m.cluster))
 	case role.AcquireLease:
-		return l.o.Keeper.Acquire(ctx)
+		return l.o.Keeper.TakeOver(ctx, d.Step.LeaseVersion)
 	case role.ReleaseLease:
 		return l.o.Keeper.Release(ctx, d.Step.Executed, d.Step.Attempt)
 	case role.StopReceiver:
@@ -215,6 +215,11 @@ func (l *Loop) remember(m *moment, d role.Decision) {
 	case role.StartReplica, role.StartApplier, role.Follow:
 		if l.retryAt != 0 {
 			l.retryAt = now + pace.RetryBroken
+		}
+	case role.StopReceiver:
+		if m.intent.Revocation().ID != "" {
+			// A receiver that was reconnecting keeps its error. It must restart at once if the revocation is abandoned.
+			l.retryAt = max(now, 1)
 		}
 	case role.ReleaseLease:
 		if r := d.Refused(m.intent.Generation); r != nil {

@@ -39,7 +39,7 @@ func (s State) Due(now time.Duration) Due {
 	if s.fencedOf == s.Confirmed() {
 		return d
 	}
-	at(s.Confirmed()+s.times.Fence, &d.Fence)
+	at(s.fenceAt(), &d.Fence)
 	if d.Fence {
 		d.Why, d.Missed = MissedDeadline, true
 		return d
@@ -52,6 +52,9 @@ func (s State) Due(now time.Duration) Due {
 // Times.RenewRetry after the start of a failure. A call that timed out is therefore retried at once.
 func (s State) RenewalAt() time.Duration {
 	at := s.renewed + s.times.Renew
+	if s.doubtful() {
+		at = min(at, s.blockedAt)
+	}
 	if s.failing {
 		at = max(at, s.tried+s.times.RenewRetry)
 	}
@@ -63,6 +66,9 @@ func (s State) VouchAt() time.Duration {
 	at := s.renewed + s.times.VouchFrom
 	if s.vouched > s.renewed {
 		at = max(at, s.vouched+s.times.VouchEvery)
+	}
+	if s.doubtful() {
+		at = min(at, s.blockedAt+s.times.RenewRetry)
 	}
 	if s.roundFailed {
 		at = max(at, s.asked+s.times.VouchRetry)

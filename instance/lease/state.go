@@ -48,6 +48,9 @@ type State struct {
 	fenced   bool          // the last self-fencing was for a missed deadline, and nothing was confirmed since
 	fencedAt time.Duration // when that self-fencing started
 
+	blocked   bool          // commits get no acknowledgements
+	blockedAt time.Duration // when that was noticed
+
 	promised   string // the holder whose lease this instance last confirmed
 	promisedAt time.Duration
 }

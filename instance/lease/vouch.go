@@ -112,6 +112,8 @@ type Verdict struct {
 	// Unanimous is true if all peers confirm the lease. It is also true without peers, because no other instance could
 	// acquire the lease.
 	Unanimous bool
+	// Uninformed is true if a peer answered that has not read the Cluster since it started.
+	Uninformed bool
 	// Newer is true if a peer knows another primary in a later generation.
 	Newer bool
 	// Why is the reason if the round is not unanimous.
@@ -129,7 +131,7 @@ func Tally(self string, known, attached []string, answers []Answer) Verdict {
 	peers := slices.Concat(listed, attached)
 	slices.Sort(peers)
 	peers = slices.DeleteFunc(slices.Compact(peers), func(n string) bool { return n == "" || n == self })
-	v := Verdict{Peers: peers}
+	v := Verdict{Peers: peers, Uninformed: slices.ContainsFunc(answers, func(a Answer) bool { return len(a.Instances) == 0 })}
 	if !slices.Contains(known, self) {
 		v.Why = "the lease holder is not in status.instanceNames"
 	}

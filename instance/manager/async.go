@@ -88,6 +88,7 @@ func (m *manager) newHolder(client kube.LeaseAPI, others holder.Voters, guard *w
 		Fencer: agent.ServerFencer{Instance: m.instance, Server: m.server, Source: watched{m}}, Voters: others,
 		View:     func() lease.View { return holder.ViewOf(m.watcher.Cluster(), m.Instance) },
 		Attached: m.attached, Changed: m.wake, Log: m.log.WithName("lease"),
+		Blocked: func() bool { return m.reporter.Blocked() },
 		Stopping: func() bool {
 			_, stepDownDue := m.stopping.Facts()
 			return stepDownDue

@@ -448,6 +448,9 @@ type SemiSync struct {
 	// StalledAfter without any acknowledgement. Only a primary that waits for more than one replica checks that.
 	Waiting int  `json:"waiting"`
 	Stalled bool `json:"stalled,omitempty"`
+	// Blocked is true if a writable primary has gone without acknowledgements for BlockedAfter. It is reported only with
+	// fencing by acknowledgements.
+	Blocked bool `json:"blocked,omitempty"`
 	// Done is how many commits have finished waiting. It is only available locally.
 	Done uint64 `json:"-"`
 	// Lapses counts how often the source side turned off since the server started, by timeout or by a statement.

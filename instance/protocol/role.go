@@ -1,6 +1,9 @@
 package protocol
 
-import "cnmsql.co/operator/instance/gtid"
+import (
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
+)
 
 // Roles other than primary and replica.
 const (
@@ -31,6 +34,11 @@ type Role struct {
 	Reasserts int64 `json:"reasserts,omitempty"`
 	// Attempt is the transition that the manager knows to be in progress, or empty. Older managers omit it.
 	Attempt *string `json:"attempt,omitempty"`
+	// Revoked is the revocation for which this replica has stopped its receiver; see Report.Confirms.
+	Revoked api.RevocationID `json:"revoked,omitempty"`
+	// SpecGeneration is the Cluster's metadata.generation in the last decision. No step for an earlier spec follows. It
+	// is reported only with fencing by acknowledgements.
+	SpecGeneration int64 `json:"specGeneration,omitempty"`
 	// IntentAgeMillis is how old the manager's view of the Cluster is; -1 when it never had one.
 	IntentAgeMillis int64 `json:"intentAgeMillis"`
 }

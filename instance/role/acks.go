@@ -16,6 +16,8 @@ func AcksRefused(instance string, semiSync bool, i Intent, want protocol.SemiSyn
 		return instance + " is not the primary"
 	case i.Generation != want.Generation:
 		return fmt.Sprintf("the current generation is %d, not %d", i.Generation, want.Generation)
+	case i.Revocation().ID != "":
+		return instance + " is being replaced, and the failover relies on its current acknowledgement count"
 	case i.AckCount > want.WaitFor:
 		return fmt.Sprintf("failover relies on each commit reaching %d replicas, as the Cluster status states", i.AckCount)
 	case !semiSync:

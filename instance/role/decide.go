@@ -8,6 +8,12 @@ import (
 
 // Decide returns the next step.
 func Decide(f Facts, i Intent) Decision {
+	d := decide(f, i)
+	d.SpecGeneration = i.SpecGeneration
+	return d
+}
+
+func decide(f Facts, i Intent) Decision {
 	if !i.Known || !f.Lease.Known {
 		return decideBeforeFirstRead(f)
 	}
@@ -26,12 +32,8 @@ func Decide(f Facts, i Intent) Decision {
 	}
 	t := i.pending()
 	switch {
-	case t != nil && t.To == f.Instance:
-		return promote(f, i, t)
-	case t != nil && i.CurrentPrimary == f.Instance:
-		return stepDown(f, i, t)
 	case t != nil:
-		return standBy(f, fmt.Sprintf("the primary is changing from %q to %s", t.From, t.successor()))
+		return changePrimary(f, i, t)
 	case i.CurrentPrimary == f.Instance:
 		return resume(f, i)
 	case i.CurrentPrimary == "":

@@ -9,6 +9,7 @@
 //     Cluster and the Lease from the API server.
 //   - The lease is released only when the server is provably not writable.
 //   - A relay log with unapplied transactions is never discarded while its source is gone or the primary is changing.
+//   - A replica confirms a revocation only with its receiver stopped, and does not start it while that is pending.
 //   - An instance with transactions that the primary lacks is neither promoted nor attached.
 //
 // The package imports the API types, gtid, protocol and pace. It uses no clock, client or SQL.

@@ -3,6 +3,7 @@ package role
 import (
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -99,6 +100,8 @@ type LeaseFacts struct {
 	Known bool
 	// Holder is the instance that holds the lease, or "" if it is free.
 	Holder string
+	// Version is the Lease's resourceVersion.
+	Version string
 	// Mine is true if this Pod is the holder. InForce is true until the renewal deadline, and Left is the time to that
 	// deadline.
 	Mine    bool
@@ -236,6 +239,8 @@ type Intent struct {
 	Timeline gtid.Timeline `json:"-"`
 	// RelayLogChosen is true if the user has chosen a background flush, by relayLogFlush or a sync_relay_log other than 1.
 	RelayLogChosen bool
+	// SpecGeneration is the Cluster's metadata.generation if it is fenced by acknowledgements, and otherwise 0.
+	SpecGeneration int64
 }
 
 // Kind is the reason for a change of primary.
@@ -258,6 +263,8 @@ type Transition struct {
 	Unserved bool
 	// Elected is the GTID set or position that the target of a failover held when it was chosen.
 	Elected string
+	// Revocation has an ID if the replicas must not acknowledge the old primary's commits.
+	Revocation api.Revocation
 }
 
 // successor describes the next primary, for messages.

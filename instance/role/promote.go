@@ -35,7 +35,7 @@ func promote(f Facts, i Intent, t *Transition) Decision {
 	if t.Kind == Switchover && !f.Lease.handedOver(t.Attempt) {
 		return awaitHandoff(f, i, t)
 	}
-	if d, due := takeLease(f, Replica); due {
+	if d, due := leaseForPromotion(f, i, t); due {
 		return d
 	}
 	if d, due := receiveHandoff(f, t); due {

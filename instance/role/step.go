@@ -3,6 +3,7 @@ package role
 import (
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -76,6 +77,8 @@ type Step struct {
 	Attempt string
 	// Reads makes Demote readmit clients for reading, because no other instance is about to serve them.
 	Reads bool
+	// LeaseVersion makes AcquireLease take over this version of a lease that has not expired.
+	LeaseVersion string
 }
 
 // Decision is a step and what to report about it.
@@ -94,6 +97,9 @@ type Decision struct {
 	PromotionRefusedAttempt string
 	// Errant is what this instance holds and the current primary does not.
 	Errant gtid.Set
+	// Revoked is the revocation that this replica confirms, and SpecGeneration that of the Intent.
+	Revoked        api.RevocationID
+	SpecGeneration int64
 }
 
 // Values of Decision.Role.

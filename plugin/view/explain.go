@@ -57,6 +57,9 @@ func (e Explained) headText(b *strings.Builder) {
 	} else {
 		row("Lease", e.Lease)
 	}
+	if e.Fencing != "" {
+		row("Fencing", e.Fencing)
+	}
 	_ = w.Flush()
 }
 

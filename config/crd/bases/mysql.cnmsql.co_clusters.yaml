@@ -7248,6 +7248,22 @@ spec:
                   reason:
                     description: Reason describes the cause.
                     type: string
+                  revocation:
+                    description: Revocation is set in a failover that fences the old
+                      primary by acknowledgements.
+                    properties:
+                      id:
+                        description: ID is what the replicas confirm. It stays the
+                          same in every election of one failover.
+                        type: string
+                      leaseVersion:
+                        description: |-
+                          LeaseVersion is set if the target was elected while the old primary still held its lease. It is the Lease's
+                          resourceVersion at that election. The target takes this version over, and refuses the promotion after any other.
+                        type: string
+                    required:
+                    - id
+                    type: object
                   startedAt:
                     description: StartedAt is when the transition started.
                     format: date-time

@@ -44,6 +44,8 @@ type (
 	Promotion = plan.Promotion
 	// Risk is the data loss that a failover may cause.
 	Risk = plan.Risk
+	// FallbackCause is why a failover waits for the lease despite fencing by acknowledgements.
+	FallbackCause = plan.FallbackCause
 	// FailoverRecord is the last automatic promotion.
 	FailoverRecord = plan.FailoverRecord
 	// Loss is what is lost when an instance is promoted as it is.

@@ -29,6 +29,10 @@ type Explanation struct {
 	// Lease describes the primary lease; it is empty with Group Replication, where Group describes the agreed view.
 	Lease string `json:"lease"`
 	Group string `json:"group,omitempty"`
+	// Fencing describes how a failover would fence the primary, and Fallback is why it would wait for the lease. Both are
+	// empty unless the spec asks for fencing by acknowledgements.
+	Fencing  string             `json:"fencing,omitempty"`
+	Fallback plan.FallbackCause `json:"fallback,omitempty"`
 	// Decision is the result of Decide for the snapshot.
 	Decision Outcome `json:"decision"`
 	// Instances are the candidates, by ordinal.
@@ -163,7 +167,7 @@ func withoutPrimary(p *plan.Plan, v health.Verdict) (s snapshot.Snapshot, assumi
 	if i := s.Instance(st.CurrentPrimary); i != nil {
 		markDead(i)
 	}
-	return s, fmt.Sprintf("%s fails now, its lease has expired and failoverDelay (%d s) has passed", st.CurrentPrimary, s.Cluster.Spec.FailoverDelay)
+	return s, fmt.Sprintf("%s fails now, %s and failoverDelay (%d s) has passed", st.CurrentPrimary, fencedWhen(p), s.Cluster.Spec.FailoverDelay)
 }
 
 // withoutSource returns the instance as it would be if its source were dead.

@@ -30,7 +30,7 @@ func modeOf(c *api.Cluster) mode {
 		}
 	}
 	return mode{
-		describe:      func(p *plan.Plan, e *Explanation) { e.Lease = p.Snapshot.Lease.String() },
+		describe:      describeLease,
 		evidence:      func(p *plan.Plan) health.Verdict { return primary.Evidence(p, p.Primary()) },
 		failover:      func(p *plan.Plan, v health.Verdict) []Step { return follow(withoutPrimary(p, v)) },
 		targetBlocker: election.TargetBlocker, primaryHad: primaryHad,

@@ -59,6 +59,8 @@ type Sight struct {
 	// Report is the last report; nil while the instance is unreachable. Age is how long ago it arrived.
 	Report *protocol.Report
 	Age    time.Duration
+	// Last is the last report of an instance that has become unreachable.
+	Last *protocol.Report
 	// Asked is true once an attempt to reach the current Pod has finished, successfully or not.
 	Asked bool
 	// Silence is why that attempt returned no report, as described by ask.Cause.
@@ -235,7 +237,7 @@ func (f *Facts) instance(name string, classes *storageClasses, w *timeouts) snap
 		sight := f.Sights[name]
 		// An instance that cannot be queried for lack of a certificate counts as unreachable.
 		i.Report, i.Age, i.Asked, i.Unread = sight.Report, sight.Age, sight.Asked || f.Deaf && f.Cluster.Established(), sight.Unread
-		i.Silence = sight.Silence
+		i.Silence, i.LastReport = sight.Silence, sight.Last
 		if c := podCondition(pod, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse {
 			// An unscheduled Pod is never queried. Count its time without a node, so that elections do not wait for it
 			// if that is long.

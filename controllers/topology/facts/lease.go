@@ -57,5 +57,6 @@ func (l LeaseRecord) Same(m LeaseRecord) bool {
 // Snapshot converts the record for a snapshot. unchanged is how long ago the caller saw it change, by its monotonic
 // clock.
 func (l LeaseRecord) Snapshot(unchanged time.Duration) snapshot.Lease {
-	return snapshot.Lease{Known: true, Holder: l.Holder, Unchanged: max(unchanged, 0), Handoff: l.Handoff, HandoffAttempt: l.HandoffAttempt, Kept: l.Kept, Boot: l.Boot}
+	return snapshot.Lease{Known: true, Holder: l.Holder, Unchanged: max(unchanged, 0), Handoff: l.Handoff, HandoffAttempt: l.HandoffAttempt, Kept: l.Kept, Boot: l.Boot,
+		Version: l.ResourceVersion}
 }

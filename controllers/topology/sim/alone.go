@@ -26,6 +26,7 @@ func (w *World) answeredAlone(s *server, id txn) {
 func (w *World) answeredUnheld(s *server, id txn) {
 	w.say(name(s.n), "transaction %d is committed without an acknowledgement", id)
 	w.led.succeeded.add(id)
+	w.answered(s, id)
 	if w.api.cluster.c.Status.CurrentPrimary == name(s.n) {
 		w.led.lastAck = w.t
 	}

@@ -37,6 +37,8 @@ type leaseObject struct {
 	transitions    int
 	handoff        *gtid.Set
 	handoffAttempt string
+	// takenOver is true if its holder acquired it after a revocation, before it had expired.
+	takenOver bool
 	// renewTime is the holder's wall clock at the renewal.
 	renewTime time.Time
 	// reasserted is when a manager last made its server writable again after something else had made it read-only, by
@@ -73,6 +75,8 @@ type apiServer struct {
 	lease   *leaseObject
 	pods    [MaxInstances]*podObject
 	uids    int
+	// beforeRevocation is the last version of the Cluster before the last revocation.
+	beforeRevocation *stored
 }
 
 func (a *apiServer) init(w *World) {
@@ -163,6 +167,9 @@ func (a *apiServer) annotate(change map[string]*string) {
 func (a *apiServer) store(c *api.Cluster) {
 	c.ResourceVersion = strconv.Itoa(a.version)
 	now := a.w.newStored(a.next(), c, a.cluster)
+	if c.Status.PendingRevocation() != nil && a.cluster.c.Status.PendingRevocation() == nil {
+		a.beforeRevocation = a.cluster
+	}
 	a.cluster = now
 	for _, i := range a.w.all {
 		m := i.mgr

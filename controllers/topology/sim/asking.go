@@ -81,7 +81,7 @@ func (m *manager) peersToAsk(mo *moment) []int {
 	t := i.Transition
 	if i.CurrentPrimary == m.me() || t != nil && t.To == m.me() {
 		var all []int
-		for _, instance := range mo.cluster.c.Status.InstanceNames {
+		for _, instance := range i.WithoutRevoked(mo.cluster.c.Status.InstanceNames) {
 			if instance != m.me() {
 				all = append(all, ordinal(instance))
 			}

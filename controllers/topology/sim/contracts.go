@@ -34,6 +34,8 @@ func (o *operator) decide(asked *answers) core.Decision {
 		o.w.chosen(&s, &d.Status)
 	}
 	o.w.routed(&s, &d)
+	o.w.keptRevocation(&s.Cluster.Status, &d.Status)
+	o.w.revocations.countFallback(d.Fallback, 1)
 	o.w.countElection(&s, &d.Status)
 	return d
 }

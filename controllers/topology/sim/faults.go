@@ -301,6 +301,9 @@ func (w *World) specifyAcks(change func(*api.SemiSyncConfiguration)) {
 	semiSync := *c.Spec.MySQL.SemiSync
 	change(&semiSync)
 	c.Spec.MySQL.SemiSync = &semiSync
+	if w.cfg.Revoking {
+		c.Generation++
+	}
 	w.api.store(&c)
 }
 

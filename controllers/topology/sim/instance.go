@@ -35,6 +35,8 @@ type instance struct {
 	// named is the time until which the instance's name resolves to this former Pod.
 	named time.Duration
 	files podFiles
+	// deposed is set once its lease was taken over.
+	deposed deposal
 }
 
 func newInstance(w *World, n int) *instance {
@@ -86,7 +88,7 @@ func (i *instance) watchdogFires() {
 func (m *manager) adopt() {
 	m.list()
 	if m.n == 0 {
-		m.leaseHolder.acquire(func(bool) { m.wake() })
+		m.leaseHolder.acquire("", func(bool) { m.wake() })
 		m.srv().readOnly = false
 	}
 }
@@ -326,6 +328,7 @@ func (i *instance) sawPod(pod *podObject) {
 			return
 		}
 		i.uid, i.stopping, i.files = pod.uid, false, podFiles{built: pod.built}
+		i.deposed = deposal{}
 		i.w.after(i.kubelet, i.w.between(300*time.Millisecond, 2*time.Second), i.startContainer)
 	case pod.uid != i.uid && pod.terminating:
 		i.remove(pod.uid)

@@ -12,7 +12,7 @@ import (
 // Violation is a violated invariant, and the time of the violation.
 type Violation struct {
 	// Invariant is the name: I1 to I7, A1 for the archive, F1 and F2 for fencing, R1 to R4 for rollouts, W1 and W2
-	// for rewinds, or C1 to C4 for a contract.
+	// for rewinds, or C1 to C5 for a contract.
 	Invariant string
 	At        time.Duration
 	Text      string
@@ -35,13 +35,16 @@ func (w *World) violate(invariant, format string, args ...any) {
 // I1: at most one instance accepts writes, and only the current primary. A machine that has just resumed from a pause
 // is exempt for the few milliseconds until its watchdog wakes.
 func (w *World) check() {
+	if w.cfg.Revoking {
+		w.watchContacts()
+	}
 	writer := -1
 	for _, i := range w.all {
 		n := i.n
 		if i.srv.p.alive && i.srv.ready && !i.srv.p.paused && i.streams() {
 			w.led.readable[n] = w.t
 		}
-		if !i.srv.accepting() || w.waking(n) {
+		if !i.srv.accepting() || w.waking(n) || i.revoked() {
 			continue
 		}
 		if writer >= 0 {
@@ -67,8 +70,9 @@ func (w *World) leaseWritten(before, after *leaseObject) {
 		return
 	}
 	w.say("lease", "is now held by %q", after.holder)
+	w.leaseMoved(before, after)
 	for _, i := range w.all {
-		if i.holder() == before.holder && i.srv.accepting() && !w.waking(i.n) {
+		if i.holder() == before.holder && i.srv.accepting() && !w.waking(i.n) && !i.revoked() {
 			w.violate("I1", "%s lost the lease to %q and accepts writes", before.holder, after.holder)
 		}
 	}
@@ -92,6 +96,7 @@ func (w *World) begun(s *server) {
 func (w *World) acknowledged(s *server, id txn) {
 	w.say(name(s.n), "transaction %d is acknowledged", id)
 	w.led.succeeded.add(id)
+	w.answered(s, id)
 	st := &w.api.cluster.c.Status
 	primary := ordinal(st.CurrentPrimary)
 	if primary == s.n {
@@ -177,6 +182,7 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 		}
 	}
 	w.rolloutWritten(before, after)
+	w.revocations.written(a, b)
 	w.removed(a, b)
 	w.published(a, b)
 	if a.CurrentPrimary == b.CurrentPrimary && a.CurrentPrimaryGeneration == b.CurrentPrimaryGeneration {

@@ -54,7 +54,7 @@ func (k *leaseHolder) facts() role.LeaseFacts {
 	now := k.m.now()
 	holder := k.seen.holder
 	return role.LeaseFacts{
-		Known: true, Holder: holder, Mine: k.state.Mine(), InForce: k.state.InForce(now), Left: k.state.Remaining(now),
+		Known: true, Holder: holder, Version: strconv.Itoa(k.seen.version), Mine: k.state.Mine(), InForce: k.state.InForce(now), Left: k.state.Remaining(now),
 		Expired:   holder != "" && k.w().rules.expired(k, now),
 		Unwatched: k.m.pod.unwatched(),
 		Handoff:   k.seen.handoff, HandoffAttempt: k.seen.handoffAttempt,
@@ -160,10 +160,11 @@ func (k *leaseHolder) took(l *leaseObject, change func(lease.State) lease.State)
 	k.arm()
 }
 
-func (k *leaseHolder) acquire(done func(bool)) {
+func (k *leaseHolder) acquire(version string, done func(bool)) {
 	k.enter(func() {
 		now := k.m.now()
-		if k.seen == nil || !k.state.MayAcquire(now) && !k.w().rules.expired(k, now) {
+		free := k.seen != nil && (k.state.MayAcquire(now) || k.w().rules.expired(k, now))
+		if !free && !k.state.MayTakeOver(now, version) {
 			k.leave()
 			done(false)
 			return
@@ -172,6 +173,7 @@ func (k *leaseHolder) acquire(done func(bool)) {
 		k.write(func(l *leaseObject) {
 			l.holder, l.kept, l.boot = k.identity(), k.keeps(), strconv.Itoa(k.m.p.boot)
 			l.transitions++
+			l.takenOver = !free
 		}, func(stored *leaseObject, _, _ bool) {
 			if stored != nil {
 				k.took(stored, func(s lease.State) lease.State { return s.Acquired(started, k.m.now()) })
@@ -215,7 +217,7 @@ func (k *leaseHolder) tryRelease(executed *gtid.Set, attempt string, done func(b
 		return
 	}
 	k.write(func(l *leaseObject) {
-		l.holder, l.kept = "", false
+		l.holder, l.kept, l.takenOver = "", false, false
 		if executed != nil {
 			l.handoff, l.handoffAttempt = new(unresolved(executed.String())), attempt
 		}

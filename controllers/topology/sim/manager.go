@@ -4,6 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/utils/ptr"
+
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/pace"
@@ -88,6 +91,9 @@ type manager struct {
 	ackWatch   role.AckWatch
 	// tuningFlush is set while a step of tuneFlush is due.
 	tuningFlush bool
+	// probe watches the primary, and blocked is the reported SemiSync.Blocked.
+	probe   probe
+	blocked bool
 }
 
 // moment is the input of one decision.
@@ -121,7 +127,7 @@ func (m *manager) list() {
 	if !m.w.net.both(m.n, m.w.net.api) || m.stale || m.p.unauthorized {
 		return
 	}
-	m.sawCluster(m.w.api.cluster)
+	m.sawCluster(m.firstRead())
 	m.sawLease(m.w.api.lease)
 }
 
@@ -299,6 +305,10 @@ func (m *manager) intentOf(c *stored) role.Intent {
 	}
 	if t := s.PrimaryTransition; t != nil {
 		i.Transition = &role.Transition{Attempt: t.Attempt, Kind: role.Kind(t.Kind), From: t.From, To: t.To, Generation: t.Generation, Unserved: t.Unserved(), Elected: t.ElectedGTIDSet}
+		i.Transition.Revocation = ptr.Deref(t.Revocation, api.Revocation{})
+	}
+	if c.c.FencesByAcknowledgements() {
+		i.SpecGeneration = c.c.Generation
 	}
 	i.PromotionExecuted, i.Timeline = c.promoted, c.timeline
 	return i

@@ -43,7 +43,7 @@ func FindMutant(name string) (Mutant, bool) {
 }
 
 // Mutants lists all mutants.
-var Mutants = slices.Concat(sharedMutants, mariadbMutants, flushMutants, rolloutMutants, rewindMutants)
+var Mutants = slices.Concat(sharedMutants, mariadbMutants, flushMutants, rolloutMutants, rewindMutants, revocationMutants)
 
 var sharedMutants = []Mutant{
 	{Name: "elections compare received transactions too", change: executedOnly, scene: unapplied},
@@ -136,7 +136,7 @@ func (m Mutant) Plan(seed uint64) Plan {
 	if kinds == nil {
 		kinds = Kinds
 	}
-	p := RandomOf(seed, m.Rules(), kinds)
+	p := RandomOf(seed, m.Rules(), kinds).withLease()
 	p.Config.Rewind = false // a rewind removes the errant transactions that expose several mutants
 	return p
 }

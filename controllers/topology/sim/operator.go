@@ -57,6 +57,11 @@ type sight struct {
 	asked   bool
 	// read is when the server's facts last arrived, or when the operator began to wait for them.
 	read time.Duration
+	// last is the last report, also after the stream was lost. With fencing by acknowledgements, reached is when the
+	// stream last worked, and failed is true if the replicas do not reach this primary either.
+	last    *protocol.Report
+	reached time.Duration
+	failed  bool
 	// stream numbers the connections, and open is true while one exists.
 	stream int
 	open   bool
@@ -180,6 +185,7 @@ func (o *operator) dial(i int) {
 		if ok && o.pods[i] != nil && r.PodUID == o.pods[i].uid {
 			s.open = true
 			s.took(r, o.now())
+			o.suspect(r.PrimaryContact)
 			// The stream then delivers what has changed since this report.
 			w.after(peer.p, w.hop(), func() {
 				peer.told = outlineOf(r)
@@ -218,6 +224,7 @@ func (o *operator) heard(i int, r *protocol.Report) {
 	wake := worthAPass(s.report, r)
 	s.took(r, o.now())
 	if wake {
+		o.suspect(r.PrimaryContact)
 		o.wakeAll()
 	}
 }
@@ -228,6 +235,7 @@ func (s *sight) took(r *protocol.Report, now time.Duration) {
 		s.read = now
 	}
 	s.report, s.arrived = r, now
+	s.last, s.reached, s.failed = r, now, false
 }
 
 // streamLost closes the stream of a Pod whose manager has exited, or has sent nothing for too long.

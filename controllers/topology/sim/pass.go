@@ -70,6 +70,10 @@ func (o *operator) askAll(timeout time.Duration, then func([]*protocol.Report)) 
 	for i := range w.inst {
 		peer := o.pod(i).mgr
 		var r *protocol.Report
+		timeout := timeout
+		if o.sights[i].failed {
+			timeout = 0
+		}
 		w.call(o.p, w.net.operator, i, peer.p, timeout, func() bool { r = peer.fresh(); return true }, func(ok bool) {
 			if ok {
 				reports[i] = r
@@ -92,6 +96,7 @@ func (o *operator) snapshot(asked *answers) snapshot.Snapshot {
 		Lease: snapshot.Lease{
 			Known: true, Holder: o.lease.holder, Unchanged: now - o.leaseSince,
 			Handoff: o.lease.handoff, HandoffAttempt: o.lease.handoffAttempt, Kept: o.lease.kept, Boot: o.lease.boot,
+			Version: strconv.Itoa(o.lease.version),
 		},
 		Instances: make([]snapshot.Instance, 0, len(w.inst)),
 	}
@@ -126,6 +131,9 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) snapshot.I
 	in.Report, in.Asked = s.report, s.asked
 	if s.report == nil || s.report.MySQL == nil {
 		in.Unread = now - s.read
+	}
+	if s.report == nil && s.last != nil && o.w.cfg.Revoking {
+		in.LastReport, in.Unread = s.last, max(in.Unread, now-s.reached)
 	}
 	if s.report != nil {
 		in.Age = now - s.arrived

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
@@ -27,6 +28,10 @@ type outline struct {
 	leaseHeld, vouching, full     bool
 	relayLogLost, forked          bool
 	config                        configOutline
+	// These are set only with fencing by acknowledgements.
+	revoked                      api.RevocationID
+	specGeneration, silentMillis int64
+	blocked                      bool
 }
 
 // configOutline is the part of an outline that rollouts add.
@@ -42,6 +47,9 @@ var (
 	spacious = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 1 << 29}}
 	full     = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, Full: true}}
 )
+
+// revokes are the capabilities of a manager in a world without rollouts. They are never modified.
+var revokes = []protocol.Capability{protocol.CapabilityRevocation}
 
 // noAttempt is reported by a manager that knows of no transition. It is never modified.
 var noAttempt = new("")
@@ -69,14 +77,14 @@ func (m *manager) draft() protocol.Report {
 		Instance: m.me(), PodUID: m.pod.uid, ClusterUID: "cluster", Boot: strconv.Itoa(m.p.boot), Sequence: m.sequence,
 		Role: protocol.Role{
 			Name: d.Role, Doing: d.Why, ResumeRefused: d.ResumeRefused, PromotionRefused: d.PromotionRefused,
-			PromotionRefusedAttempt: d.PromotionRefusedAttempt, Errant: d.Errant,
+			PromotionRefusedAttempt: d.PromotionRefusedAttempt, Errant: d.Errant, Revoked: d.Revoked, SpecGeneration: d.SpecGeneration,
 		},
 		Lease: protocol.Lease{Held: m.leaseHolder.state.InForce(m.now()), Vouching: m.leaseHolder.state.Vouching(m.startedAt, m.now())},
 	}
 	if r.Role.Name == "" {
 		r.Role.Name = role.None
 	}
-	r.Role.Attempt = noAttempt
+	r.Role.Attempt, r.Capabilities, r.PrimaryContact = noAttempt, revokes, m.probe.contact()
 	r.Volumes = spacious
 	r.Stopping, r.Rewind = m.stopping, s.rewind
 	if s.full {
@@ -110,7 +118,7 @@ func (m *manager) draft() protocol.Report {
 		if !s.p.paused {
 			r.MySQL = s.facts()
 			m.watchAcks(r.MySQL)
-			r.MySQL.SemiSync.Stalled = m.stalled
+			r.MySQL.SemiSync.Stalled, r.MySQL.SemiSync.Blocked = m.stalled, m.blocked
 			r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.lapseUnrecorded()
 		}
 	}
@@ -125,7 +133,10 @@ func outlineOf(r *protocol.Report) outline {
 	o := outline{
 		state: r.Server.State, role: r.Role.Name, generation: r.Role.Generation,
 		refusedResume: r.Role.ResumeRefused, refusedTo: r.Role.PromotionRefusedAttempt, attempt: *r.Role.Attempt, leaseHeld: r.Lease.Held, vouching: r.Lease.Vouching,
-		full: r.Volumes[0].Trouble() != "",
+		full: r.Volumes[0].Trouble() != "", revoked: r.Role.Revoked, specGeneration: r.Role.SpecGeneration,
+	}
+	if c := r.PrimaryContact; c != nil {
+		o.silentMillis = c.SilentMillis
 	}
 	if reload := r.Server.Reload; reload != nil {
 		o.config = configOutline{reload.Revision, reload.Outcome, r.Server.ConfigGeneration, r.Server.Restarts}
@@ -135,6 +146,7 @@ func outlineOf(r *protocol.Report) outline {
 		o.sourceOn, o.replicaOn, o.waiting, o.clients = m.SemiSync.SourceEnabled, m.SemiSync.ReplicaEnabled, m.SemiSync.Waiting > 0, m.SemiSync.Clients
 		o.active, o.stalled, o.acknowledges, o.waitFor = m.SemiSync.SourceActive, m.SemiSync.Stalled, m.SemiSync.ReplicaActive, m.SemiSync.WaitFor
 		o.outsiders, o.relayLogLost, o.forked = len(m.SemiSync.Outsiders), m.RelayLogLost, m.Replication.Forked()
+		o.blocked = m.SemiSync.Blocked
 		if p := m.Replication; p != nil {
 			o.io, o.sql, o.connected, o.source = p.IORunning, p.SQLRunning, p.Connected, p.SourceHost
 		}

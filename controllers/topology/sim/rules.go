@@ -67,6 +67,8 @@ type Rules struct {
 	ReleaseBlocked, KeepUUID bool
 	// PresentSpec builds every instance from the present spec, whatever the rollout lists.
 	PresentSpec bool
+	// StaleFirstRead lets a new manager start from the Cluster as it was before the last revocation.
+	StaleFirstRead bool
 	// actFirst runs all actions before the status is committed.
 	actFirst bool
 }

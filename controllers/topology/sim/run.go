@@ -51,6 +51,8 @@ type Result struct {
 	Rewinds int
 	// Flush is which cases of the background flush the run reached.
 	Flush FlushCases
+	// Revocations is what fencing by acknowledgements did.
+	Revocations Revocations
 	// Excused is true if no instance was left that may be promoted, so that having no primary is correct.
 	Excused bool
 	// Recovery is the time from the repair of all faults until clients could write.
@@ -101,6 +103,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo, Flush: w.flush,
 		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered,
 	}
+	r.Revocations = w.revocations
 	if recovered {
 		r.Recovery = recovery
 	}
@@ -230,5 +233,6 @@ func RandomOf(seed uint64, rules *Rules, kinds []FaultKind) Plan {
 		p.Config.SwitchoverDelay = 20
 	}
 	p.Config.Rewind = cfg.SemiSync > 0 && seed%5 != 0
+	p = p.drawFencing()
 	return p
 }

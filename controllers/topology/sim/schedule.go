@@ -29,6 +29,9 @@ func (c Config) String() string {
 	if c.Background {
 		text += ", background flush"
 	}
+	if c.Revoking {
+		text += ", fencing by acknowledgements"
+	}
 	if c.Unwaited {
 		text += ", not waiting yet"
 	}
@@ -136,6 +139,7 @@ func readHead(line string) (c Config, from, to uint64, err error) {
 		c.Preferred = c.Preferred || part == "durability preferred"
 		c.MariaDB = c.MariaDB || part == "MariaDB"
 		c.Background = c.Background || part == "background flush"
+		c.Revoking = c.Revoking || part == "fencing by acknowledgements"
 		c.Unwaited = c.Unwaited || part == "not waiting yet"
 		c.Archiving = c.Archiving || part == "archiving"
 		c.Rewind = c.Rewind || part == "rewind"

@@ -17,7 +17,7 @@ const schedules = 270
 
 func TestRandomSchedulesViolateNothing(t *testing.T) {
 	sets := &Sets{}
-	for name, plan := range map[string]func(uint64, *Rules) Plan{"any": Random, "with a permanent partition": Lasting, "with a raise": Raising} {
+	for name, plan := range map[string]func(uint64, *Rules) Plan{"any": Random, "with a permanent partition": Lasting, "with a raise": Raising, "with a revocation": Revoking} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(schedules) {
 				p := plan(seed, nil)
@@ -123,7 +123,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 		return // not all mutants ran
 	}
 	// A check that never fails would let everything pass.
-	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "A1", "F1", "F2", "R1", "R2", "R3", "R4", "W1", "W2", "C1", "C2", "C3", "C4"} {
+	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "A1", "F1", "F2", "R1", "R2", "R3", "R4", "W1", "W2", "C1", "C2", "C3", "C4", "C5"} {
 		if !found[invariant] {
 			t.Errorf("no mutant violates %s", invariant)
 		}

@@ -44,7 +44,7 @@ func (m *manager) take(mo *moment, d role.Decision) {
 		m.closing.opened = 0
 		m.demote(pace.StepDownDrain, pace.DemoteTimeout, role.DemoteKillsBlocked(mo.facts, mo.intent, mo.cluster.cluster()), done)
 	case role.AcquireLease:
-		m.leaseHolder.acquire(done)
+		m.leaseHolder.acquire(d.Step.LeaseVersion, done)
 	case role.ReleaseLease:
 		m.leaseHolder.release(d.Step.Executed, d.Step.Attempt, done)
 	case role.StopReceiver:

@@ -53,7 +53,11 @@ func transition(s *api.ClusterStatus) string {
 	if t == nil {
 		return "none"
 	}
-	return fmt.Sprintf("%s %s→%s generation %d (%s)", t.Kind, t.From, t.To, t.Generation, t.Attempt)
+	text := fmt.Sprintf("%s %s→%s generation %d (%s)", t.Kind, t.From, t.To, t.Generation, t.Attempt)
+	if t.Revocation != nil {
+		text += " with a revocation"
+	}
+	return text
 }
 
 func actions(d core.Decision) string {

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +21,9 @@ type Totals struct {
 	Background, Forgot, Elected, TargetForgot, LetGo int
 	Faults                                           map[FaultKind]int
 	Violations                                       map[string]int
+	// Revoking are the schedules with fencing by acknowledgements, and Revocations is what that did in them.
+	Revoking    int
+	Revocations Revocations
 	// Slowest is the longest time from the repair of all faults until clients could write, and Seed is that schedule's.
 	Slowest time.Duration
 	Seed    uint64
@@ -44,6 +48,8 @@ func (t *Totals) Add(p Plan, r Result) {
 	t.Elected += oneIf(r.Flush.Elected)
 	t.TargetForgot += oneIf(r.Flush.TargetForgot)
 	t.LetGo += oneIf(r.LetGo > 0)
+	t.Revoking += oneIf(p.Config.Revoking)
+	t.Revocations.add(r.Revocations)
 	if r.Excused {
 		t.Excused++
 	}
@@ -79,6 +85,11 @@ func (t *Totals) String() string {
 	fmt.Fprintf(&b, "former MySQL primaries rewound %d\n", t.Rewinds)
 	fmt.Fprintf(&b, "schedules with the background flush %d; a replica lost an acknowledged commit in %d, an election ran while no replica had it in %d, "+
 		"the target of a promotion lost transactions in %d; a failover reported and caused a loss in %d\n", t.Background, t.Forgot, t.Elected, t.TargetForgot, t.LetGo)
+	fmt.Fprintf(&b, "schedules with fencing by acknowledgements %d; revocations %d, abandoned %d; leases taken over %d, from a writable primary %d\n",
+		t.Revoking, t.Revocations.Started, t.Revocations.Abandoned, t.Revocations.TakenOver, t.Revocations.Overlapped)
+	for _, cause := range slices.Sorted(maps.Keys(t.Revocations.Fallbacks)) {
+		fmt.Fprintf(&b, "  %8d  fell back to the lease: %s\n", t.Revocations.Fallbacks[cause], cause)
+	}
 	fmt.Fprintf(&b, "longest from the last repair to a writable primary: %s (seed %d); schedules that left no eligible instance: %d", t.Slowest.Round(time.Millisecond), t.Seed, t.Excused)
 	var names []string
 	for n := range t.Violations {

@@ -28,6 +28,8 @@ type Config struct {
 	Preferred bool
 	// Background starts with relayLogFlush: background.
 	Background bool
+	// Revoking is failoverPolicy.fencing: acknowledgements.
+	Revoking bool
 	// Lossless treats the loss of any successful commit as a violation, even without semi-sync.
 	Lossless bool
 	// Unwaited starts just after semi-sync was enabled: no commit waits yet, and no replica acknowledges.
@@ -92,6 +94,8 @@ type World struct {
 	flush FlushCases
 	// rewinds counts the cuts of MySQL binary logs.
 	rewinds int
+	// revocations counts what fencing by acknowledgements did.
+	revocations Revocations
 	// replays is the server through which the user replays another server's log, until it exits or is no longer the
 	// primary; nil if there is none. Its writes then have the other server's GTIDs. replayBoot is its boot number.
 	replays    *proc
@@ -254,6 +258,10 @@ func specOf(cfg Config) *api.Cluster {
 	if cfg.Rewind {
 		c.Spec.FailoverPolicy = cmp.Or(c.Spec.FailoverPolicy, &api.FailoverPolicy{})
 		c.Spec.FailoverPolicy.Rewind = new(true)
+	}
+	if cfg.Revoking {
+		c.Spec.FailoverPolicy = cmp.Or(c.Spec.FailoverPolicy, &api.FailoverPolicy{})
+		c.Spec.FailoverPolicy.Fencing = api.FencingAcknowledgements
 	}
 	c.Default()
 	return c

@@ -39,8 +39,7 @@ func (i *Instance) OldManager() bool {
 
 // ReceiverRunning reports whether the server is connected or connecting to its source. The instance must be Running.
 func (i *Instance) ReceiverRunning() bool {
-	r := i.Report.MySQL.Replication
-	return r != nil && (r.IORunning || r.Connected)
+	return i.Report.MySQL.Replication.Receives()
 }
 
 // RefusesPromotion reports whether an instance refuses its promotion in this transition.

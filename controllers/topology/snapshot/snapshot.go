@@ -68,6 +68,9 @@ type Instance struct {
 	// Report is its manager's last report; nil when the manager is unreachable. Age is how long ago it arrived.
 	Report *protocol.Report `json:"report,omitempty"`
 	Age    time.Duration    `json:"-"`
+	// LastReport is the last report of a manager that has become unreachable, if this process received one. If it has the
+	// server's state, Unread is its age.
+	LastReport *protocol.Report `json:"lastReport,omitempty"`
 	// Asked is set once its manager was queried since the Pod started. Only then does a missing report mean anything.
 	Asked bool `json:"asked"`
 	// Silence explains a missing report to the user. No decision depends on it.
@@ -145,6 +148,8 @@ type Lease struct {
 	// Known is false while the object does not exist or was never read.
 	Known  bool   `json:"known"`
 	Holder string `json:"holder,omitempty"`
+	// Version is the resourceVersion of the object.
+	Version string `json:"version,omitempty"`
 	// Unchanged is how long ago this operator saw the record change, by its own monotonic clock.
 	Unchanged time.Duration `json:"-"`
 	// Handoff is the executed GTID set that the last holder published after it became read-only; nil if there is none

@@ -43,6 +43,8 @@ type Target struct {
 type Sight struct {
 	// Report is the last report; nil while the instance is unreachable.
 	Report *protocol.Report
+	// Last is the last report of an instance that has become unreachable; nil otherwise.
+	Last *protocol.Report
 	// Age is how long ago Report arrived.
 	Age time.Duration
 	// Asked is true once an attempt to reach the current Pod has succeeded or failed.

@@ -40,6 +40,8 @@ type watcher struct {
 	report *protocol.Report
 	// arrived is when the last report arrived, or when the watcher started.
 	arrived time.Time
+	// last is the last report, also while the instance is unreachable.
+	last *protocol.Report
 	// silence is why the last attempt failed; empty while there is a report.
 	silence string
 	// read is when a report last included mysqld's state, or when the watcher started.
@@ -152,6 +154,7 @@ func (w *watcher) store(r *protocol.Report) {
 	}
 	changed := !w.asked || old == nil || w.shape != next
 	first := old == nil
+	w.last = r
 	w.asked, w.report, w.arrived, w.shape = true, r, w.group.observer.o.Now(), next
 	w.silence = ""
 	if w.alive.Err() != nil {
@@ -206,6 +209,8 @@ func (w *watcher) sight() Sight {
 	s := Sight{Report: w.report, Asked: w.asked, Silence: w.silence}
 	if w.report != nil {
 		s.Age = now.Sub(w.arrived)
+	} else {
+		s.Last = w.last
 	}
 	if w.report == nil || w.report.MySQL == nil {
 		s.Unread = now.Sub(w.read)

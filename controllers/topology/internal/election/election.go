@@ -168,7 +168,11 @@ func bestCandidate(view *plan.View, e *Result) int {
 // than any replica, so it is a candidate like the others.
 func cameBack(view *plan.View, i *snapshot.Instance) bool {
 	t := view.Pending()
-	return t != nil && i.Running() && i.Joined() && i.Report.Role.ResumeRefused == "" && knows(i, t)
+	if t == nil || !i.Running() || !i.Joined() || i.Report.Role.ResumeRefused != "" || !knows(i, t) {
+		return false
+	}
+	// A revoked primary may have lost its lease while it is writable. It must not resume without acquiring it again.
+	return t.Revocation == nil || i.Report.MySQL.Closed()
 }
 
 // passOver records why the winner is promoted instead of this eligible candidate.

@@ -34,6 +34,8 @@ type Decision struct {
 	Promoted *Promotion
 	// Risk is what the failover that this decision starts may lose; zero when it starts none.
 	Risk Risk
+	// Fallback is why a failover waits for the lease despite fencing by acknowledgements; empty if it does not.
+	Fallback FallbackCause
 	// Brake is the remaining failover cooldown, failoverPolicy.minTimeBetweenFailovers.
 	Brake time.Duration
 	// Recheck is when to reconcile again if no event arrives; zero for never.

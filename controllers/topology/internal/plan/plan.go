@@ -112,6 +112,10 @@ func (p *Plan) StartTransition(kind api.TransitionKind, cause api.TransitionCaus
 	if i := p.Instance(to); kind == api.TransitionFailover && i.Running() {
 		t.ElectedGTIDSet = i.Report.MySQL.Held().Position().String()
 	}
+	if r := p.Status.PendingRevocation(); r != nil {
+		// The old primary may have lost its lease while it is writable, so its replicas must stay stopped.
+		t.Revocation = &api.Revocation{ID: r.ID}
+	}
 	// The timer for an unroutable primary restarts after the transition.
 	p.Status.PrimaryTransition, p.Status.PrimaryUnroutedSince = t, nil
 	if to != "" {

@@ -44,7 +44,11 @@ func primaryFailed(p *plan.Plan) bool {
 		return true
 	}
 	if !p.Snapshot.Lease.Free() {
+		if revoke(p, v.Why) {
+			return true
+		}
 		p.SetOutcome(api.PhaseFailingOver, api.ReasonLeaseHeld, "the primary %s has failed (%s); waiting until its lease is released or expired", p.Status.CurrentPrimary, v.Why)
+		explainWait(p)
 		p.Recheck(p.Snapshot.Lease.Remaining())
 		stopPrimaryPod(p, v.Why)
 		return true
@@ -158,6 +162,11 @@ func failOver(p *plan.Plan, why string) {
 		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s came back and resumes as primary", e.Winner)
 		return
 	}
+	promoteWinner(p, e, why)
+}
+
+// promoteWinner writes the transition to the winner of an election.
+func promoteWinner(p *plan.Plan, e election.Result, why string) {
 	old := p.Primary()
 	p.StartTransition(api.TransitionFailover, failoverCause(p), e.Winner, why)
 	p.Decision.Risk = e.Risk
@@ -216,6 +225,10 @@ func failoverRunning(p *plan.Plan) bool {
 		p.Recheck(left)
 		return true
 	}
+	failure := fmt.Sprintf("%s could not take over from %s: %s", t.To, t.From, why)
+	if reelectRevoked(p, t, failure) {
+		return true
+	}
 	if !p.Snapshot.Lease.Free() {
 		if targetStalled(p, t) != "" && targetUnavailable(p, t) == "" {
 			stopTargetPod(p, t, why)
@@ -236,6 +249,6 @@ func failoverRunning(p *plan.Plan) bool {
 		p.Recheck(0)
 		return true
 	}
-	failOver(p, fmt.Sprintf("%s could not take over from %s: %s", t.To, t.From, why))
+	failOver(p, failure)
 	return true
 }

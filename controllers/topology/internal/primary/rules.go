@@ -113,10 +113,11 @@ var Rules = []Rule{
 	// Waits for failoverDelay, for failoverPolicy.minTimeBetweenFailovers (unless the primary is fenced or the user
 	// requests another) and for the lease to be free (the operator releases it if the primary's container has exited).
 	// Then queries every instance again, elects, and writes a failover transition. Unless the primary is fenced, its
-	// Pod is stopped if it holds the lease without serving, or is unreachable when another is elected.
+	// Pod is stopped if it holds the lease without serving, or is unreachable when another is elected. With fencing by
+	// acknowledgements, it revokes a silent primary instead of waiting for the lease.
 	{
 		Code: "PrimaryFailed", Name: "the primary has failed", apply: primaryFailed,
-		Does:   "Elects a replica after failoverDelay, the failover cooldown and the release or expiry of the lease.",
+		Does:   "Elects a replica after failoverDelay and the cooldown, once the lease is free or the primary is revoked.",
 		Phases: []api.Phase{api.PhaseFailingOver, api.PhaseBlocked, api.PhaseDegraded},
 	},
 	// Only reports it, since the fault may lie between the operator and the primary. If replicas reach the primary but

@@ -110,6 +110,7 @@ func primaryUnreachable(p *plan.Plan) bool {
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "the primary %s: %s", p.Status.CurrentPrimary, v.Why)
 	p.Recheck(v.Again)
+	explainWait(p)
 	// An operator that has just started keeps the phase until it has queried the primary.
 	p.Outcome.Keep = !i.Asked && p.Status.Phase != "" && p.Snapshot.NotReadyYet == ""
 	if i.Asked && !p.HadReason(api.ReasonPrimaryUnreachable) {

@@ -129,6 +129,8 @@ func awaitStop(p *plan.Plan, why string) {
 // meanwhile, it stays the primary; a switchover can follow if it is still unroutable.
 func stopRunning(p *plan.Plan, t *api.PrimaryTransition) {
 	switch {
+	case p.Snapshot.Lease.HeldBy(t.From) && t.Revocation != nil:
+		revocationRunning(p, t)
 	case p.Snapshot.Lease.HeldBy(t.From):
 		p.Status.PrimaryTransition = nil
 		p.Event(api.EventPrimaryRecovered, "%s renews its lease again and stays the primary", t.From)

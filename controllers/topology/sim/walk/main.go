@@ -27,6 +27,7 @@ func main() {
 	pairs := flag.Bool("pairs", false, "run every pair of faults instead of random schedules; seed is then its number")
 	lasting := flag.Bool("lasting", false, "leave one fault, such as a partition, unrepaired in each schedule")
 	raising := flag.Bool("raising", false, "lower and raise the number of acknowledgements in each schedule")
+	revoking := flag.Bool("revoking", false, "silence the primary in each schedule, with fencing by acknowledgements")
 	rolling := flag.Bool("rolling", false, "change the spec in each schedule, so that a rollout meets the faults")
 	flushing := flag.Bool("flushing", false, "crash nodes in each schedule while replicas have unflushed relay logs")
 	rewinding := flag.Bool("rewinding", false, "kill or partition the primary in each schedule while its commits wait")
@@ -51,6 +52,8 @@ func main() {
 		plan, again = drawnBy(sim.Lasting, rules), again+" LASTING=1"
 	case *raising:
 		plan, again = drawnBy(sim.Raising, rules), again+" RAISING=1"
+	case *revoking:
+		plan, again = drawnBy(sim.Revoking, rules), again+" REVOKING=1"
 	case *rolling:
 		plan, again = drawnBy(sim.Rolling, rules), again+" ROLLING=1"
 	case *flushing:

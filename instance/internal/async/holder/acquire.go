@@ -36,7 +36,10 @@ type leaseChange struct {
 }
 
 // Acquire acquires the lease, or renews it if this Pod already holds it.
-func (h *Holder) Acquire(ctx context.Context) error {
+func (h *Holder) Acquire(ctx context.Context) error { return h.TakeOver(ctx, "") }
+
+// TakeOver is Acquire, but also takes this version of the Lease from a revoked holder before it expires.
+func (h *Holder) TakeOver(ctx context.Context, version string) error {
 	if err := h.call.Acquire(ctx, 1); err != nil {
 		return fmt.Errorf("acquiring the primary lease: %w", err)
 	}
@@ -47,7 +50,7 @@ func (h *Holder) Acquire(ctx context.Context) error {
 			if h.surrendered.Load() {
 				return errSurrendered
 			}
-			if !s.MayAcquire(now) {
+			if !s.MayAcquire(now) && !s.MayTakeOver(now, version) {
 				return errNotFree
 			}
 			wall := metav1.NowMicro()

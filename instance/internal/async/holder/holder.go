@@ -46,6 +46,8 @@ type Options struct {
 	Timeline gtid.Timeline
 	// Stopping reports that the manager is giving up its role in order to exit. It may be nil.
 	Stopping func() bool
+	// Blocked reports that commits get no acknowledgements; see lease.State.WithBlocked. It may be nil.
+	Blocked func() bool
 	// Changed is called after each state change, with no lock held.
 	Changed func()
 	Log     logr.Logger
@@ -130,7 +132,7 @@ func (h *Holder) Facts() role.LeaseFacts {
 	}
 	now := h.o.Clock.Now()
 	f := role.LeaseFacts{
-		Known: true, Holder: record.Holder, Mine: h.state.Mine(), InForce: h.state.InForce(now),
+		Known: true, Holder: record.Holder, Version: record.Version, Mine: h.state.Mine(), InForce: h.state.InForce(now),
 		Left: h.state.Remaining(now), Expired: h.state.UntilExpiry(now) == 0,
 		HandoffAttempt: h.seen.Annotations[api.AnnotationHandoffAttempt],
 	}

@@ -52,10 +52,13 @@ func (h *Holder) renewals(ctx context.Context) {
 			}
 			continue
 		}
-		if clock.Sleep(ctx, max(0, s.RenewalAt()-now)); ctx.Err() != nil {
+		select {
+		case <-ctx.Done():
 			return
+		case <-h.due:
+		case <-time.After(s.RenewalAt() - now):
+			h.renewOnce(ctx)
 		}
-		h.renewOnce(ctx)
 	}
 }
 
@@ -91,6 +94,7 @@ func (h *Holder) enforceDeadlines(ctx context.Context) {
 	end := func() {}
 	defer func() { end() }()
 	for ctx.Err() == nil {
+		h.noteBlocked()
 		s, now := h.current()
 		d := s.Due(now)
 		switch {
@@ -119,6 +123,17 @@ func (h *Holder) enforceDeadlines(ctx context.Context) {
 			h.harmless()
 		}
 	}
+}
+
+// noteBlocked brings the renewal and the peer confirmation forward when commits become blocked.
+func (h *Holder) noteBlocked() {
+	blocked := h.o.Blocked != nil && h.o.Blocked()
+	if s, _ := h.current(); s.Blocked() == blocked {
+		return
+	}
+	h.update(func(s lease.State, now time.Duration) lease.State { return s.WithBlocked(now, blocked) })
+	h.due.Set()
+	h.asking.Set()
 }
 
 func (h *Holder) harmless() {

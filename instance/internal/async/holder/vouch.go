@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -46,7 +45,7 @@ func (h *Holder) confirmations(ctx context.Context) {
 		case s.Due(now).Vouch:
 			h.confirmOnce(ctx)
 		default:
-			clock.Sleep(ctx, max(clockCheck, s.VouchAt()-now))
+			h.asking.Wait(ctx, max(clockCheck, s.VouchAt()-now))
 		}
 	}
 }
@@ -57,6 +56,9 @@ func (h *Holder) confirmOnce(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, min(leaseTimes.VouchCall, s.Remaining(started)))
 	defer cancel()
 	v := h.round(ctx)
+	if v.Unanimous && !s.Accepts(v) {
+		v.Unanimous, v.Why = false, "commits are blocked, and an instance has not read the Cluster since it started"
+	}
 	h.mu.Lock()
 	h.peers = v.Peers
 	was := h.dissent

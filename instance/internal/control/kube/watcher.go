@@ -80,12 +80,26 @@ func (w *Watcher) Age() time.Duration {
 // Run watches until ctx is done.
 func (w *Watcher) Run(ctx context.Context) error {
 	var group sync.WaitGroup
-	group.Go(func() { w.follow(ctx, "Cluster", w.api.WatchCluster) })
+	group.Go(func() { w.follow(ctx, "Cluster", w.watchCluster) })
 	if w.leases != nil {
 		group.Go(func() { w.follow(ctx, "Lease", w.api.WatchLease) })
 	}
 	group.Wait()
 	return nil
+}
+
+// watchCluster opens a watch. The first one follows a consistent read, because a watch may start from an API server's
+// cache. A manager must never act on an older Cluster than its predecessor did: that may have confirmed a revocation.
+func (w *Watcher) watchCluster(ctx context.Context) (watch.Interface, error) {
+	if w.Cluster() == nil {
+		requested := w.clock.Now()
+		cluster, err := w.api.Cluster(ctx)
+		if err != nil {
+			return nil, err
+		}
+		w.Accept(cluster, requested)
+	}
+	return w.api.WatchCluster(ctx)
 }
 
 // Live reads the Cluster and the Lease from the API server, in parallel.

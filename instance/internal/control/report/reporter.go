@@ -119,6 +119,9 @@ type Reporter struct {
 	volumes  []volumeProbe
 	stalled  bool // acknowledgements have stopped arriving
 	lapse    *lapse
+	// acks measures blockedFor: how long a primary had gone without acknowledgements at the last read.
+	acks       clock.Stall
+	blockedFor time.Duration
 	// lapses is the server's count of semi-sync fallbacks at the last read.
 	lapses      uint64
 	sequence    uint64
@@ -165,6 +168,7 @@ func (r *Reporter) take(m *protocol.MySQL, readAt time.Duration) {
 		r.lapsed() // however brief, and whatever the cause
 	}
 	r.lapses = m.SemiSync.Lapses
+	r.trackBlocked(m, readAt)
 	r.facts, r.readAt, r.readWall = m, readAt, time.Now()
 }
 
@@ -294,7 +298,7 @@ func (r *Reporter) Report() protocol.Report {
 		Role: protocol.Role{
 			Name: d.Role, Doing: d.Why, ResumeRefused: d.ResumeRefused,
 			PromotionRefused: d.PromotionRefused, PromotionRefusedAttempt: d.PromotionRefusedAttempt,
-			Errant: d.Errant, IntentAgeMillis: r.o.Watcher.Age().Milliseconds(),
+			Errant: d.Errant, Revoked: d.Revoked, SpecGeneration: d.SpecGeneration, IntentAgeMillis: r.o.Watcher.Age().Milliseconds(),
 		},
 		Lease: lease,
 	}
@@ -318,6 +322,9 @@ func (r *Reporter) Report() protocol.Report {
 			r.lapse = nil
 		}
 		out.MySQL = withAcknowledgements(r.facts, r.stalled, r.lapse != nil)
+		if cluster != nil && cluster.FencesByAcknowledgements() {
+			out.MySQL = r.withBlocked(out.MySQL)
+		}
 	}
 	if r.o.Group {
 		r.member.addTo(&out)

@@ -1,0 +1,151 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// revocable is the sign of a silent primary that its replicas can fence. One that they cannot fence may still commit,
+// so the later signs judge it.
+func revocable(view *plan.View, _ *snapshot.Instance) Verdict {
+	if !Silent(view) || RevocationBlocker(view).Applies() {
+		return Verdict{}
+	}
+	return Verdict{Failed, fmt.Sprintf("neither the operator nor a replica has reached it for %s", view.Cluster.FailureTimeout()), 0}
+}
+
+// Silent reports whether neither the operator nor any replica has reached the primary for failoverPolicy.failureTimeout.
+// It is false without fencing by acknowledgements.
+func Silent(view *plan.View) bool {
+	i, timeout := view.Primary(), view.Cluster.FailureTimeout()
+	if !view.Cluster.FencesByAcknowledgements() || !i.Unreachable() || i.Unread < timeout {
+		return false
+	}
+	silence, probed := ShortestSilence(view)
+	return probed && silence >= timeout
+}
+
+// ShortestSilence returns how long no reachable replica has had contact with the primary. probed is false if none probes
+// it. A replica that probes an earlier primary knows nothing about this one.
+func ShortestSilence(view *plan.View) (silence time.Duration, probed bool) {
+	for n := range view.Snapshot.Instances {
+		r := view.Snapshot.Instances[n].Report
+		if r == nil || r.PrimaryContact == nil {
+			continue
+		}
+		c := r.PrimaryContact
+		if c.Instance != view.Status.CurrentPrimary || c.Generation != view.Status.CurrentPrimaryGeneration {
+			continue
+		}
+		if d := time.Duration(c.SilentMillis) * time.Millisecond; !probed || d < silence {
+			silence, probed = d, true
+		}
+	}
+	return silence, probed
+}
+
+// RevocationBlocker returns why the primary could still commit after its reachable replicas have stopped acknowledging.
+func RevocationBlocker(view *plan.View) plan.Fallback {
+	if f := commitsAlone(view); f.Applies() {
+		return f
+	}
+	if f := TooFewReplicas(view, "cannot confirm", func(*snapshot.Instance) bool { return true }); f.Applies() {
+		return f
+	}
+	capable := func(i *snapshot.Instance) bool { return i.Report.Can(protocol.CapabilityRevocation) }
+	if old := unrevoked(view, capable); len(old) >= AckCount(view) {
+		old = slices.DeleteFunc(old, func(name string) bool { return view.Instance(name).Report == nil || capable(view.Instance(name)) })
+		return oldManager(old...)
+	}
+	return plan.Fallback{}
+}
+
+// TooFewReplicas returns a cause unless every possible set of ackers includes a replica that confirms and still holds
+// what it acknowledged. what describes the others.
+func TooFewReplicas(view *plan.View, what string, confirms func(*snapshot.Instance) bool) plan.Fallback {
+	names := unrevoked(view, confirms)
+	if len(names) < AckCount(view) {
+		return plan.Fallback{}
+	}
+	return plan.NewFallback(plan.FallbackUnconfirmed, "commits need %s, and %s %s a revocation",
+		api.Acknowledgements(AckCount(view)), strings.Join(names, ", "), what)
+}
+
+// unrevoked returns the potential ackers that a revocation cannot rely on. Every member and every Pod is a potential
+// acker: a clone may finish, and an instance that was removed may not know it.
+func unrevoked(view *plan.View, confirms func(*snapshot.Instance) bool) []string {
+	return view.Names(func(i *snapshot.Instance) bool {
+		if i.Name == view.Status.CurrentPrimary || !view.IsMember(i.Name) && i.Pod == nil {
+			return false
+		}
+		return !view.IsMember(i.Name) || !i.Running() || !i.Joined() || i.Report.MySQL.RelayLogLost || !confirms(i)
+	})
+}
+
+func oldManager(names ...string) plan.Fallback {
+	return plan.NewFallback(plan.FallbackOldManager, "the instance manager of %s is too old; restart the instance", strings.Join(names, ", "))
+}
+
+// commitsAlone returns why the primary may commit without the acknowledgement of an instance, now or before it
+// self-fences. It relies on the primary's last report, because the status may not show that yet.
+func commitsAlone(view *plan.View) plan.Fallback {
+	i := view.InstanceOrEmpty(view.Status.CurrentPrimary)
+	r := cmp.Or(i.Report, i.LastReport)
+	if r != nil && !r.Can(protocol.CapabilityRevocation) {
+		return oldManager(i.Name)
+	}
+	if why := semiSyncUnknown(view, r); why != "" {
+		return plan.NewFallback(plan.FallbackSemiSyncUnknown, "%s %s", i.Name, why)
+	}
+	s := r.MySQL.SemiSync
+	switch {
+	case len(s.Outsiders) > 0 || Lapsed(view) && view.Status.SemiSync.Lapse.Outsiders:
+		return plan.NewFallback(plan.FallbackExternalReplica, "an external replica acknowledges the commits of %s", i.Name)
+	case !s.SourceActive || Lapsed(view):
+		return plan.NewFallback(plan.FallbackLapsed, "%s has committed without acknowledgements", i.Name)
+	case mayTimeOut(view, s, i.Unread):
+		return plan.NewFallback(plan.FallbackTimeout, "mysql.semiSync.timeoutMillis could expire on %s before it self-fences", i.Name)
+	}
+	return plan.Fallback{}
+}
+
+// semiSyncUnknown returns why a report does not prove that the lease holder waits for acknowledgements, or "". A primary
+// that has not acted on the current spec may be acting on an earlier one, with semi-sync off or a short timeout.
+func semiSyncUnknown(view *plan.View, r *protocol.Report) string {
+	l := view.Snapshot.Lease
+	switch {
+	case r == nil || !r.MySQL.Writable() || r.Role.Generation != view.Status.CurrentPrimaryGeneration:
+		return "was not last seen as a writable primary"
+	case l.Kept || l.Holder != "" && (l.Holder != api.LeaseHolder(r.Instance, r.PodUID) || l.Boot != r.Boot):
+		return "was not last seen as the holder of this lease"
+	case !view.Cluster.FencesByAcknowledgements() || r.Role.SpecGeneration != view.Cluster.Generation:
+		return "was not seen to apply the current spec"
+	case !r.MySQL.SemiSync.SourceEnabled || !view.Status.AcksBegan() || r.MySQL.SemiSync.WaitFor < AckCount(view):
+		return "does not wait for acknowledgements yet"
+	}
+	return ""
+}
+
+// timeoutMargin is how much of the semi-sync timeout a revocation needs. Before the last report, a commit may have waited
+// unreported, and the report may be late. After the election, the old primary self-fences within one lease duration.
+const timeoutMargin = 2*protocol.BlockedAfter + snapshot.AnswersHold + api.PrimaryLeaseTTL
+
+// mayTimeOut reports whether a commit could stop waiting while the primary is still writable. unread is the age of s.
+func mayTimeOut(view *plan.View, s protocol.SemiSync, unread time.Duration) bool {
+	millis := s.TimeoutMillis
+	if wanted := view.Cluster.Spec.MySQL.SemiSync.TimeoutMillis; wanted > 0 {
+		millis = min(millis, wanted)
+	}
+	if millis >= api.LongestSemiSyncTimeout {
+		return false
+	}
+	return s.Blocked || time.Duration(millis)*time.Millisecond <= unread+timeoutMargin
+}
