@@ -6,7 +6,7 @@ import (
 )
 
 // W2 fails a run in which the primary does not rejoin. The lengths let its node return before, during and after the
-// failover.
+// failover, with either fencing method.
 func TestAKilledOrPartitionedPrimaryRejoins(t *testing.T) {
 	sets := &Sets{}
 	for _, kind := range rewoundAfter {
@@ -14,7 +14,7 @@ func TestAKilledOrPartitionedPrimaryRejoins(t *testing.T) {
 		for seed := range uint64(24) {
 			length := time.Duration(1+seed*2) * time.Second // #nosec G115 -- small
 			// Slow receivers keep commits waiting, so that a kill finds some.
-			p := Plan{Config: Config{Instances: 3, SemiSync: 1, Rewind: true}, Seed: seed, Faults: []Fault{{Kind: kind, At: 4 * time.Second, For: length}}}
+			p := Plan{Config: Config{Instances: 3, SemiSync: 1, Rewind: true, Revoking: seed%2 == 0}, Seed: seed, Faults: []Fault{{Kind: kind, At: 4 * time.Second, For: length}}}
 			if kind != Isolate && kind != IsolatePod {
 				p.Faults = append(p.Faults, Fault{Kind: SlowReceiver, A: 1, For: 5 * time.Second}, Fault{Kind: SlowReceiver, A: 2, For: 5 * time.Second})
 			}
