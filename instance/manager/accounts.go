@@ -43,13 +43,17 @@ func (m *manager) prepare(ctx context.Context) (mysqld.Command, error) {
 			return command, err
 		}
 	}
+	// They would also run crash recovery, so the tail of the binary log is settled first.
+	options, err := m.recoveryOptions(ctx)
+	if err != nil {
+		return command, err
+	}
+	command.Args = append(command.Args, options...)
 	if err := m.copies.upgrade(ctx, command); err != nil {
 		return command, err
 	}
 	m.accounts.BeforeStart(ctx, command)
-	options, err := m.recoveryOptions(ctx)
-	command.Args = append(command.Args, options...)
-	return command, cmp.Or(err, ctx.Err())
+	return command, ctx.Err()
 }
 
 // internalAccounts needs no API server: without a request of the operator, the passwords are the mounted ones.

@@ -48,6 +48,7 @@ func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog
 	o.Reasserts = func() int64 { return a.Reasserts() }
 	a.contact = m.newContactProbe()
 	o.PrimaryContact = a.contact.Report
+	o.Rewind = m.rewindReport
 	m.reporter = report.New(o)
 	a.heartbeat = m.newLagMeter(others)
 	acks := ackrequest.Options{

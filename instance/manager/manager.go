@@ -20,6 +20,7 @@ import (
 	"cnmsql.co/operator/instance/internal/accounts/declared"
 	"cnmsql.co/operator/instance/internal/accounts/rotation"
 	"cnmsql.co/operator/instance/internal/async/relaylog"
+	"cnmsql.co/operator/instance/internal/async/rewind"
 	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
 	"cnmsql.co/operator/instance/internal/backup/storecheck"
 	"cnmsql.co/operator/instance/internal/clock"
@@ -75,7 +76,8 @@ type manager struct {
 	purger    *supervisor.Purger
 	access    *storecheck.Checker
 	copies    *copies
-	relayLog  *relaylog.Guard // nil with Group Replication
+	relayLog  *relaylog.Guard  // nil with Group Replication
+	rewinder  *rewind.Rewinder // nil with Group Replication and on MariaDB
 	recovered atomic.Pointer[protocol.Recovered]
 	// volume stays locked as long as this process lives.
 	volume    *provision.Volume

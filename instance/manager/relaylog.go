@@ -1,10 +1,12 @@
 package manager
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"strings"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/internal/async/relaylog"
 	"cnmsql.co/operator/instance/internal/control/peers"
@@ -20,6 +22,7 @@ func (m *manager) assembleRelayLog(others peers.Asker) {
 		return
 	}
 	layout := m.configurer.Layout()
+	m.rewinder = m.newRewinder()
 	m.relayLog = relaylog.NewGuard(relaylog.Options{
 		Server: m.server, StateDir: layout.State, DataDir: layout.Data, LogDir: layout.Binlog, Cache: m.pageCache(),
 		Primary: func(ctx context.Context) *protocol.MySQL { return m.writablePrimary(ctx, others) },
@@ -30,6 +33,9 @@ func (m *manager) assembleRelayLog(others peers.Asker) {
 			return relaylog.Policy{}, false
 		},
 		PauseRole: func(ctx context.Context) (func(), error) { return m.mode.Pause(ctx) },
+		Rewinder:  m.rewinder,
+		Live:      func(ctx context.Context) (*api.Cluster, error) { return m.watcher.Live(ctx) },
+		Changed:   func() { m.reporter.Wake() },
 		Log:       m.log.WithName("relaylog"),
 	})
 }
@@ -75,6 +81,9 @@ func (m *manager) guarded() agent.Server {
 	if m.relayLog == nil {
 		return m.server
 	}
+	if m.rewinder != nil {
+		return ackRecorder{m.relayLog, m.rewinder}
+	}
 	return m.relayLog
 }
 
@@ -85,12 +94,15 @@ func (m *manager) runRelayLog(ctx context.Context) error {
 	return m.relayLog.Run(ctx)
 }
 
-// recoveryOptions returns the options that crash recovery needs for the next start only.
+// recoveryOptions returns the options that crash recovery needs for the next start only. Fencing ends its wait.
 func (m *manager) recoveryOptions(ctx context.Context) ([]string, error) {
 	if m.relayLog == nil {
 		return nil, nil
 	}
-	return m.relayLog.BeforeStart(ctx, m.Instance, m.watcher.Cluster)
+	ctx, cancel := m.supervisor.UntilHeld(ctx)
+	defer cancel()
+	options, err := m.relayLog.BeforeStart(ctx, m.Instance, m.watcher.Cluster)
+	return options, cmp.Or(context.Cause(ctx), err)
 }
 
 // answered is called when the server that was started last accepts connections.

@@ -2,6 +2,7 @@ package mysqld
 
 import (
 	"context"
+	"errors"
 	"math"
 	"time"
 
@@ -65,8 +66,8 @@ func (s *Supervisor) runOnce(ctx context.Context, k *supervision) (ran time.Dura
 	s.update(func(st *State) { st.Server = protocol.ServerStarting })
 	p, err := s.startProcess(ctx)
 	if err != nil {
-		if ctx.Err() != nil {
-			return 0, false
+		if ctx.Err() != nil || errors.Is(err, ErrHeld) {
+			return 0, true
 		}
 		s.o.Log.Error(err, "starting the server")
 		s.forget()

@@ -26,7 +26,8 @@ type SupervisorOptions struct {
 	Dialect *flavor.Dialect
 	Reaper  *Reaper
 	// Prepare is called before each start, to write my.cnf and name the command. The environment gets
-	// MYSQLD_PARENT_PID, without which the server would refuse RESTART. An error counts as a failed start.
+	// MYSQLD_PARENT_PID, without which the server would refuse RESTART. Any error but ErrHeld counts as a failed
+	// start.
 	Prepare func(context.Context) (Command, error)
 	// Ready returns when the newly started server accepts connections. It is called once per start, and its context
 	// ends when that server exits. After an error, which is logged, the state remains starting.

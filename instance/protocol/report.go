@@ -211,6 +211,8 @@ type Server struct {
 	// LoginRefused is true if a starting server responds but rejects the manager's login, because the password in the
 	// Secret is not the account's.
 	LoginRefused bool `json:"loginRefused,omitempty"`
+	// StartDelay is what a crashed primary waits for before it starts mysqld. State is ServerStarting meanwhile.
+	StartDelay string `json:"startDelay,omitempty"`
 	// ConfigHash is the hash of the my.cnf in effect in the running server. WantedConfigHash is the hash of the my.cnf
 	// rendered from this instance's revision. They differ until a reload or a restart.
 	ConfigHash       string `json:"configHash,omitempty"`

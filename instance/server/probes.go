@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -66,14 +67,15 @@ func (p *Probes) Alive() string {
 }
 
 // Started returns why the startup probe fails. It returns "" once the server has accepted connections, while fencing
-// keeps it stopped, and during provisioning. The kubelet gives a start a fixed time, and a container restart would
-// start a clone from scratch. Package provision bounds a clone instead, because it can see the progress.
+// keeps it stopped, during provisioning, and while a crashed primary delays its start. The kubelet gives a start a fixed
+// time. A container restart would start a clone from scratch, and after a long delay it could interrupt crash recovery.
+// Package provision bounds a clone instead, because it can see the progress.
 func (p *Probes) Started() string {
 	if p.started.Load() {
 		return ""
 	}
 	r := p.Present.Report()
-	if r.MySQL != nil || r.Provision.Busy() || r.Server.State == protocol.ServerFenced {
+	if r.MySQL != nil || r.Provision.Busy() || r.Server.State == protocol.ServerFenced || r.Server.StartDelay != "" {
 		p.started.Store(true)
 		return ""
 	}
@@ -94,8 +96,8 @@ func state(r protocol.Report) string {
 		if p.LastError != "" {
 			text += ": " + p.LastError
 		}
-	} else if r.Server.LastError != "" {
-		text += ": " + r.Server.LastError
+	} else if detail := cmp.Or(r.Server.StartDelay, r.Server.LastError); detail != "" {
+		text += ": " + detail
 	}
 	return text
 }

@@ -8,6 +8,8 @@
 // restart. Guard reads the files instead, reports their transactions as received, and applies them outside GTID mode.
 // See docs/adr/0019-mariadb-relay-log-and-recovery.md.
 //
+// Guard.BeforeStart delays the start of a crashed primary of either flavor until it is known whether it was replaced.
+//
 // # Invariants
 //
 //   - The volume is marked before the server can acknowledge without a flush. The mark is removed only after a flush.

@@ -9,7 +9,9 @@ import (
 	"github.com/go-logr/logr"
 	"golang.org/x/sync/semaphore"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/async/rewind"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -27,7 +29,12 @@ type Options struct {
 	Policy func() (p Policy, known bool)
 	// PauseRole waits for the role's running step and blocks the next one until resume is called.
 	PauseRole func(context.Context) (resume func(), err error)
-	Log       logr.Logger
+	// Rewinder is set on MySQL, together with Live, which reads the Cluster from the API server.
+	Rewinder *rewind.Rewinder
+	Live     func(context.Context) (*api.Cluster, error)
+	// Changed is called when StartDelay changes. It may be nil.
+	Changed func()
+	Log     logr.Logger
 }
 
 // Guard is a Server whose facts include the relay log on the volume, and whose steps do not discard it.
@@ -54,6 +61,8 @@ type Guard struct {
 	seen atomic.Pointer[gtid.Set]
 	// truncating is set from a start that truncates until the server answers.
 	truncating atomic.Bool
+	// delay is the result of StartDelay.
+	delay atomic.Pointer[string]
 }
 
 // NewGuard reads nothing yet.

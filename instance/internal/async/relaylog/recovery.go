@@ -1,32 +1,39 @@
 package relaylog
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/async/rewind"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/role"
 )
 
 const (
-	// binlogIndex lists the binary log files; package mycnf sets the name.
-	binlogIndex = "binlog.index"
-	// successorPoll is how often a crashed primary checks the cached Cluster.
+	// successorPoll is how often a crashed primary checks the cached Cluster, and livePoll how often it reads it from the
+	// API server.
 	successorPoll = 50 * time.Millisecond
+	livePoll      = 500 * time.Millisecond
 )
 
-// BeforeStart returns the extra options for the next start of the server, which must not be running. It can wait for
-// role.SuccessorWait. cluster returns the Cluster as last seen, or nil.
+// BeforeStart settles what crash recovery does with the tail of the binary log, and returns the extra options for the
+// next start. It must succeed before any server starts on the volume. A crashed primary waits here, for as long as
+// role.DecideRecovery says or until ctx ends. cluster returns the Cluster as last seen, or nil.
 func (g *Guard) BeforeStart(ctx context.Context, instance string, cluster func() *api.Cluster) ([]string, error) {
+	if g.o.Rewinder != nil {
+		crash, err := g.o.Rewinder.Inspect()
+		if err == nil {
+			crash, _, err = g.awaitDecision(ctx, crash, cluster)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return nil, g.o.Rewinder.BeforeStart(ctx, crash)
+	}
 	if g.Dialect().RelayLog.TruncateOption == "" {
 		return nil, nil
 	}
@@ -35,22 +42,69 @@ func (g *Guard) BeforeStart(ctx context.Context, instance string, cluster func()
 		return nil, fmt.Errorf("checking the replication files: %w", err)
 	}
 	crash := role.Crash{Instance: instance, Replica: replica, Refused: g.truncating.Load()}
-	if crash.Unclean, err = unclean(g.o.LogDir); err != nil {
+	if crash.Unclean, err = (rewind.Volume{LogDir: g.o.LogDir}).Unclean(); err != nil {
 		return nil, fmt.Errorf("checking whether the server crashed: %w", err)
 	}
-	for began := time.Now(); ; crash.Waited = time.Since(began) {
-		c := cluster()
-		known := crash.WithCluster(c)
-		switch role.DecideRecovery(known) {
-		case role.KeepTail:
-			return nil, nil
-		case role.TruncateTail:
-			return g.truncate(c.Status.MariaDBTimeline[known.LastTenure()+1]), nil
-		case role.AwaitSuccessor:
+	crash, c, err := g.awaitDecision(ctx, crash, cluster)
+	if err != nil || role.DecideRecovery(crash) == role.KeepTail {
+		return nil, err
+	}
+	return g.truncate(c.Status.MariaDBTimeline[crash.LastTenure()+1]), nil
+}
+
+// awaitDecision returns the crash as it is when role.DecideRecovery no longer waits, and the Cluster that is in it.
+func (g *Guard) awaitDecision(ctx context.Context, crash role.Crash, cluster func() *api.Cluster) (role.Crash, *api.Cluster, error) {
+	defer g.delayStart("")
+	for {
+		began, c, pause := time.Now(), cluster(), successorPoll
+		now := crash.WithCluster(c)
+		if crash.Cuts && role.DecideRecovery(now) == role.AwaitSuccessor {
+			g.delayStart(cmp.Or(g.StartDelay(), startDelay(now))) // The read may take until its timeout.
+			if live, err := g.o.Live(ctx); err == nil {
+				c, now = live, crash.WithCluster(live)
+				now.Live = true
+			}
+			pause = livePoll
 		}
-		if !clock.Sleep(ctx, successorPoll) {
-			return nil, ctx.Err()
+		if role.DecideRecovery(now) != role.AwaitSuccessor {
+			return now, c, nil
 		}
+		g.delayStart(startDelay(now))
+		if !clock.Sleep(ctx, pause) {
+			return now, c, ctx.Err()
+		}
+		if now.Live || !crash.Cuts {
+			crash.Waited += time.Since(began)
+		}
+	}
+}
+
+// startDelay returns what an undecided start waits for.
+func startDelay(crash role.Crash) string {
+	if crash.Cuts {
+		return role.DecideRewind(crash).Why
+	}
+	return "waiting to learn whether this instance is still the primary"
+}
+
+// StartDelay returns what BeforeStart is waiting for, or "".
+func (g *Guard) StartDelay() string {
+	if why := g.delay.Load(); why != nil {
+		return *why
+	}
+	return ""
+}
+
+func (g *Guard) delayStart(why string) {
+	if why == g.StartDelay() {
+		return
+	}
+	g.delay.Store(&why)
+	if why != "" {
+		g.o.Log.Info("delaying crash recovery, which would commit unacknowledged transactions", "reason", why)
+	}
+	if g.o.Changed != nil {
+		g.o.Changed()
 	}
 }
 
@@ -72,24 +126,4 @@ func (g *Guard) truncate(successor api.TimelineEntry) []string {
 		"successor", successor.Instance, "handoff", successor.Handoff)
 	g.truncating.Store(true)
 	return []string{g.Dialect().RelayLog.TruncateOption}
-}
-
-// unclean reports whether the last binary log is marked as in use, which is what makes the server run crash recovery.
-func unclean(dir string) (bool, error) {
-	const flagInUse = 1
-	names, err := listed(filepath.Join(dir, binlogIndex))
-	if err != nil || len(names) == 0 {
-		return false, err
-	}
-	f, err := os.Open(filepath.Join(dir, names[len(names)-1]))
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	defer f.Close()
-	head, err := io.ReadAll(io.NewSectionReader(f, int64(len(binlog.Magic)), binlog.HeaderSize))
-	h, malformed := binlog.ParseHeader(head)
-	return malformed == nil && h.Flags&flagInUse != 0, err
 }

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/klauspost/compress/zstd"
-
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/binlog"
 	"cnmsql.co/operator/instance/protocol"
@@ -24,8 +22,6 @@ const (
 	maxMapped = 1 << 16
 	// tableIDSize is the table ID that begins table map and row events. Two bytes of flags follow it.
 	tableIDSize = 6
-	// maxPayloadWindow is what the highest binlog_transaction_compression_level_zstd needs.
-	maxPayloadWindow = 128 << 20
 )
 
 var rowOperations = map[binlog.EventType]string{
@@ -39,9 +35,9 @@ var rowOperations = map[binlog.EventType]string{
 
 // eventReader applies a filter to one transaction at a time.
 type eventReader struct {
-	filter  filter
-	scratch []byte
-	zstd    *zstd.Decoder
+	filter   filter
+	scratch  []byte
+	payloads binlog.Payloads
 
 	mapped  map[string]table
 	tables  []string
@@ -53,9 +49,7 @@ type eventReader struct {
 }
 
 func (r *eventReader) close() {
-	if r.zstd != nil {
-		r.zstd.Close()
-	}
+	r.payloads.Close()
 }
 
 func (r *eventReader) transaction(events io.Reader, checksummed bool) error {
@@ -248,56 +242,11 @@ func (r *eventReader) note(t table) {
 	}
 }
 
-// payload decodes a compressed transaction: fields of type, length and value up to type 0, then events without checksums.
+// payload decodes a compressed transaction.
 func (r *eventReader) payload(body io.Reader) error {
-	const compressionField, compressionZstd, compressionNone = 2, 0, 255
-	compression := uint64(compressionNone)
-	for {
-		field, err := packed(body)
-		if err != nil {
-			return err
-		}
-		if field == 0 {
-			break
-		}
-		length, err := packed(body)
-		if err == nil && field == compressionField {
-			compression, err = packed(body)
-		} else if err == nil {
-			_, err = io.CopyN(io.Discard, body, int64(length))
-		}
-		if err != nil {
-			return err
-		}
-	}
-	switch compression {
-	case compressionNone:
-		return r.events(body, false, false)
-	case compressionZstd:
-		return r.decompress(body)
-	}
-	return errors.New("a transaction uses an unknown compression")
-}
-
-func (r *eventReader) decompress(body io.Reader) (err error) {
-	if r.zstd == nil {
-		if r.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxPayloadWindow)); err != nil {
-			return err
-		}
-	}
-	if err := r.zstd.Reset(body); err != nil {
+	events, err := r.payloads.Open(body)
+	if err != nil {
 		return err
 	}
-	return r.events(r.zstd, false, false)
-}
-
-// packed reads a length-encoded integer.
-func packed(in io.Reader) (uint64, error) {
-	var b [8]byte
-	if _, err := io.ReadFull(in, b[:1]); err != nil || b[0] < 252 {
-		return uint64(b[0]), err
-	}
-	size := [...]int{2, 3, 8, 8}[b[0]-252]
-	_, err := io.ReadFull(in, b[:size])
-	return binary.LittleEndian.Uint64(b[:]), err
+	return r.events(events, false, false)
 }

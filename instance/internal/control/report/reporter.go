@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -93,6 +94,8 @@ type Options struct {
 	BufferPoolLoad func() *protocol.BufferPoolLoad
 	// Upgrade returns Report.Upgrade; nil for none.
 	Upgrade func() *protocol.Upgrade
+	// Rewind returns Report.Rewind and Server.StartDelay; nil for neither.
+	Rewind func() (last *protocol.Rewind, startDelay string)
 	// LoginRefused reports whether a starting server rejects the manager's login; nil for never.
 	LoginRefused func() bool
 	// Reasserts counts how often the server was made writable again after an external change; nil for never.
@@ -334,6 +337,10 @@ func (r *Reporter) Report() protocol.Report {
 
 // addParts adds the optional parts of a report.
 func (r *Reporter) addParts(out *protocol.Report) {
+	if r.o.Rewind != nil {
+		out.Rewind, out.Server.StartDelay = r.o.Rewind()
+		out.Role.Doing = cmp.Or(out.Server.StartDelay, out.Role.Doing)
+	}
 	if r.o.Heartbeat != nil {
 		out.Heartbeat = r.o.Heartbeat()
 	}

@@ -1,0 +1,61 @@
+package manager
+
+import (
+	"context"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/agent"
+	"cnmsql.co/operator/instance/internal/async/rewind"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// newRewinder returns nil for a flavor that truncates its binary log itself.
+func (m *manager) newRewinder() *rewind.Rewinder {
+	if m.Dialect.OrDefault().RelayLog.TruncateOption != "" {
+		return nil
+	}
+	layout := m.configurer.Layout()
+	return rewind.New(rewind.Options{
+		Instance: m.Instance, Volume: rewind.Volume{DataDir: layout.Data, LogDir: layout.Binlog}, StateDir: layout.State,
+		Cluster: func() *api.Cluster { return m.watcher.Cluster() }, Log: m.log.WithName("rewind"),
+	})
+}
+
+// rewindReport implements report.Options.Rewind.
+func (m *manager) rewindReport() (last *protocol.Rewind, startDelay string) {
+	if m.rewinder != nil {
+		last = m.rewinder.Last()
+	}
+	return last, m.relayLog.StartDelay()
+}
+
+// ackRecorder is a server whose volume records whether its commits wait for acknowledgements.
+type ackRecorder struct {
+	agent.Server
+
+	rewinder *rewind.Rewinder
+}
+
+// Read implements agent.Server.
+func (s ackRecorder) Read(ctx context.Context) (*protocol.MySQL, error) {
+	return s.rewinder.Observe(ctx, s.Server.Read)
+}
+
+// SetSemiSync implements agent.Server.
+func (s ackRecorder) SetSemiSync(ctx context.Context, source, replica bool, waitFor int) error {
+	set := func() error { return s.Server.SetSemiSync(ctx, source, replica, waitFor) }
+	if source {
+		return set()
+	}
+	return s.rewinder.Unenforce(set)
+}
+
+// TuneSemiSync implements agent.Server.
+func (s ackRecorder) TuneSemiSync(ctx context.Context, timeout time.Duration, relayLog bool) error {
+	tune := func() error { return s.Server.TuneSemiSync(ctx, timeout, relayLog) }
+	if timeout.Milliseconds() >= api.LongestSemiSyncTimeout {
+		return tune()
+	}
+	return s.rewinder.Unenforce(tune)
+}
