@@ -29,9 +29,11 @@
 //   - Nothing is removed before it is saved, except an incomplete last transaction, which the server would drop too.
 //   - The server gets a new server_uuid before anything is removed. A slow replica or another reader of the binary log
 //     may have the removed GTIDs, so they must never be assigned again.
-//   - If InnoDB had completed a removed commit, its GTID returns from the undo log, and the instance is found diverged.
-//     That does not hold for a commit that crash recovery completed. So a log is never cut once a server has been
-//     started on it since the crash, however briefly.
+//   - The data of a removed commit never stays without its GTID. If InnoDB's redo log has the commit, its GTID returns
+//     from the undo log, and the instance is found diverged. If the commit had not reached the redo log, it is rolled back
+//     even though its client saw it succeed: only the rules prevent that.
+//   - A log is never cut once a server has been started on it since the crash, however briefly. Crash recovery may have
+//     committed the tail, and then only the binary log has its GTIDs.
 //   - Heartbeat writes never cause or prevent a cut. Those before it stay (see ADR 9), and those after it are removed.
 //   - Memory use depends on neither the size of the log nor that of a transaction.
 package rewind
