@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -16,33 +17,68 @@ import (
 
 func delayed(r protocol.Report) bool { return r.Server.StartDelay != "" }
 
-func TestAKilledPrimaryWaitsForItsSuccessorAndRejoins(t *testing.T) {
+const rewindTimeout = 2 * time.Minute
+
+// blockCommit stops the only replica, and leaves a commit in the primary's binary log.
+func blockCommit(g *WithT, primary, replica *member, id int) {
+	t := primary.c.t
+	t.Helper()
+	layout, client := primary.paths().Layout(), primary.client()
+	primary.c.api.Change(func(o *api.Cluster) {
+		o.Status.Promotions, o.Status.PrimaryTransition = o.Status.RecentPromotions(), nil
+	})
+	g.Eventually(filepath.Join(layout.State, "acks.json"), rewindTimeout).Should(BeAnExistingFile())
+	replica.stop()
+	go func() {
+		_, _ = client.ExecContext(t.Context(), fmt.Sprintf("INSERT INTO t VALUES (%d, 'never confirmed')", id))
+	}()
+	g.Eventually(func() ([]byte, error) {
+		logs, _ := filepath.Glob(filepath.Join(layout.Binlog, "binlog.0*"))
+		return os.ReadFile(logs[len(logs)-1])
+	}, rewindTimeout).Should(ContainSubstring("never confirmed"))
+}
+
+func (c *cluster) failOverWithoutLoss(from, to string) {
+	c.api.Change(func(o *api.Cluster) {
+		o.Status.PrimaryTransition = &api.PrimaryTransition{
+			Attempt: to, Kind: api.TransitionFailover, From: from, To: to, Generation: o.Status.CurrentPrimaryGeneration + 1, Lossless: true,
+		}
+	})
+}
+
+// expectRejoin repeats the blocked insert on the successor, and returns the report of the former primary.
+func expectRejoin(g *WithT, former, successor *member, id int) protocol.Report {
+	t := former.c.t
+	t.Helper()
+	successor.await("the primary", rewindTimeout, writable)
+	r := former.await("a replica", rewindTimeout, acknowledging(successor.Instance))
+	g.Expect(r.Rewind).NotTo(BeNil())
+	g.Expect(r.Rewind.Removed.WithoutSource(r.MySQL.ServerUUID).Count()).To(BeEquivalentTo(1))
+	g.Expect(os.ReadFile(r.Rewind.File)).To(ContainSubstring("never confirmed"))
+	executed := successor.commit(fmt.Sprintf("INSERT INTO app.t VALUES (%d, 'confirmed')", id))
+	former.await("caught up", rewindTimeout, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.Executed.Equal(executed) })
+	client := former.client()
+	g.Eventually(func() (rows int, err error) {
+		err = client.QueryRowContext(t.Context(), "SELECT COUNT(*) FROM t WHERE v = 'confirmed'").Scan(&rows)
+		return rows, err
+	}, rewindTimeout).Should(Equal(id))
+	return r
+}
+
+func TestAKilledOrPartitionedPrimaryWaitsForItsSuccessorAndRejoins(t *testing.T) {
 	mysqltest.OnlyMySQL(t, "rewind by the manager")
 	inNamespaces(t)
 	mysqltest.Extended(t)
 	t.Parallel()
-	const within = 2 * time.Minute
+	const within = rewindTimeout
 	g, c := NewWithT(t), newCluster(t, false)
+	c.api.Change(func(o *api.Cluster) { o.Spec.FailoverPolicy = &api.FailoverPolicy{Rewind: new(true)} })
 	one, two := c.semiSyncPair()
-	c.api.Change(func(o *api.Cluster) { o.Status.Promotions = o.Status.RecentPromotions() })
-	g.Eventually(filepath.Join(one.paths().Layout().State, "acks.json"), within).Should(BeAnExistingFile())
-	one.commit("CREATE TABLE app.t (id INT PRIMARY KEY, v TEXT)", "INSERT INTO app.t VALUES (1, 'acknowledged')")
-	uuid := one.await("writable", within, writable).MySQL.ServerUUID
-
-	two.stop()
-	client := one.client()
-	go func() { _, _ = client.ExecContext(t.Context(), "INSERT INTO t VALUES (2, 'never confirmed')") }()
-	g.Eventually(func() ([]byte, error) {
-		logs, _ := filepath.Glob(filepath.Join(one.paths().Layout().Binlog, "binlog.0*"))
-		return os.ReadFile(logs[len(logs)-1])
-	}, within).Should(ContainSubstring("never confirmed"))
+	one.commit("CREATE TABLE app.t (id INT PRIMARY KEY, v TEXT)", "INSERT INTO app.t VALUES (1, 'confirmed')")
+	blockCommit(g, one, two, 2)
 	one.supervisor.Kill()
 	one.await("waiting", within, delayed)
-	c.api.Change(func(o *api.Cluster) {
-		o.Status.PrimaryTransition = &api.PrimaryTransition{
-			Attempt: "a", Kind: api.TransitionFailover, From: "c-1", To: "c-2", Generation: 2, Lossless: true,
-		}
-	})
+	c.failOverWithoutLoss("c-1", "c-2")
 	g.Eventually(func() *string { return c.api.Lease().Spec.HolderIdentity }, within).Should(BeNil())
 
 	// Fencing and a shutdown end the wait without starting a server. A new manager waits again, even for the API server.
@@ -62,19 +98,7 @@ func TestAKilledPrimaryWaitsForItsSuccessorAndRejoins(t *testing.T) {
 	c.api.Hang(false)
 
 	two = c.start(2)
-	two.await("the primary", within, writable)
-	rejoined := one.await("a replica", within, acknowledging("c-2"))
-	g.Expect(rejoined.MySQL.ServerUUID).NotTo(Equal(uuid))
-	g.Expect(rejoined.Rewind).NotTo(BeNil())
-	g.Expect(rejoined.Rewind.Removed.BySource(uuid).Count()).To(BeEquivalentTo(1))
-	g.Expect(os.ReadFile(rejoined.Rewind.File)).To(ContainSubstring("never confirmed"))
-	executed := two.commit("INSERT INTO app.t VALUES (2, 'repeated')")
-	one.await("caught up", within, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.Executed.Equal(executed) })
-	var values string
-	g.Eventually(func() error {
-		return client.QueryRowContext(t.Context(), "SELECT GROUP_CONCAT(v ORDER BY id) FROM t").Scan(&values)
-	}, within).Should(Succeed())
-	g.Expect(values).To(Equal("acknowledged,repeated"))
+	rejoined := expectRejoin(g, one, two, 2)
 
 	// As a replica it has transactions that its successor lacked at the promotion. A crash must not remove them.
 	one.supervisor.Hold(0)
@@ -83,4 +107,13 @@ func TestAKilledPrimaryWaitsForItsSuccessorAndRejoins(t *testing.T) {
 	restarted := one.await("a replica", within, acknowledging("c-2"))
 	g.Expect(restarted.MySQL.ServerUUID).To(Equal(rejoined.MySQL.ServerUUID))
 	g.Expect(restarted.Rewind).To(HaveField("File", rejoined.Rewind.File))
+
+	// A partitioned primary self-fences by killing its server, which must then not restart.
+	blockCommit(g, two, one, 3)
+	c.api.Hang(true)
+	c.api.Disconnect()
+	two.await("waiting", within, delayed)
+	c.failOverWithoutLoss("c-2", "c-1")
+	c.api.Hang(false)
+	expectRejoin(g, two, c.start(1), 3)
 }

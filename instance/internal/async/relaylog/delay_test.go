@@ -14,6 +14,7 @@ import (
 func TestACrashedMySQLPrimaryWaitsOutAPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := &api.Cluster{Status: api.ClusterStatus{InstanceNames: []string{"c-1", "c-2"}, CurrentPrimary: "c-1", CurrentPrimaryGeneration: 1}}
+		cluster.Spec.FailoverPolicy = &api.FailoverPolicy{Rewind: new(true)}
 		cluster.Spec.MinSyncReplicas, cluster.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
 		heals := time.Now().Add(time.Hour)
 		var g *Guard

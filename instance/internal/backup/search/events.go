@@ -3,7 +3,6 @@ package search
 import (
 	"bytes"
 	"compress/zlib"
-	"encoding/binary"
 	"errors"
 	"io"
 	"slices"
