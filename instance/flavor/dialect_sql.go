@@ -60,6 +60,9 @@ type ReplicationSQL struct {
 	WorkerError string
 	// ConnectingThreads returns the kernel's thread ids of receivers that are connecting.
 	ConnectingThreads string
+	// ApplierInTransaction returns the session id of an applier that is in the middle of a transaction. It is empty if
+	// Stop does not wait for the rest of that transaction.
+	ApplierInTransaction string
 	// Acknowledgers returns the user and host of each connected semi-sync replica.
 	Acknowledgers string
 	// Purge deletes the binary logs before the named one.

@@ -95,6 +95,9 @@ var mysqlReplication = ReplicationSQL{
  WHERE CHANNEL_NAME = '' AND LAST_ERROR_NUMBER <> 0 ORDER BY LAST_ERROR_TIMESTAMP LIMIT 1`,
 	ConnectingThreads: `SELECT THREAD_OS_ID FROM performance_schema.threads
  WHERE NAME = 'thread/sql/replica_io' AND LOWER(PROCESSLIST_STATE) LIKE '%connecting%' AND THREAD_OS_ID IS NOT NULL`,
+	ApplierInTransaction: `SELECT t.PROCESSLIST_ID
+ FROM performance_schema.replication_applier_status_by_coordinator c JOIN performance_schema.threads t USING (THREAD_ID)
+ WHERE c.CHANNEL_NAME = '' AND c.PROCESSING_TRANSACTION <> ''`,
 	// A replica requests semi-sync by a user variable with the new name, the old name, or both.
 	Acknowledgers: `SELECT STRAIGHT_JOIN t.PROCESSLIST_USER, t.PROCESSLIST_HOST
  FROM performance_schema.threads t JOIN performance_schema.user_variables_by_thread v ON v.THREAD_ID = t.THREAD_ID

@@ -46,7 +46,7 @@ func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog
 	o.Lease, o.Acknowledgements = a.holder.Report, m.server.Acknowledgements
 	o.Heartbeat = func() *protocol.Heartbeat { return a.heartbeat.State() }
 	o.Reasserts = func() int64 { return a.Reasserts() }
-	a.contact = m.newContactProbe()
+	a.contact = contact.New(m.contactOptions())
 	o.PrimaryContact = a.contact.Report
 	o.Rewind = m.rewindReport
 	m.reporter = report.New(o)

@@ -10,12 +10,12 @@ import (
 	"cnmsql.co/operator/instance/internal/clock"
 )
 
-// newContactProbe creates the probe of the primary. It needs the watcher.
-func (m *manager) newContactProbe() *contact.Probe {
+// contactOptions configures the probe of the primary. It needs the watcher.
+func (m *manager) contactOptions() contact.Options {
 	handshake := func(ctx context.Context, instance string, conn net.Conn) (net.Conn, error) {
 		return m.certificates.Handshake(ctx, conn, api.InstanceHost(m.Namespace, instance))
 	}
-	return contact.New(contact.Options{
+	return contact.Options{
 		Instance: m.Instance, Cluster: m.watcher.Cluster,
 		Resolve: func(ctx context.Context, instance string) ([]netip.Addr, error) {
 			return net.DefaultResolver.LookupNetIP(ctx, "ip", api.InstanceHost(m.Namespace, instance))
@@ -23,5 +23,5 @@ func (m *manager) newContactProbe() *contact.Probe {
 		Manager: contact.Manager{Port: api.PortControl, Handshake: handshake},
 		Server:  contact.Server{Port: m.port, Source: m.data.source},
 		Clock:   clock.Boot{}, Changed: func() { m.reporter.Send() }, Log: m.log.WithName("contact"),
-	})
+	}
 }

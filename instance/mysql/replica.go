@@ -39,10 +39,38 @@ func (s *Server) StartReplicaSQL(ctx context.Context) error {
 
 // ResetReplicaAll stops replication, and removes the source and the relay log, including unapplied transactions.
 func (s *Server) ResetReplicaAll(ctx context.Context) error {
+	if err := s.rollBackPartialTransaction(ctx); err != nil {
+		return fmt.Errorf("rolling back a partly received transaction: %w", err)
+	}
 	if err := s.StopReplica(ctx); err != nil {
 		return err
 	}
 	return s.replica(ctx, "resetting replication", func(d flavor.Server) string { return d.ResetReplica(true) })
+}
+
+// rollBackPartialTransaction kills an applier that waits for the rest of a transaction that can no longer arrive. If it
+// were stopped instead, it would keep waiting for a minute, with the transaction's rows locked. The killed applier
+// reports an error until replication is reset.
+func (s *Server) rollBackPartialTransaction(ctx context.Context) error {
+	query := s.d.Replication.ApplierInTransaction
+	if query == "" {
+		return nil
+	}
+	ctx, cancel := step(ctx)
+	defer cancel()
+	m, err := s.Read(ctx)
+	if err != nil {
+		return err
+	}
+	if r := m.Replication; r == nil || r.IORunning || !m.Unapplied().IsEmpty() {
+		return nil
+	}
+	appliers, err := s.sessions.IDs(ctx, "whether the applier is in a transaction", query)
+	if err != nil || len(appliers) == 0 {
+		return err
+	}
+	s.o.Log.Info("rolling back a transaction that the former source sent only in part")
+	return s.sessions.KillAndWait(ctx, appliers[0])
 }
 
 // ErrReceivedMore means that the former source sent transactions that the caller did not know of, or that are unapplied

@@ -149,7 +149,7 @@ func keepPrimary(f Facts, i Intent) Decision {
 		return disableSourceWhenConfirmed(i) // after everything that clients wait for, because it needs the API server
 	}
 	if replicationLeftOver(f) && s.CanAcknowledge() {
-		// This can take a minute, during which the operator could not lower the acknowledgement count.
+		// A large rollback can take long, during which the operator could not lower the acknowledgement count.
 		return do(Primary, ResetReplica, "removing the old replication configuration")
 	}
 	if f.SemiSync && s.SourceMissing {

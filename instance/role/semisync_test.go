@@ -103,7 +103,7 @@ func TestSemiSyncSettingsReachRunningServers(t *testing.T) {
 	})
 }
 
-// An applier with a partial transaction from the dead primary takes a minute to stop, which blocks all other steps.
+// An applier with a partial transaction from the dead primary must roll it back, which blocks all other steps.
 func TestLeftoverReplicationDoesNotBlockCommits(t *testing.T) {
 	leftOver := func(clients int, asked bool) func(*scenario) {
 		return func(s *scenario) {
