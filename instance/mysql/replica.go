@@ -39,7 +39,7 @@ func (s *Server) StartReplicaSQL(ctx context.Context) error {
 
 // ResetReplicaAll stops replication, and removes the source and the relay log, including unapplied transactions.
 func (s *Server) ResetReplicaAll(ctx context.Context) error {
-	if err := s.rollBackPartialTransaction(ctx); err != nil {
+	if err := rollBackPartialTransaction(ctx, s); err != nil {
 		return fmt.Errorf("rolling back a partly received transaction: %w", err)
 	}
 	if err := s.StopReplica(ctx); err != nil {
@@ -51,7 +51,7 @@ func (s *Server) ResetReplicaAll(ctx context.Context) error {
 // rollBackPartialTransaction kills an applier that waits for the rest of a transaction that can no longer arrive. If it
 // were stopped instead, it would keep waiting for a minute, with the transaction's rows locked. The killed applier
 // reports an error until replication is reset.
-func (s *Server) rollBackPartialTransaction(ctx context.Context) error {
+func rollBackPartialTransaction(ctx context.Context, s *Server) error {
 	query := s.d.Replication.ApplierInTransaction
 	if query == "" {
 		return nil
