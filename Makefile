@@ -24,6 +24,11 @@ PLATFORMS  ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 SEED      ?= 1
 SCHEDULES ?= 1000000
 DURATION  ?= 10m
+# make chaos: FENCING is lease or acknowledgements. AUTO_REINIT=1 leaves every repair to the operator.
+FENCING     ?=
+AUTO_REINIT ?=
+# make e2e: how long TestNoFalseFailover saturates the cores.
+SATURATION ?= 2m
 # make sim-recovery, which also takes SEED.
 HISTORIES ?= 100000
 # make test-all and make e2e: one of FEATURES, or empty for all.
@@ -217,17 +222,17 @@ e2e: ## Run all end-to-end tests (FEATURE= or E2E="-run TestX")
 	@CNMSQL_TEST_ALL=1 $(MAKE) test-e2e
 
 test-e2e: build image bin/kubectl ## Run one end-to-end test for each feature
-	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_FLAVOR=$(FLAVOR) CNMSQL_MARIADB_VERSION=$(MARIADB_VERSION) CNMSQL_MYSQL_VERSION=$(MYSQL_VERSION) \
+	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_FLAVOR=$(FLAVOR) CNMSQL_MARIADB_VERSION=$(MARIADB_VERSION) CNMSQL_MYSQL_VERSION=$(MYSQL_VERSION) CNMSQL_SATURATION=$(SATURATION) \
 	  CNMSQL_LAB=$(CURDIR)/$(LAB) CNMSQL_OPERATOR_ARCHIVE=$(CURDIR)/bin/operator.tar CNMSQL_BIN=$(CURDIR)/bin \
 	  ../.ci/with-lab go test -count=1 -timeout 3h -v ./suite $(E2E)
 
 chaos: build image bin/kubectl ## Inject random faults while clients write (SEED= DURATION=)
 	@cd e2e && $(TELL) "compiling the chaos runner" go build -o ../bin/chaos ./chaos
-	@bin/chaos -flavor $(FLAVOR) -mode $(MODE) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(if $(SYSBENCH),-sysbench) $(CHAOS)
+	@bin/chaos -flavor $(FLAVOR) -mode $(MODE) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(if $(SYSBENCH),-sysbench) $(if $(FENCING),-fencing $(FENCING)) $(if $(AUTO_REINIT),-auto-reinit) $(CHAOS)
 
 comma := ,
 group-bench := -sides ours-gr,gr -ways switchover,delete,kill,node
-bench-failover: build image bin/kubectl ## Measure write downtime (RUNS= BENCH="-ways kill,node")
+bench-failover: build image bin/kubectl ## Measure write downtime (RUNS= TARGETS=1 BENCH="-ways kill")
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
 	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(if $(mariadb),-sides ours$(comma)mariadb) $(if $(group),$(group-bench)) $(if $(TARGETS),-targets) $(BENCH)
 

@@ -66,7 +66,7 @@ func (s *scene) make(f plan.Fault) fault {
 	case plan.KillOperator:
 		return &killOperator{e: s.r.e, nodes: s.allNodes, seed: f.Seed}
 	case plan.HangOperator:
-		return hangOperator{lab, s.allNodes}
+		return hangOperator{s.r.e, s.allNodes, f.Seed}
 	default:
 		return s.ask(f.Kind, name)
 	}

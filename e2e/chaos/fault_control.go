@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"sync"
 	"time"
 
@@ -19,23 +18,15 @@ import (
 // controlPlane is where the lab's API server runs.
 const controlPlane = "cp"
 
-// signalAPI finds the API server by its process name, in the lab's PID namespace.
-const signalAPI = `for d in /proc/[0-9]*; do
-  if [ "$(cat "$d/comm" 2>/dev/null)" = kube-apiserver ]; then kill "-$1" "${d#/proc/}" && echo "process ${d#/proc/}"; fi
-done | grep .`
-
 // hangAPI stops the API server: connections stay open and are not answered.
 type hangAPI struct{ lab framework.Lab }
 
-func (h hangAPI) begin(ctx context.Context) (string, error) { return h.signal(ctx, "STOP") }
-func (h hangAPI) heal(ctx context.Context) (string, error) {
-	_, err := h.signal(ctx, "CONT")
-	return "", err
+func (h hangAPI) begin(ctx context.Context) (string, error) {
+	return h.lab.SignalAPIServer(ctx, "STOP")
 }
-
-func (h hangAPI) signal(ctx context.Context, signal string) (string, error) {
-	out, err := h.lab.Exec(ctx, controlPlane, "sh", "-c", signalAPI, "sh", signal)
-	return strings.TrimSpace(out), err
+func (h hangAPI) heal(ctx context.Context) (string, error) {
+	_, err := h.lab.SignalAPIServer(ctx, "CONT")
+	return "", err
 }
 
 // awayAPI breaks every connection to the API server and refuses new ones.
@@ -80,26 +71,48 @@ func onAll(nodes []string, do func(node string) error) int {
 	return n
 }
 
-// hangOperator stops the operator with SIGSTOP. Its caches are stale when it continues.
+// signalLeader signals the leading operator alone, so that the standby takes over. Half of the faults on the operator
+// do that, by their seed. It returns nil for the other half, and if the leader is unknown or not running.
+func signalLeader(ctx context.Context, e *framework.Environment, seed uint64, signal string) *corev1.Pod {
+	if seed%2 == 0 {
+		return nil
+	}
+	bounded, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	leader, err := e.OperatorLeader(bounded)
+	if err != nil {
+		return nil
+	}
+	if _, err := e.Lab.Signal(ctx, framework.OperatorContainer(leader), framework.First, signal); err != nil {
+		return nil
+	}
+	return leader
+}
+
+// hangOperator stops the leader or all operators with SIGSTOP. Their caches are stale when they continue.
 type hangOperator struct {
-	lab   framework.Lab
+	e     *framework.Environment
 	nodes []string
+	seed  uint64
 }
 
 func (h hangOperator) begin(ctx context.Context) (string, error) {
+	if leader := signalLeader(ctx, h.e, h.seed, "STOP"); leader != nil {
+		return "the leader, on " + leader.Spec.NodeName, nil
+	}
 	n := onAll(h.nodes, func(node string) error {
-		_, err := h.lab.Signal(ctx, operatorOn(node), framework.First, "STOP")
+		_, err := h.e.Lab.Signal(ctx, operatorOn(node), framework.First, "STOP")
 		return err
 	})
 	if n == 0 {
 		return "", errors.New("no operator runs")
 	}
-	return "", nil
+	return "all operators", nil
 }
 
 func (h hangOperator) heal(ctx context.Context) (string, error) {
 	n := onAll(h.nodes, func(node string) error {
-		_, err := h.lab.SignalAll(ctx, operatorOn(node), "CONT")
+		_, err := h.e.Lab.SignalAll(ctx, operatorOn(node), "CONT")
 		return err
 	})
 	if n == 0 {
@@ -108,9 +121,9 @@ func (h hangOperator) heal(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-// killOperator kills the operator repeatedly at random intervals, so that kills land before, during and after its
-// actions. Its Pod and leader lease are removed at once, so the next operator waits neither for the kubelet's backoff
-// nor for the lease.
+// killOperator kills the leader or all operators repeatedly at random intervals, so that kills land before, during and
+// after their actions. The Pods are removed at once, so the next operator does not wait for the kubelet's backoff. If all
+// are killed, the leader lease is released too.
 type killOperator struct {
 	e     *framework.Environment
 	nodes []string
@@ -118,7 +131,8 @@ type killOperator struct {
 
 	cancel context.CancelFunc
 	done   chan struct{}
-	kills  int
+	// kills counts the kills of any operator, and leaders those of the leader alone.
+	kills, leaders int
 }
 
 // Times between two kills. A new operator needs about two seconds to begin its work.
@@ -145,6 +159,16 @@ func (k *killOperator) begin(ctx context.Context) (string, error) {
 }
 
 func (k *killOperator) once(ctx context.Context) {
+	if leader := signalLeader(ctx, k.e, k.seed, "KILL"); leader != nil {
+		k.leaders++
+		bounded, cancel := context.WithTimeout(ctx, 2*time.Second)
+		defer cancel()
+		_ = k.e.Client.Delete(bounded, leader, client.GracePeriodSeconds(0)) // without an API server it restarts in place
+		return
+	}
+	if k.leaders > 0 {
+		return // the standby has not taken over yet
+	}
 	k.kills += onAll(k.nodes, func(node string) error {
 		_, err := k.e.Lab.Signal(ctx, operatorOn(node), framework.First, "KILL")
 		return err
@@ -152,7 +176,7 @@ func (k *killOperator) once(ctx context.Context) {
 	bounded, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	lease := &coordinationv1.Lease{}
-	key := client.ObjectKey{Namespace: framework.OperatorNamespace, Name: "operator.cnmsql.co"}
+	key := client.ObjectKey{Namespace: framework.OperatorNamespace, Name: framework.OperatorLease}
 	if k.e.Client.Get(bounded, key, lease) == nil {
 		lease.Spec.HolderIdentity = new("")
 		_ = k.e.Client.Update(bounded, lease) // a conflict means that another operator holds it
@@ -167,7 +191,7 @@ func (k *killOperator) heal(context.Context) (string, error) {
 	}
 	k.cancel()
 	<-k.done
-	return fmt.Sprintf("killed %d times", k.kills), nil
+	return fmt.Sprintf("killed %d times, %d of them the leader alone", k.kills+k.leaders, k.leaders), nil
 }
 
 // switchover requests another primary, and optionally cancels the request.

@@ -37,6 +37,7 @@ type history struct {
 	readings []judge.Reading
 	said     map[string]string
 	pods     map[string]*corev1.Pod
+	repairs  []repair
 	hole     error
 	all      sync.WaitGroup
 }
@@ -167,6 +168,7 @@ func (h *history) cluster(_ watch.EventType, object client.Object) {
 	}
 	s := &c.Status
 	h.add(judge.Change{CurrentPrimary: s.CurrentPrimary, Generation: s.CurrentPrimaryGeneration}, c)
+	h.noteRepairs(repairsIn(s))
 	text := fmt.Sprintf("%s, primary %s in generation %d, target %s", framework.Describe(c), s.CurrentPrimary, s.CurrentPrimaryGeneration, s.TargetPrimary)
 	if t := s.PrimaryTransition; t != nil {
 		text += fmt.Sprintf(", %s %s to %s for generation %d", t.Kind, t.From, cmp.Or(t.To, "no target yet"), t.Generation)

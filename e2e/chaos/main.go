@@ -36,6 +36,9 @@ type options struct {
 	sysbench  bool
 	rate      int
 	flush     api.RelayLogFlush
+	fencing   api.FencingMethod
+	// autoReinit leaves every repair to the operator.
+	autoReinit bool
 }
 
 func main() {
@@ -52,6 +55,8 @@ func main() {
 	flag.BoolVar(&o.sysbench, "sysbench", false, "run sysbench's oltp_write_only through the -rw Service, beside the ledger")
 	flag.IntVar(&o.rate, "sysbench-rate", 100, "sysbench's `transactions` a second")
 	flag.StringVar((*string)(&o.flush), "relay-log-flush", string(api.FlushBackground), "semiSync.relayLogFlush: background or everyEvent")
+	flag.StringVar((*string)(&o.fencing), "fencing", string(api.FencingLease), "failoverPolicy.fencing: lease or acknowledgements")
+	flag.BoolVar(&o.autoReinit, "auto-reinit", false, "set failoverPolicy.autoReinit, repair nothing by hand, and fail if that would be needed")
 	flavor := flag.String("flavor", "mysql", "the kind of server: mysql or mariadb")
 	series := flag.String("mariadb-version", framework.NewestMariaDB, "the `series` of MariaDB")
 	mysqlSeries := flag.String("mysql-version", "", "an older `series` of MySQL: 8.0 or 8.4")
@@ -79,6 +84,10 @@ func (o *options) validate() error {
 	switch {
 	case o.flush != api.FlushBackground && o.flush != api.FlushEveryEvent:
 		return fmt.Errorf("unknown -relay-log-flush %q: use %s or %s", o.flush, api.FlushBackground, api.FlushEveryEvent)
+	case o.fencing != api.FencingLease && o.fencing != api.FencingAcknowledgements:
+		return fmt.Errorf("unknown -fencing %q: use %s or %s", o.fencing, api.FencingLease, api.FencingAcknowledgements)
+	case o.fencing == api.FencingAcknowledgements && (o.async || o.group):
+		return fmt.Errorf("-fencing %s needs semi-sync: remove -async and -mode", o.fencing)
 	case o.rate < 1:
 		return fmt.Errorf("-sysbench-rate is %d: use 1 or more", o.rate)
 	case o.sysbench:

@@ -28,6 +28,9 @@ func (r *result) print(out io.Writer) {
 	for _, d := range r.recloned {
 		_, _ = fmt.Fprintf(out, "              %s had diverged (%s) and was re-cloned\n", d.Instance, d.GTIDSet)
 	}
+	for _, repair := range r.repairs {
+		_, _ = fmt.Fprintf(out, "              %s\n", repair)
+	}
 	if r.broken == nil {
 		_, _ = fmt.Fprintf(out, "           => missing 0, checksums equal, two-writer time 0 s, generation %d, labels right, all attached\n", r.found.generation)
 		return
@@ -115,7 +118,8 @@ func (s *summary) print(out io.Writer, r *runner) {
 		}
 		_, _ = fmt.Fprintf(out, "%-22s %6d %10d %7d %22s %24s\n", kind, t.done, t.impossible, t.solo, alone, company)
 	}
-	_, _ = fmt.Fprintf(out, "\n%d rounds, %d faults, %d promotions, %d diverged instances re-cloned\n", s.rounds, s.faults, s.promotions, s.recloned)
+	_, _ = fmt.Fprintf(out, "\n%d rounds, %d faults, %d promotions, %d diverged instances re-cloned by hand\n", s.rounds, s.faults, s.promotions, s.recloned)
+	_, _ = fmt.Fprintln(out, describeRepairs(r.history.repaired()))
 	_, _ = fmt.Fprintf(out, "%d writes acknowledged through the Service, %d directly; missing %d, invented %d, two-writer time %s\n",
 		r.clients.service.Count(), r.clients.direct.Count(), s.last.missing, s.last.invented, seconds(s.last.overlap))
 	if r.sysbench {

@@ -111,6 +111,7 @@ type result struct {
 	writable   time.Duration // from the last repair to the first acknowledgement
 	ready      time.Duration // and until the Cluster was healthy
 	recloned   []api.Divergence
+	repairs    []repair
 	took       time.Duration
 	load       sysbench.Totals
 	found      findings
@@ -132,6 +133,7 @@ func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 	}
 	r.say("%s", p)
 	res.from, res.to = s.primary, s.primary
+	earlier := len(r.history.repaired())
 	res.outcomes = s.perform(ctx, p.Faults)
 	repaired := time.Now()
 	err = r.settle(ctx, res, repaired)
@@ -154,7 +156,7 @@ func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 	if c, readErr := r.e.Cluster(ctx, r.key); readErr == nil {
 		res.to, res.promotions = c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration-s.generation
 	}
-	res.broken = err
+	res.repairs, res.broken = r.history.repaired()[earlier:], err
 	return res, err
 }
 
@@ -221,10 +223,15 @@ func pause(ctx context.Context, d time.Duration) bool {
 }
 
 // heal waits until the Cluster is healthy. A group must recover by itself. In async mode a diverged instance is
-// re-cloned, as the manual describes; a later check proves that no acknowledged write was only there.
+// re-cloned: by the operator with -auto-reinit, and otherwise as the manual describes. A later check proves that no
+// acknowledged write was only there.
 func (r *runner) heal(ctx context.Context) (recloned []api.Divergence, err error) {
 	progress := func(now string) { r.history.say(time.Now(), "chaos", now) }
-	if !r.group {
+	switch {
+	case r.group:
+	case r.autoReinit:
+		return nil, r.awaitSelfHealed(ctx)
+	default:
 		return r.e.Heal(ctx, r.key, readyWithin, progress)
 	}
 	pause(ctx, suspectedAfter) // until then a member that has just crashed counts as ONLINE

@@ -136,6 +136,12 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 	if r.group {
 		c = framework.AsGroup(c)
 	}
+	if r.fencing != api.FencingLease {
+		c = framework.WithFencing(c, r.fencing)
+	}
+	if r.autoReinit {
+		c = framework.WithAutoReinit(c, reinitAfter)
+	}
 	if r.archiving {
 		if err := r.enableArchiving(ctx, c); err != nil {
 			return err
@@ -238,6 +244,12 @@ func (r *runner) only() string {
 	}
 	if r.flush != api.FlushBackground {
 		text += " with -relay-log-flush " + string(r.flush)
+	}
+	if r.fencing != api.FencingLease {
+		text += " with -fencing " + string(r.fencing)
+	}
+	if r.autoReinit {
+		text += " with -auto-reinit"
 	}
 	if slices.Equal(r.kinds, r.defaultKinds()) {
 		return text

@@ -50,6 +50,21 @@ func TestAWriteOfAFormerPrimaryAfterItsSuccessorsFirstIsTwoWriters(t *testing.T)
 	}
 }
 
+// A replica acknowledged the commit before the revocation, and the response was slow. A write that is sent after the
+// promotion can have no such acknowledgement.
+func TestARevokedPrimaryMayOnlyAnswerEarlierWrites(t *testing.T) {
+	terms, readings := []Term{{1, "a"}, {2, "b"}}, []Reading{read(1, 0, 0.1), read(2, 3, 3.1), read(2, 9, 9.1)}
+	writes := []Write{write("a", 0.5, 8), write("b", 4, 4.1)}
+	if got := Writers(terms, readings, writes); len(got) > 0 {
+		t.Errorf("a late response: %+v", got)
+	}
+	for _, late := range []Write{write("a", 3.5, 8), write("a", 5, 8)} {
+		if got := Writers(terms, readings, append(writes, late)); len(got) != 1 || got[0].Write != late {
+			t.Errorf("sent at %s: %+v", late.Sent, got)
+		}
+	}
+}
+
 func TestComingBackTooOftenIsTwoWriters(t *testing.T) {
 	writes := []Write{write("a", 0, 1), write("b", 2, 3), write("a", 4, 5), write("b", 6, 7)}
 	got := Writers(aba, nil, writes)
