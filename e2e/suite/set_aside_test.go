@@ -59,6 +59,8 @@ func TestOnClustersOfTheirOwn(t *testing.T) {
 	aside("MariaDB keeps its guards", extended(featureMariaDB).of(mariadbKeepsItsGuards))
 	aside("a forked MariaDB primary is diverged although it is behind", extended(featureMariaDB).of(aForkedMariaDBPrimaryIsDivergedAlthoughItIsBehind))
 	aside("the oldest MariaDB fails over and is upgraded", extended(featureMariaDB).of(theOldestMariaDBFailsOverAndIsUpgraded))
+	aside("a diverged replica is re-cloned automatically", extended(featureMaintenance).of(divergedReplicaIsReclonedAutomatically))
+	aside("a diverged member is re-cloned automatically", extended(featureGroup).of(divergedMemberIsReclonedAutomatically))
 	aside("a dead branch is neither recovered nor elected", extended(featureBackup).of(aDeadBranchIsNeitherRecoveredNorElected))
 	aside("Recoverable heals after a reset and a replaced key", extended(featureBackup).of(recoverableHealsAfterAResetAndAReplacedKey))
 	aside("a volume store serves backups from schedule to deletion", extended(featureBackup).of(aVolumeStoreServesBackupsFromScheduleToDeletion))

@@ -1,0 +1,116 @@
+package suite
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"os/exec"
+	"runtime"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/e2e/framework"
+)
+
+// saturationVariable is how long the cores are saturated. make e2e sets it from SATURATION.
+const saturationVariable = "CNMSQL_SATURATION"
+
+// aftermath is how long the Clusters are watched after the API server has returned. Every lease and report is stale
+// then.
+const aftermath = 2 * api.PrimaryLeaseTTL
+
+// A healthy primary is not replaced, although its failure timeout is only two seconds.
+func TestNoFalseFailover(t *testing.T) {
+	extended(featureFailover).require(t)
+	saturation, err := time.ParseDuration(cmp.Or(os.Getenv(saturationVariable), "2m"))
+	if err != nil || saturation <= 0 {
+		t.Fatalf("SATURATION is %q: use a duration such as 20m", os.Getenv(saturationVariable))
+	}
+	e := environment(t)
+	needNodes(t, e, 3)
+	keys := []client.ObjectKey{
+		create(t, e, fencedByAcknowledgements(framework.SmallCluster(client.ObjectKey{Namespace: namespace, Name: "calm-mysql"}, 3))),
+		create(t, e, fencedByAcknowledgements(newMariaDB(t, e, framework.NewestMariaDB, "calm-mariadb", 3))),
+	}
+	t.Run("on saturated cores", func(t *testing.T) {
+		keepTheirPrimaries(t, e, keys, func(unchanged func() bool) {
+			defer saturate(t)()
+			NewWithT(t).Consistently(unchanged, saturation, "1s").Should(BeTrue(), "no change of primary starts")
+		})
+	})
+	t.Run("without the API server", func(t *testing.T) {
+		recovered, err := e.RememberHealth(t.Context())
+		must(t, err)
+		gap := keepTheirPrimaries(t, e, keys, func(unchanged func() bool) {
+			resume := sync.OnceValues(func() (string, error) { return e.Lab.SignalAPIServer(context.WithoutCancel(t.Context()), "CONT") })
+			defer func() { _, _ = resume() }() // its error is checked below, unless the test has failed already
+			_, err := e.Lab.SignalAPIServer(t.Context(), "STOP")
+			must(t, err)
+			NewWithT(t).Consistently(unchanged, time.Minute, "1s").Should(BeTrue())
+			_, err = resume()
+			must(t, err)
+			NewWithT(t).Consistently(unchanged, aftermath, "1s").Should(BeTrue(), "no change of primary starts")
+		})
+		NewWithT(t).Expect(gap).To(BeNumerically("<", 5*time.Second), "writes continue")
+		must(t, recovered(t.Context()))
+	})
+}
+
+// keepTheirPrimaries does something while clients write to all Clusters. No change of primary may start, so no
+// revocation either. It returns the longest write downtime.
+func keepTheirPrimaries(t *testing.T, e *framework.Environment, keys []client.ObjectKey, do func(unchanged func() bool)) time.Duration {
+	t.Helper()
+	if len(keys) == 0 {
+		do(func() bool { return true })
+		return 0
+	}
+	key, g := keys[0], NewWithT(t)
+	must(t, e.AwaitUnharmed(t.Context(), key, readyWithin, nil))
+	g.Eventually(func() *api.PrimaryTransition { return status(t, e, key).Status.PrimaryTransition }, "60s", "200ms").Should(BeNil())
+	transitions, before := watchTransitions(t, e, key), status(t, e, key).Status.CurrentPrimaryGeneration
+	defer func() {
+		for _, transition := range transitions() {
+			t.Errorf("%s began a change of primary: %+v", key.Name, *transition)
+		}
+	}()
+	var others time.Duration
+	gap := whileWritingWithoutDivergence(t, e, key, func() {
+		others = keepTheirPrimaries(t, e, keys[1:], func(unchanged func() bool) {
+			do(func() bool { return unchanged() && len(transitions()) == 0 })
+		})
+	})
+	g.Expect(status(t, e, key).Status.CurrentPrimaryGeneration).To(Equal(before), "the generation of %s", key.Name)
+	return max(gap, others)
+}
+
+// saturate runs two busy processes for each core, until stop is called.
+func saturate(t *testing.T) (stop func()) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	begin := time.Now()
+	var all []*exec.Cmd
+	for range 2 * runtime.NumCPU() {
+		busy := exec.CommandContext(ctx, "sh", "-c", "while :; do :; done")
+		busy.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+		if err := busy.Start(); err != nil {
+			cancel()
+			t.Fatal(err)
+		}
+		all = append(all, busy)
+	}
+	return func() {
+		cancel()
+		var used time.Duration
+		for _, busy := range all {
+			_ = busy.Wait() // it reports the kill
+			used += busy.ProcessState.UserTime() + busy.ProcessState.SystemTime()
+		}
+		t.Logf("%d busy processes used %.2f of %d cores for %s", len(all), used.Seconds()/time.Since(begin).Seconds(), runtime.NumCPU(), time.Since(begin).Round(time.Second))
+	}
+}
