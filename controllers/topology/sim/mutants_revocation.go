@@ -19,7 +19,7 @@ var revocationMutants = []Mutant{
 	{Name: "a restarted replica does not acknowledge a revoked primary", change: reattach, config: revoking, scene: backWith(
 		Fault{Kind: CutAPI, A: 2, At: 8100 * time.Millisecond, For: 20 * time.Second}, Fault{Kind: SlowApplier, A: 1, For: 20 * time.Second},
 		Fault{Kind: KillServer, A: 2, At: 8200 * time.Millisecond})},
-	{Name: "a restarted manager reads the current Cluster first", change: func(r *Rules) { r.StaleFirstRead = true }, config: revoking, scene: backWith(
+	{Name: "a restarted manager reads the current Cluster first", from: 540, change: func(r *Rules) { r.StaleFirstRead = true }, config: revoking, scene: backWith(
 		Fault{Kind: KillContainer, A: 2, At: 9 * time.Second})},
 	{Name: "a replica stops its receiver before it confirms a revocation", change: confirmAtOnce, config: revoking, scene: backWith(
 		Fault{Kind: CutAPI, A: 2, At: 8100 * time.Millisecond, For: 20 * time.Second})},

@@ -88,6 +88,7 @@ func TestSilentPrimaryFailsUntilItIsReached(t *testing.T) {
 	b.reportContact(replica, protocol.PrimaryContact{Instance: "c1-1", Generation: 3, SilentMillis: 200})
 	b.unreachable(primary)
 	b.Expect(b.look(primary).Unread).To(gomega.BeNumerically(">=", primary.target.Primary.FailureTimeout))
+	b.Expect(b.look(primary).Last).To(gomega.HaveField("Instance", "c1-1"), "a revocation relies on the last report")
 	b.Eventually(b.woken).WithTimeout(timeout).Should(gomega.Equal(1))
 	b.Eventually(func() error { return context.Cause(open) }).WithTimeout(timeout).Should(gomega.MatchError(errFailed))
 	if err := b.observer.SetSemiSync(t.Context(), shop, "c1-1", protocol.SemiSyncSettings{Generation: 3}); !errors.Is(err, errFailed) {

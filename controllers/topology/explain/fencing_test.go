@@ -1,0 +1,27 @@
+package explain_test
+
+import (
+	"testing"
+
+	"cnmsql.co/operator/controllers/topology/explain"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
+)
+
+func TestExplanationPredictsAFallbackToTheLease(t *testing.T) {
+	for name, tc := range map[string]struct {
+		w        *World
+		shown    bool
+		fallback plan.FallbackCause
+	}{
+		"fencing by lease":    {Healthy(), false, ""},
+		"by acknowledgements": {Revocable(1), true, ""},
+		"a replica is down":   {Revocable(1).Crash(3), true, plan.FallbackUnconfirmed},
+		"semi-sync lapsed":    {Revocable(1).Lapse(3, "1:1-100"), true, plan.FallbackLapsed},
+	} {
+		e := explain.Explain(tc.w.Snapshot)
+		if (e.Fencing != "") != tc.shown || e.Fallback != tc.fallback || Mentions(e.Fencing, string(tc.fallback)) != nil {
+			t.Errorf("%s: %q, cause %q", name, e.Fencing, e.Fallback)
+		}
+	}
+}
