@@ -51,6 +51,8 @@ func TestPrimaryState(t *testing.T) {
 		{"fenced, and its server has stopped", func(w *World) { w.Fence(1).StopFenced(1) }, health.Failed},
 		{"writable on a full volume", func(w *World) { w.DiskSpace(0, 1) }, health.StorageFailed},
 		{"it was not queried yet", func(w *World) { w.Unreachable(1); w.Inst(1).Asked = false }, health.Unreachable},
+		{"silent, and its replicas can fence it", func(w *World) { *w = *Revocable(1).Silence(2 * time.Second) }, health.Failed},
+		{"silent, but it may commit alone", func(w *World) { *w = *Revocable(1).Silence(2*time.Second).Lapse(3, "1:1-100") }, health.Unreachable},
 		{"unreachable, Pod Ready, lease renewed", func(w *World) { w.Unreachable(1) }, health.Unreachable},
 		{"unreachable, Pod Ready, lease expired", func(w *World) { w.Unreachable(1); w.Lease.Unchanged = api.PrimaryLeaseTTL }, health.Failed},
 		{"unreachable, Pod Ready, lease expired, reached by a replica", func(w *World) { w.Inst(1).Report = nil; w.Lease.Unchanged = api.PrimaryLeaseTTL }, health.Unreachable},

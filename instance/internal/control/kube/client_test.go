@@ -198,7 +198,7 @@ func TestWatcherSurvivesDisconnects(t *testing.T) {
 	await("a change after a disconnection is not seen", func() bool {
 		return w.Cluster().Status.CurrentPrimary == "c-3" && ptr.Deref(seen.Load().Spec.HolderIdentity, "") == "c-3/1"
 	})
-	if n := s.Calls("GET cluster"); n != 0 {
-		t.Errorf("%d reads beside the watch", n)
+	if n := s.Calls("GET cluster"); n != 1 {
+		t.Errorf("%d reads beside the watch, want only the first", n)
 	}
 }
