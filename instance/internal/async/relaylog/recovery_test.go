@@ -27,6 +27,7 @@ func failOver(t *testing.T, primary, replica *instance, lossless bool, waiting .
 			{Generation: 2, Instance: replica.Name, Handoff: replica.read(t).Executed.String(), Lossless: lossless},
 		},
 	}}
+	primary.cluster.Spec.Flavor = api.FlavorMariaDB
 	primary.cluster.Spec.MinSyncReplicas, primary.cluster.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
 	check(t, replica.SQL.OpenWrites(t.Context()))
 	replica.insert(t, 2)
