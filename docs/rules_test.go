@@ -62,3 +62,11 @@ func TestTheRulesPageListsTheReinitRulesInOrder(t *testing.T) {
 	}
 	generated(t, "rules.md", "reinit rules", rules.String())
 }
+
+func TestTheRulesPageListsTheAutoReinitRulesInOrder(t *testing.T) {
+	rules := newTable("", "Code", "Name", "State", "Remedy")
+	for n, r := range core.AutoReinitRules {
+		rules.row(strconv.Itoa(n+1), codeList(r.Code), r.Name, codeList(r.State), r.Does)
+	}
+	generated(t, "rules.md", "automatic reinit rules", rules.String())
+}

@@ -49,6 +49,10 @@ type AutoReinitStatus struct {
 	// History is that primary's GTID numbering, which changes with a reset of its binary log.
 	// +optional
 	History int64 `json:"history,omitempty"`
+	// MayLapse is true from a semiSync.timeoutMillis below the default until the primary reports the default again. No
+	// failover counts as lossless meanwhile, because an unreachable primary may not have followed the change.
+	// +optional
+	MayLapse bool `json:"mayLapse,omitempty"`
 	// CheckedVolumes maps instances to the UIDs of their data PVCs, if those are known to hold no acknowledged commit
 	// that the primary lacks. No other data is discarded automatically.
 	// +optional

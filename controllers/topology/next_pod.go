@@ -3,14 +3,12 @@ package topology
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/preflight"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
@@ -37,8 +35,9 @@ func (r *Reconciler) replacementsRefused(ctx context.Context, f *facts.Facts) ma
 		return nil
 	}
 	key := client.ObjectKeyFromObject(c)
-	inputs := []any{c.Generation, names, c.Annotations[api.AnnotationReinit]}
+	inputs := []any{c.Generation, names}
 	for _, name := range c.Status.InstanceNames {
+		inputs = append(inputs, c.ReinitDue(name))
 		if pod := f.Pods()[name]; pod != nil {
 			inputs = append(inputs, pod.UID, c.ForInstance(name).Revision())
 		}
@@ -74,7 +73,7 @@ func (r *Reconciler) replacementsRefused(ctx context.Context, f *facts.Facts) ma
 func (r *Reconciler) checkReplacement(ctx context.Context, f *facts.Facts, name string) (*preflight.Refusal, error) {
 	c, check := f.Cluster, preflight.Checker{Client: r.Client, Live: r.Live, Manager: Manager}
 	present, next := f.Pods()[name], objects.Pod(c, name, r.Objects)
-	reinit := slices.Contains(api.ParseReinit(c.Annotations[api.AnnotationReinit]), name)
+	reinit := c.ReinitDue(name)
 	swap := preflight.Replacement{Next: []client.Object{next}}
 	if present != nil {
 		swap.Present = []client.Object{present}

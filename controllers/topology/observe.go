@@ -124,6 +124,7 @@ func (r *Reconciler) objects(ctx context.Context, read *api.Cluster) (*facts.Fac
 			return nil, err
 		}
 	}
+	f.VolumeNodes = r.volumeNodes(ctx, f.StrandedClaims())
 	if f.WaitsForVolume() {
 		f.Classes = r.storageClasses(ctx)
 	}

@@ -153,6 +153,10 @@ type ErrorLog struct {
 	FollowUps []string
 	// Preambles are the codes of file errors that precede the one that names the file.
 	Preambles []string
+	// Damage are the codes of errors that only a damaged InnoDB file causes. Errors that a wrong option can cause too
+	// are not among them, even if they speak of corruption. BadOptions are the codes by which the server rejects an
+	// option.
+	Damage, BadOptions []string
 	// ReplicationSubsystem logs errors that do not stop the server.
 	ReplicationSubsystem string
 }

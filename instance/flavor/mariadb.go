@@ -107,10 +107,13 @@ var mariadbErrors = Errors{
 const (
 	logAborting  = "aborting"
 	logFileError = "file-error"
+	logDamage    = "damaged-file"
+	logBadOption = "bad-option"
 )
 
 var mariadbLog = ErrorLog{
 	Parse: parseMariaDBLogLine, FollowUps: []string{logAborting}, Preambles: []string{logFileError}, ReplicationSubsystem: "Repl",
+	Damage: []string{logDamage}, BadOptions: []string{logBadOption},
 }
 
 var (
@@ -119,6 +122,10 @@ var (
 	mariadbStatementError = regexp.MustCompile(`^ERROR: (\d+) +(.*)$`)
 	mariadbReplicationLog = regexp.MustCompile(`(?i)^(slave|master|semi-?sync|read semi-sync|error (reading|running query)|error in Log_event)`)
 	mariadbFileErrors     = []string{"Operating system error number", "The error means", "Error number", "If you are installing"}
+	// "Data structure corruption" is no evidence: a wrong innodb_page_size causes it too.
+	mariadbDamage = regexp.MustCompile(`^(Inconsistent tablespace ID in|Space id and page no stored in the page|Database page corruption on disk|` +
+		`Checksum mismatch in|Header page consists of zero bytes|Invalid log header checksum)|Page read from tablespace is corrupted`)
+	mariadbBadOption = regexp.MustCompile(`^\S+: (unknown (variable|option)|Error while setting value) `)
 )
 
 // parseMariaDBLogLine accepts any text, and reads this format:
@@ -139,7 +146,11 @@ func parseMariaDBLogLine(line string) LogLine {
 		l.Subsystem, l.Message = "InnoDB", rest
 		if slices.ContainsFunc(mariadbFileErrors, func(start string) bool { return strings.HasPrefix(rest, start) }) {
 			l.Code = logFileError
+		} else if mariadbDamage.MatchString(rest) {
+			l.Code = logDamage
 		}
+	case mariadbBadOption.MatchString(l.Message):
+		l.Code = logBadOption
 	case l.Message == "Aborting":
 		l.Code = logAborting
 	case mariadbReplicationLog.MatchString(l.Message):

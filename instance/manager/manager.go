@@ -34,6 +34,7 @@ import (
 	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/internal/control/report"
 	"cnmsql.co/operator/instance/internal/customqueries"
+	"cnmsql.co/operator/instance/internal/errant"
 	"cnmsql.co/operator/instance/internal/scheduler"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
@@ -76,6 +77,7 @@ type manager struct {
 	purger    *supervisor.Purger
 	access    *storecheck.Checker
 	copies    *copies
+	errant    *errant.Saver
 	relayLog  *relaylog.Guard  // nil with Group Replication
 	rewinder  *rewind.Rewinder // nil with Group Replication and on MariaDB
 	recovered atomic.Pointer[protocol.Recovered]
@@ -148,7 +150,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	others := peers.New(m.certificates, func(instance string) string {
 		return net.JoinHostPort(api.InstanceHost(c.Namespace, instance), strconv.Itoa(api.PortControl))
 	})
-	m.copies = m.newCopies(others.HTTP())
+	m.copies, m.errant = m.newCopies(others.HTTP()), m.newErrantSaver(others)
 	m.assembleRelayLog(others)
 	m.abandoned, m.abandon = context.WithCancel(context.Background())
 	if c.usesGroup() {
@@ -182,6 +184,7 @@ func (m *manager) reportOptions(reader report.Reader) report.Options {
 		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settingsReport,
 		Queries: m.queries.Report, Upgrade: m.upgradeReport, Passwords: m.data.keyring.Report, StoreAccess: m.access.Report,
 		AwaitBinaryLog: func(ctx context.Context) error { return mysql.AwaitBinaryLog(ctx, m.server) },
+		ErrantCopy:     m.errant.Report,
 		BufferPoolLoad: m.bufferPool.Report, Changed: func() { m.mode.Wake() }, Log: m.log.WithName("reporter"),
 	}
 }
@@ -243,7 +246,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	parts.Go(func() error {
 		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run,
 			m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
-			m.runRotation, m.configurer.Reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run)
+			m.runRotation, m.configurer.Reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run, m.errant.Run)
 	})
 	provisioned := make(chan struct{})
 	parts.Go(func() error {
@@ -337,7 +340,7 @@ func (m *manager) configured() any {
 func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
 		Cluster: m.Cluster, Reporter: m.reporter, Done: ctx.Done(),
-		Passwords: m.data.keyring, CopyPasswords: m.data.keyring,
+		Passwords: m.data.keyring, CopyPasswords: m.data.keyring, Errant: m.errantLogs(),
 		Binlogs: m.archiving, Copies: m.copies.handler(), Queries: m.queries, Accounts: &server.Accounts{Apply: m.declared.Apply, Refused: declared.ErrBusy},
 	}
 	m.mode.addRoutes(c)

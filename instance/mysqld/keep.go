@@ -72,6 +72,7 @@ func (s *Supervisor) runOnce(ctx context.Context, k *supervision) (ran time.Dura
 		s.o.Log.Error(err, "starting the server")
 		s.forget()
 		s.ended(protocol.NotStarted+err.Error(), 0, 0, true)
+		s.update(func(st *State) { st.DamagedExits, st.Damage = 0, "" })
 		s.failedToStart()
 		return 0, false
 	}
@@ -103,6 +104,7 @@ func (s *Supervisor) runOnce(ctx context.Context, k *supervision) (ran time.Dura
 	intended := again || ctx.Err() != nil || isClosed(held)
 	s.ended(exit.String(), int(exit.Signal), ran, !intended)
 	p.output.drain()
+	s.countDamage(exit, intended)
 	switch {
 	case intended:
 		s.forget()

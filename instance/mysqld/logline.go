@@ -23,6 +23,7 @@ type ServerLog struct {
 	mu          sync.Mutex
 	first, last string
 	unnamed     bool // first is one of ErrorLog.Preambles
+	evidence    damageEvidence
 }
 
 // NewServerLog is NewServerLogFor with the default flavor.
@@ -47,6 +48,7 @@ func (s *ServerLog) Take(line string) {
 		if l.Subsystem != format.ReplicationSubsystem {
 			preamble := slices.Contains(format.Preambles, l.Code)
 			s.mu.Lock()
+			s.evidence.take(format, l)
 			s.last = strings.TrimPrefix(l.Code+" "+l.Message, " ")
 			if s.first == "" || s.unnamed && !preamble {
 				s.first, s.unnamed = s.last, preamble
@@ -82,7 +84,7 @@ func (s *ServerLog) LastError() string {
 // Begin marks the start of a new server's log.
 func (s *ServerLog) Begin() {
 	s.mu.Lock()
-	s.first = ""
+	s.first, s.evidence = "", damageEvidence{}
 	s.mu.Unlock()
 }
 

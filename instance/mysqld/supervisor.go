@@ -70,6 +70,9 @@ type State struct {
 	// the current server, or of a predecessor that exited unexpectedly. Errors from before a server responded or was
 	// stopped on purpose were not fatal, and are dropped.
 	LastError string
+	// DamagedExits and Damage are those of protocol.Server.
+	DamagedExits int
+	Damage       string
 }
 
 // Supervisor keeps one server running.
@@ -224,6 +227,7 @@ func (s *Supervisor) State() State {
 }
 
 func (s *Supervisor) stateLocked() State {
+	s.forgetDamageLocked()
 	st := s.state
 	st.LastError = cmp.Or(s.startError, s.log.LastError())
 	st.Killed = s.process != nil && s.process.killed.Load()
@@ -257,6 +261,7 @@ func (s *Supervisor) Await(ctx context.Context, want func(State) bool) (State, e
 func (s *Supervisor) update(change func(*State)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.forgetDamageLocked()
 	before := s.state.Server
 	change(&s.state)
 	if s.state.Server != before {

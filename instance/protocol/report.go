@@ -109,6 +109,8 @@ type Report struct {
 	PrimaryContact *PrimaryContact `json:"primaryContact,omitempty"`
 	// Rewind is present if this volume's binary log has been rewound.
 	Rewind *Rewind `json:"rewind,omitempty"`
+	// ErrantCopy is present once this manager has tried to save another instance's errant transactions.
+	ErrantCopy *ErrantCopy `json:"errantCopy,omitempty"`
 }
 
 // Certificates holds the fingerprints (pki.Fingerprint) of the certificates in use. A certificate is in use once the
@@ -208,6 +210,10 @@ type Server struct {
 	// LastSignal is the number of the signal that last killed the server. It is 0 if the server exited by itself, and
 	// in the reports of older managers.
 	LastSignal int `json:"lastSignal,omitempty"`
+	// DamagedExits counts the consecutive unexpected exits before which the server reported a damaged InnoDB file, and
+	// no other cause. Damage is its last such error. Both are zero once it has run for a minute.
+	DamagedExits int    `json:"damagedExits,omitempty"`
+	Damage       string `json:"damage,omitempty"`
 	// LoginRefused is true if a starting server responds but rejects the manager's login, because the password in the
 	// Secret is not the account's.
 	LoginRefused bool `json:"loginRefused,omitempty"`

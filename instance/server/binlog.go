@@ -19,14 +19,14 @@ const (
 	binlogWriteTimeout = time.Minute
 )
 
-// Binlogs supplies transactions that the archive lacks.
+// Binlogs supplies transactions from the binary logs.
 type Binlogs interface {
 	// Export writes those of the wanted transactions that this instance's binary logs hold.
 	Export(ctx context.Context, want gtid.Set, out io.Writer) error
 }
 
-// binlog answers with user data, so it serves only the Cluster's instances and not the operator.
-func (c *Control) binlog(w http.ResponseWriter, r *http.Request) {
+// export answers with user data, so it serves only the Cluster's instances and not the operator.
+func (c *Control) export(from Binlogs, w http.ResponseWriter, r *http.Request) {
 	if _, instance := api.InstanceOrdinal(c.Cluster, subject(r)); !instance {
 		problem(w, http.StatusForbidden, "only the instances of this Cluster may read its binary logs")
 		return
@@ -39,7 +39,7 @@ func (c *Control) binlog(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/octet-stream")
 	out := &streamWriter{ResponseWriter: w}
 	// An answer that breaks off is like one that lacks the rest: the primary checks what it has received.
-	if err := c.Binlogs.Export(r.Context(), q.GTIDs, out); err != nil && !out.started {
+	if err := from.Export(r.Context(), q.GTIDs, out); err != nil && !out.started {
 		problem(w, http.StatusServiceUnavailable, err.Error())
 	}
 }

@@ -45,6 +45,8 @@ type Control struct {
 	Voter    Voter
 	// Binlogs may be nil; protocol.PathBinlog is then not served.
 	Binlogs Binlogs
+	// Errant may be nil; protocol.PathErrant is then not served.
+	Errant Binlogs
 	// Copies may be nil; protocol.PathCopy is then not served.
 	Copies Copies
 	// CopyPasswords checks the callers of protocol.PathCopy that have the replication certificate; nil for no check.
@@ -73,7 +75,10 @@ func (c *Control) Handler() http.Handler {
 		mux.HandleFunc("POST "+protocol.PathVouch, c.vouch)
 	}
 	if c.Binlogs != nil {
-		mux.HandleFunc("POST "+protocol.PathBinlog, c.binlog)
+		mux.HandleFunc("POST "+protocol.PathBinlog, func(w http.ResponseWriter, r *http.Request) { c.export(c.Binlogs, w, r) })
+	}
+	if c.Errant != nil {
+		mux.HandleFunc("POST "+protocol.PathErrant, func(w http.ResponseWriter, r *http.Request) { c.export(c.Errant, w, r) })
 	}
 	if c.Passwords != nil {
 		mux.HandleFunc("PUT "+protocol.PathPasswords, c.operator(c.passwords))

@@ -327,6 +327,7 @@ func trouble(c *api.Cluster, name string) []string {
 	if text := reinit(c, name); text != "" {
 		out = append(out, text)
 	}
+	out = append(out, repairNotes(st.Repair(name))...)
 	for _, d := range st.Divergence {
 		if d.Instance == name {
 			out = append(out, fmt.Sprintf("diverged: it has %d errant transactions (%s); discard them and re-clone it with kubectl cnmsql reinit %s %s", d.Count, d.GTIDSet, c.Name, name))

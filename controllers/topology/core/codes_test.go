@@ -20,7 +20,9 @@ func TestRuleCodesAreStable(t *testing.T) {
 
 		NoSuchInstance BeingRemoved IsPrimary IsTargetPrimary Fenced ForeignVolume OnlyDisconnected PrimaryChanging
 		NoCloneSource PrimaryUnhealthy OtherSeries CannotRecreate OtherDisruption ReplicaCatchingUp ReplicaAway NeededForAcks
-		NeededForMajority`)
+		NeededForMajority
+
+		VolumeUnchecked PrimaryLostCommits TooManyAttempts Delay Hibernation Fencing OtherClone FaultUnconfirmed DamageAmbiguous`)
 	var got []string
 	for _, r := range core.PrimaryRules {
 		got = append(got, r.Code)
@@ -29,6 +31,9 @@ func TestRuleCodesAreStable(t *testing.T) {
 		}
 	}
 	for _, r := range core.ReinitRules {
+		got = append(got, r.Code)
+	}
+	for _, r := range core.AutoReinitRules {
 		got = append(got, r.Code)
 	}
 	if !slices.Equal(got, want) {

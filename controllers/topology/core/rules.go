@@ -21,6 +21,8 @@ type (
 	HoldbackRule = election.HoldbackRule
 	// ReinitRule is an entry of ReinitRules.
 	ReinitRule = lifecycle.ReinitRule
+	// AutoReinitRule is an entry of AutoReinitRules.
+	AutoReinitRule = lifecycle.AutoReinitRule
 )
 
 // The rule tables, for documentation. In each of them the first entry that applies decides.
@@ -37,6 +39,8 @@ var (
 	Holdbacks = election.Holdbacks
 	// ReinitRules delay or refuse a request to re-clone an instance.
 	ReinitRules = lifecycle.ReinitRules
+	// AutoReinitRules delay or refuse an automatic re-clone. ReinitRules apply after them.
+	AutoReinitRules = lifecycle.AutoReinitRules
 )
 
 // Bars are the eligibility checks of an election, in order.

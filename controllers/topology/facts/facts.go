@@ -32,7 +32,9 @@ type Facts struct {
 	Classes *storagev1.StorageClassList
 	// Cordoned are those of Nodes that are unschedulable.
 	Cordoned map[string]bool
-	Lease    snapshot.Lease
+	// VolumeNodes holds, by PVC, what is known about the nodes of StrandedClaims.
+	VolumeNodes map[string]VolumeNode
+	Lease       snapshot.Lease
 	// Timeline is ignored.
 	//
 	// Deprecated: Snapshot reads the timeline from the Cluster's status.
@@ -250,7 +252,9 @@ func (f *Facts) instance(name string, classes *storageClasses, w *timeouts) snap
 	}
 	for _, claim := range claims {
 		if found := f.claims[claim]; found != nil {
-			i.Volumes = append(i.Volumes, classes.volumeFacts(f.Cluster, found, pod, w))
+			v := classes.volumeFacts(f.Cluster, found, pod, w)
+			v.DeletedNode, v.NodeUnknown = f.VolumeNodes[claim].Deleted, f.VolumeNodes[claim].Unknown
+			i.Volumes = append(i.Volumes, v)
 		} else {
 			i.MissingVolumes = append(i.MissingVolumes, claim)
 		}
@@ -274,12 +278,12 @@ func (f *Facts) AllReplaced() []string {
 	if c.Status.PendingTransition() != nil {
 		return nil
 	}
-	restart, reinit := api.ParseRestart(c.Annotations[api.AnnotationRestart]), api.ParseReinit(c.Annotations[api.AnnotationReinit])
+	restart := api.ParseRestart(c.Annotations[api.AnnotationRestart])
 	return slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool {
 		pod := f.pods[name]
 		outdated := pod != nil && restart.Means(name) && pod.Annotations[api.AnnotationRestart] != restart.Value
 		step := c.RecreateStep(name)
 		due := step != nil && pod != nil && step.PodUID == string(pod.UID) && pod.DeletionTimestamp == nil
-		return !outdated && !due && !slices.Contains(reinit, name) && !f.stopsForResize(name)
+		return !outdated && !due && !c.ReinitDue(name) && !f.stopsForResize(name)
 	})
 }

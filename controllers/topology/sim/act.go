@@ -116,7 +116,7 @@ func (o *operator) do(a core.Action, then func(error)) {
 	call := func(serve func() bool) { o.call(serve, then) }
 	switch a.Kind {
 	case core.CreateVolumes:
-		then(nil)
+		o.createClaim(i, then)
 	case core.CreatePod:
 		from := o.acting
 		call(func() bool { return w.createPod(i, from) })
@@ -134,8 +134,11 @@ func (o *operator) do(a core.Action, then func(error)) {
 		call(func() bool { return w.api.clearAnnotation(api.AnnotationAcceptLoss, a.Value) })
 	case core.RewriteReinit:
 		call(func() bool { return w.api.clearAnnotation(api.AnnotationReinit, a.Value) })
-	case core.DeleteVolume, core.DeleteUnbound:
-		// No fault requests a re-clone and every PVC is bound, so checkAction has already ended the run.
+	case core.DeleteVolume:
+		o.say("deletes the PVC of %s: %s", a.Instance, a.Why)
+		call(func() bool { w.deleteClaim(i, a.VolumeUID); return true })
+	case core.DeleteUnbound:
+		// Every PVC is bound, so checkAction has already ended the run.
 		then(execute.ErrCancelled)
 	default:
 		panic(fmt.Sprintf("the model has no action %q", a.Kind))

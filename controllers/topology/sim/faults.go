@@ -115,6 +115,8 @@ func (w *World) strike(f Fault) (repair func()) {
 	switch f.Kind {
 	case KillServer:
 		i.serverDied()
+	case DamageFiles:
+		i.damageFiles()
 	case DamageRelayLog:
 		i.damageRelayLog()
 	case KillContainer:
@@ -301,7 +303,7 @@ func (w *World) specifyAcks(change func(*api.SemiSyncConfiguration)) {
 	semiSync := *c.Spec.MySQL.SemiSync
 	change(&semiSync)
 	c.Spec.MySQL.SemiSync = &semiSync
-	if w.cfg.Revoking {
+	if w.cfg.Revoking || w.cfg.ReinitAfter > 0 {
 		c.Generation++
 	}
 	w.api.store(&c)

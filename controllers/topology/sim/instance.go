@@ -173,6 +173,10 @@ func (m *manager) startServer() {
 	if m.waiting || m.recovering || m.srv().lingers {
 		return
 	}
+	if m.srv().damaged {
+		m.publish(m.decision)
+		return
+	}
 	if m.srv().blank {
 		m.clone()
 		return
@@ -189,7 +193,7 @@ func (m *manager) startServer() {
 }
 
 func (m *manager) bootServer() {
-	if !m.configure() {
+	if m.srv().damaged || !m.configure() {
 		return
 	}
 	m.say("starts mysqld")

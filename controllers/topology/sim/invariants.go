@@ -128,14 +128,15 @@ func (w *World) awaited(st *api.ClusterStatus) {
 }
 
 // holders counts the Cluster's replicas that hold a transaction. One that lost it in a node crash counts until it stops
-// reporting the possible loss, because elections do not rely on it meanwhile.
+// reporting the possible loss, because elections do not rely on it meanwhile. The same goes for one that is being
+// re-cloned.
 func (w *World) holders(id txn, st *api.ClusterStatus) int {
 	n := 0
 	for _, i := range w.inst {
 		if name(i.n) == st.CurrentPrimary || !slices.Contains(st.InstanceNames, name(i.n)) {
 			continue
 		}
-		if held := i.srv.contents(); held.has(id) || i.srv.forgot.has(id) {
+		if held := i.srv.contents(); held.has(id) || i.srv.forgot.has(id) || i.srv.blank && i.srv.discarded.has(id) {
 			n++
 		}
 	}
@@ -183,6 +184,7 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	}
 	w.rolloutWritten(before, after)
 	w.revocations.written(a, b)
+	w.noteChecked(b)
 	w.removed(a, b)
 	w.published(a, b)
 	if a.CurrentPrimary == b.CurrentPrimary && a.CurrentPrimaryGeneration == b.CurrentPrimaryGeneration {
@@ -239,12 +241,12 @@ func (w *World) removed(a, b *api.ClusterStatus) {
 
 // checkAction checks an action before it is sent.
 //
-// I6: no PVC is deleted, because no fault requests that.
+// I6: see checkDiscard.
 // F2: the Pod of a fenced instance is not deleted, unless the user hibernates the Cluster.
 func (e *execution) checkAction(a core.Action) {
 	w := e.o.w
 	if a.Kind == core.DeleteVolume || a.Kind == core.DeleteUnbound {
-		w.violate("I6", "the operator deletes the PVC %s without a request: %s", a.Volume, a.Why)
+		e.checkDiscard(a)
 	}
 	if a.Kind == core.DeletePod && slices.Contains(e.decision.Status.FencedInstances, a.Instance) && !e.read.c.Hibernated() {
 		w.violate("F2", "the operator deletes the Pod of %s, which is fenced: %s", a.Instance, a.Why)

@@ -119,6 +119,7 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) snapshot.I
 		Name: name(i), Ordinal: int32(i + 1), CertificateReady: true, // #nosec G115 -- at most five
 		Volumes: volumes[i][:],
 	}
+	o.w.showClaim(i, &in)
 	pod := o.pods[i]
 	if pod == nil {
 		return in

@@ -70,11 +70,11 @@ func (w *World) undrained(primary int) bool {
 }
 
 // lost counts the instances whose transactions cannot be known: the node is lost for good, a permanent partition hides
-// it, or it may have lost its relay log.
+// it, it may have lost its relay log, or it is damaged or being re-cloned.
 func (w *World) lost() int {
 	n := 0
 	for i := range w.inst {
-		if (w.nodes[i].lost || w.unreadable(i) || w.inst[i].srv.relayLogLost()) && w.member(i) {
+		if (w.nodes[i].lost || w.unreadable(i) || w.inst[i].srv.relayLogLost() || w.ruined(i)) && w.member(i) {
 			n++
 		}
 	}
@@ -100,7 +100,7 @@ func (w *World) isClean(i int) bool {
 	}
 	held := w.inst[i].srv.contents()
 	errant := held.minus(&w.led.lineage)
-	return errant.empty() && !w.nodes[i].lost && !w.nodes[i].unplugged && !w.cutFromAPI(i) && w.member(i)
+	return errant.empty() && !w.nodes[i].lost && !w.nodes[i].unplugged && !w.cutFromAPI(i) && w.member(i) && !w.ruined(i)
 }
 
 // removable reports whether there are more instances than the spec asks for, and enough of the others are healthy. No
@@ -142,12 +142,12 @@ func (w *World) nextToLeave(primary int) int {
 //   - It lacks a transaction of an instance that is partitioned or may not be promoted.
 //   - It holds a transaction that no primary had.
 func (w *World) excused() bool {
-	if n := w.primaryNow(); (w.nodes[n].lost || w.unreadable(n)) && w.cfg.SemiSync > 0 && !w.cfg.Preferred && w.lost() > max(w.api.cluster.c.Status.Acknowledgements(), 1) {
+	if n := w.primaryNow(); (w.nodes[n].lost || w.unreadable(n) || w.ruined(n)) && w.cfg.SemiSync > 0 && !w.cfg.Preferred && w.lost() > max(w.api.cluster.c.Status.Acknowledgements(), 1) {
 		return true
 	}
 	kept := w.keptBack()
 	for n, i := range w.inst {
-		if w.nodes[n].lost || w.cutOff(n) || w.refuses(n) || !w.member(n) || i.srv.blank {
+		if w.nodes[n].lost || w.cutOff(n) || w.refuses(n) || !w.member(n) || i.srv.blank || w.ruined(n) {
 			continue
 		}
 		held := i.srv.contents()

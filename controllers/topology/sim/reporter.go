@@ -123,6 +123,7 @@ func (m *manager) draft() protocol.Report {
 		}
 	}
 	m.reportConfiguration(&r)
+	s.reportDamage(&r.Server)
 	return r
 }
 

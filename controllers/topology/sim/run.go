@@ -53,6 +53,8 @@ type Result struct {
 	Flush FlushCases
 	// Revocations is what fencing by acknowledgements did.
 	Revocations Revocations
+	// Reclones counts the automatic re-clones.
+	Reclones int
 	// Excused is true if no instance was left that may be promoted, so that having no primary is correct.
 	Excused bool
 	// Recovery is the time from the repair of all faults until clients could write.
@@ -98,10 +100,13 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 	if recovered && p.Config.Rewind {
 		w.finishRewind(p)
 	}
+	if recovered && p.Config.ReinitAfter > 0 {
+		w.finishRepairs(p)
+	}
 	r := Result{
 		Rewinds:   w.rewinds,
 		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo, Flush: w.flush,
-		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered,
+		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered, Reclones: w.reclones,
 	}
 	r.Revocations = w.revocations
 	if recovered {
@@ -205,6 +210,9 @@ func RandomOf(seed uint64, rules *Rules, kinds []FaultKind) Plan {
 	}
 	if r.IntN(8) == 0 {
 		cfg.Choice = 1 + r.IntN(cfg.Instances)
+	}
+	if seed%7 == 3 {
+		cfg.ReinitAfter = 3
 	}
 	p := Plan{Config: cfg, Seed: seed}
 	// Faults come in bursts, because a fault is more likely to matter while another is being handled.

@@ -72,6 +72,9 @@ func (m *manager) clone() {
 // copy fills an empty volume with the donor's committed transactions.
 func (s *server) copy(donor *server) {
 	s.blank, s.log = false, slices.Clone(donor.log[:len(donor.log)-donor.waiting])
+	// A real clone finishes only once waiting commits are released, so an acknowledgement by the discarded data never
+	// completes one afterwards.
+	donor.acked[s.n] = 0
 	s.applied = positionOf(s.log)
 	for _, e := range s.log {
 		s.ever.add(e.id)

@@ -65,6 +65,9 @@ func (c Config) String() string {
 	if c.Brake > 0 {
 		text += fmt.Sprintf(", failovers %d s apart", c.Brake)
 	}
+	if c.ReinitAfter > 0 {
+		text += fmt.Sprintf(", re-clones after %d s", c.ReinitAfter)
+	}
 	if c.Choice > 0 {
 		text += fmt.Sprintf(", primary rather c1-%d", c.Choice)
 	}
@@ -149,6 +152,7 @@ func readHead(line string) (c Config, from, to uint64, err error) {
 		for format, value := range map[string]any{
 			"%d instances": &c.Instances, "semi-sync %d": &c.SemiSync, "acknowledgements within %d s": &c.AckTimeout, "clocks off by %d ppm": &c.Drift, "failover delay %d s": &c.FailoverDelay,
 			"switchovers within %d s": &c.SwitchoverDelay, "failovers %d s apart": &c.Brake, "primary rather c1-%d": &c.Choice,
+			"re-clones after %d s": &c.ReinitAfter,
 		} {
 			_, _ = fmt.Sscanf(part, format, value)
 		}
@@ -179,7 +183,7 @@ func readFault(line string, instances int) (f Fault, err error) {
 			return f, fmt.Errorf("reading for how long: %w", err)
 		}
 	}
-	if !slices.Contains(slices.Concat(Kinds, RolloutKinds, []FaultKind{TearDisk, DamageRelayLog, ChangeFlush, LosePower}), f.Kind) {
+	if !slices.Contains(slices.Concat(Kinds, RolloutKinds, []FaultKind{TearDisk, DamageRelayLog, ChangeFlush, LosePower, DamageFiles}), f.Kind) {
 		return f, fmt.Errorf("there is no fault %q", what)
 	}
 	if min(f.A, f.B) < 0 || max(f.A, f.B) >= instances || two != f.Kind.ofTwo() {

@@ -39,6 +39,7 @@ type volume struct {
 	mariadbVolume
 	flushVolume
 	rewindVolume
+	recloneVolume
 }
 
 // server is an instance's mysqld with its volume.

@@ -15,7 +15,8 @@ type Totals struct {
 	Excused    int
 	Promotions int64
 	// Rewinds counts the cuts of MySQL binary logs.
-	Rewinds int
+	Rewinds  int
+	Reclones int
 	// Background are the schedules that start with the background flush. Forgot, Elected and TargetForgot count those that
 	// reached each of the FlushCases, and LetGo those with a loss that an election reported.
 	Background, Forgot, Elected, TargetForgot, LetGo int
@@ -40,6 +41,7 @@ func (t *Totals) Add(p Plan, r Result) {
 	t.Turns += r.Turns
 	t.Promotions += r.Promotions
 	t.Rewinds += r.Rewinds
+	t.Reclones += r.Reclones
 	for _, f := range p.Faults {
 		t.Faults[f.Kind]++
 	}
@@ -78,7 +80,7 @@ func (t *Totals) String() string {
 		violations += n
 	}
 	fmt.Fprintf(&b, "schedules %d, faults injected %d, violations %d\n", t.Schedules, faults, violations)
-	for _, k := range slices.Concat(Kinds, RolloutKinds, []FaultKind{ChangeFlush, LosePower}) {
+	for _, k := range slices.Concat(Kinds, RolloutKinds, []FaultKind{ChangeFlush, LosePower, DamageFiles}) {
 		fmt.Fprintf(&b, "  %8d  %s\n", t.Faults[k], k)
 	}
 	fmt.Fprintf(&b, "promotions %d, decisions of the operator %d, of instances %d, events %d\n", t.Promotions, t.Passes, t.Turns, t.Events)
@@ -90,6 +92,7 @@ func (t *Totals) String() string {
 	for _, cause := range slices.Sorted(maps.Keys(t.Revocations.Fallbacks)) {
 		fmt.Fprintf(&b, "  %8d  fell back to the lease: %s\n", t.Revocations.Fallbacks[cause], cause)
 	}
+	fmt.Fprintf(&b, "automatic re-clones %d\n", t.Reclones)
 	fmt.Fprintf(&b, "longest from the last repair to a writable primary: %s (seed %d); schedules that left no eligible instance: %d", t.Slowest.Round(time.Millisecond), t.Seed, t.Excused)
 	var names []string
 	for n := range t.Violations {

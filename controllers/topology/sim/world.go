@@ -53,6 +53,8 @@ type Config struct {
 	Brake, Choice int
 	// Rollouts runs the rollout reconciler, with the strategy unsupervised. RestartPrimary is primaryUpdateMethod restart.
 	Rollouts, RestartPrimary bool
+	// ReinitAfter enables failoverPolicy.autoReinit for diverged and damaged replicas, with this delay in seconds.
+	ReinitAfter int
 	// Rules are the shipped ones, or a mutation of them.
 	Rules *Rules
 }
@@ -81,6 +83,9 @@ type World struct {
 	led       ledger
 	archive   archive
 	roll      rollouts
+	pvcs      [MaxInstances]claim
+	// reclones counts the deleted PVCs.
+	reclones int
 
 	violation *Violation
 	// breached is the first contract that a decision broke.
@@ -263,6 +268,7 @@ func specOf(cfg Config) *api.Cluster {
 		c.Spec.FailoverPolicy = cmp.Or(c.Spec.FailoverPolicy, &api.FailoverPolicy{})
 		c.Spec.FailoverPolicy.Fencing = api.FencingAcknowledgements
 	}
+	withAutoReinit(c, cfg.ReinitAfter)
 	c.Default()
 	return c
 }

@@ -141,6 +141,10 @@ type Volume struct {
 	Small string `json:"small,omitempty"`
 	// Expanding is set while it should stay unused, because it is being expanded offline.
 	Expanding bool `json:"expanding,omitempty"`
+	// DeletedNode is the node of its local volume, if that node no longer exists. NodeUnknown is why that could not be
+	// checked. Both are empty unless failoverPolicy.autoReinit lists nodeDeleted and the instance has no Pod on a node.
+	DeletedNode string `json:"deletedNode,omitempty"`
+	NodeUnknown string `json:"nodeUnknown,omitempty"`
 }
 
 // Lease is the primary lease as this operator observed it.

@@ -6175,6 +6175,11 @@ spec:
                       with a reset of its binary log.
                     format: int64
                     type: integer
+                  mayLapse:
+                    description: |-
+                      MayLapse is true from a semiSync.timeoutMillis below the default until the primary reports the default again. No
+                      failover counts as lossless meanwhile, because an unreachable primary may not have followed the change.
+                    type: boolean
                   promotionGTIDExecuted:
                     description: PromotionGTIDExecuted is what that primary was promoted
                       with. Its successor must have all of it.

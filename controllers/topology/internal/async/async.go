@@ -45,6 +45,7 @@ func (j judge) Primary() plan.PrimaryStanding {
 	s := plan.PrimaryStanding{
 		Failed: v.State == health.Failed, Unreachable: v.State == health.Unreachable,
 		AcksMissing: i != nil && i.Report.AcksMissing(),
+		Origin:      j.p.Status.CurrentPrimaryServerUUID, Unflushed: i.Running() && i.Report.MySQL.SemiSync.CommitsUnsynced,
 	}
 	if v.State != health.Healthy {
 		s.Problem = plan.WithCause(fmt.Sprintf("the primary %s is unhealthy (%s)", j.p.Status.CurrentPrimary, v.State), v.Why)
@@ -91,6 +92,7 @@ func (s standing) Replica() plan.Replica {
 		Disconnected:  health.Disconnected(view, i),
 		Lagging:       health.Lagging(view, i),
 		Acknowledging: !view.Cluster.SemiSyncEnabled() || i.Running() && i.Report.MySQL.SemiSync.ReplicaActive,
+		NeedsPurged:   s.needsPurged(),
 		NeedsRestart:  health.CannotAcknowledge(view, i),
 	}
 }

@@ -141,7 +141,7 @@ func sameVersion(read, live *api.Cluster) bool {
 }
 
 // checkDeletions rejects a decision that deletes a PVC before the commit, or one that status.reinit does not list. Even
-// with a defect in the rules, data is then deleted only at the user's stored request. DeleteUnbound needs no request,
+// with a defect in the rules, data is then deleted only by a stored decision. DeleteUnbound needs no request,
 // because it checks with the API server that the PVC never had a volume.
 func checkDeletions(d *plan.Decision) error {
 	for _, a := range d.First {

@@ -9,6 +9,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/primary"
 	"cnmsql.co/operator/controllers/topology/internal/quorum"
 	"cnmsql.co/operator/controllers/topology/internal/record"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // Judge records the state of the group and its members in the status, and returns the judgment of them.
@@ -28,6 +29,7 @@ func (j judge) Standing(instance string) plan.Standing { return standing{j.p, in
 func (j judge) Primary() plan.PrimaryStanding {
 	name, v := j.p.Status.CurrentPrimary, Evidence(j.p.View)
 	s := plan.PrimaryStanding{Failed: v.State == health.Failed, Unreachable: v.State == health.Unreachable, Resigns: lastOfItsVersion(j.p.View)}
+	s.Origin = j.p.Status.GroupReplication.GroupName
 	if v.State != health.Healthy {
 		s.Problem = plan.WithCause(fmt.Sprintf("the primary %s is unhealthy (%s)", name, v.State), v.Why)
 	}
@@ -72,6 +74,9 @@ func (s standing) Replica() plan.Replica {
 		Outside:   outside(view, s.name),
 		Counted:   Agreed(view).Member(s.name) != nil,
 		NotOnline: notOnline(view, s.name),
+
+		NeedsPurged: membership(view.Instance(s.name)).JoinProblem == protocol.JoinPurged,
+		Excluded:    excluded(view, s.name),
 	}
 }
 

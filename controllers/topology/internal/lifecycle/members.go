@@ -14,11 +14,14 @@ import (
 // rule applied: a Cluster without a primary recovers only if its Pods are created.
 func Reconcile(p *plan.Plan) {
 	if p.Hibernated() {
+		trackRepairs(p)
+		startRepairs(p) // only reports them
 		stopAll(p)
 		return
 	}
 	scaleDown(p)
 	scaleUp(p)
+	trackRepairs(p)
 	reinitialize(p)
 	restart(p)
 	for _, name := range p.Status.InstanceNames {

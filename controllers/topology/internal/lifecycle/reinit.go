@@ -32,8 +32,8 @@ func (o *reinitOrders) take(name string) {
 	o.left = slices.DeleteFunc(o.left, func(n string) bool { return n == name })
 }
 
-// reinitialize re-clones the instances that the user named. Their Pods and PVCs are deleted, then created like any that
-// are missing.
+// reinitialize re-clones the instances that the user named, and then those that failoverPolicy.autoReinit allows. Their
+// Pods and PVCs are deleted, then created like any that are missing.
 //
 // The status lists the objects by UID before the first is deleted and until all are gone. The entry is dropped only
 // once the annotation no longer names the instance. So each request is followed once, even if the operator restarts,
@@ -56,9 +56,10 @@ func reinitialize(p *plan.Plan) {
 		case why != "":
 			o.waits = append(o.waits, fmt.Sprintf("%s is waiting to be re-cloned: %s", name, why))
 		default:
-			startDiscard(p, name)
+			startDiscard(p, name, "", "as requested")
 		}
 	}
+	startRepairs(p)
 	if len(o.left) < len(o.asked) {
 		p.Act(plan.Action{Kind: plan.RewriteReinit, Instance: p.Cluster.Name, Value: p.Cluster.Annotations[api.AnnotationReinit], Next: api.FormatReinit(o.left), Why: "the request was handled"})
 	}
@@ -84,10 +85,11 @@ func forget(p *plan.Plan, name string) {
 	}
 }
 
-// startDiscard records the objects to delete, and starts deleting them.
-func startDiscard(p *plan.Plan, name string) {
+// startDiscard records the objects to delete, and starts deleting them. cause is empty for a request. why completes the
+// event's first words.
+func startDiscard(p *plan.Plan, name string, cause api.ReinitCause, why string) {
 	i := p.InstanceOrEmpty(name)
-	r := api.ReinitStatus{Instance: name, StartedAt: metav1.NewTime(p.Snapshot.Now)}
+	r := api.ReinitStatus{Instance: name, StartedAt: metav1.NewTime(p.Snapshot.Now), Cause: cause}
 	if i.Pod != nil {
 		r.PodUID = i.Pod.UID
 	}
@@ -101,8 +103,8 @@ func startDiscard(p *plan.Plan, name string) {
 	} else if more := p.LastRecorded(name).Minus(p.LastSeen()); !i.Running() && !more.IsEmpty() {
 		lost = fmt.Sprintf(", including transactions last recorded on it that the primary does not have (%s)", more)
 	}
-	p.Event(api.EventReinitialising, "re-cloning %s as requested: its Pod and PVCs are deleted%s; the clone source is %s%s",
-		name, lost, p.Status.CurrentPrimary, p.Standing(name).OutageWarning())
+	p.Event(api.EventReinitialising, "re-cloning %s %s: its Pod and PVCs are deleted%s; the clone source is %s%s",
+		name, why, lost, p.Status.CurrentPrimary, p.Standing(name).OutageWarning())
 	discard(p, i)
 }
 
@@ -147,9 +149,12 @@ func intact(p *plan.Plan, i *snapshot.Instance) bool {
 // discard deletes the remaining Pod and PVCs of an instance together, because Kubernetes keeps a PVC while its Pod
 // exists.
 func discard(p *plan.Plan, i *snapshot.Instance) {
-	const why = "a re-clone was requested"
 	if p.Disrupted {
 		return
+	}
+	why := "a re-clone was requested"
+	if cause := p.Status.Discarding(i.Name).Cause; cause != "" {
+		why = "failoverPolicy.autoReinit lists " + string(cause)
 	}
 	if p.Standing(i.Name).Replica().Counted {
 		// It needs time to leave its group: killing a member can cost the majority.

@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 )
 
-// ReinitRule is one reason not to re-clone an instance that the user asked to re-clone.
+// ReinitRule is one reason not to re-clone an instance, on request or automatically.
 type ReinitRule struct {
 	// Code identifies the rule. It is stable across releases.
 	Code string

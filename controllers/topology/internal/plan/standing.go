@@ -1,5 +1,7 @@
 package plan
 
+import api "cnmsql.co/operator/api/v1alpha1"
+
 // Judge gives the code shared by all replication modes its view of replication. It reads the plan, so its results
 // reflect the steps that have already run.
 type Judge interface {
@@ -11,7 +13,20 @@ type Judge interface {
 	BlockedWrites() (reason, text string)
 	// DisruptionBlocker is why this instance must not be disrupted now; empty if it may be.
 	DisruptionBlocker(instance string) string
+	Auditor
 	Traits() Traits
+}
+
+// Auditor judges whether a replica can hold acknowledged commits that the primary lacks.
+type Auditor interface {
+	// WithinPrimary reports whether an instance is seen now to hold no transaction that the primary never had.
+	WithinPrimary(instance string) bool
+	// KeptCommits reports whether the primary is known to have every acknowledged commit that the earlier primary of
+	// this record had. It is asked in the pass that first sees a promotion.
+	KeptCommits(earlier *api.AutoReinitStatus) bool
+	// MayLapse reports whether the primary's commits may stop waiting for replicas after a timeout. before is the last
+	// answer, which holds until the primary's report disproves it.
+	MayLapse(before bool) bool
 }
 
 // Traits are the fixed properties of a replication mode.
@@ -60,6 +75,10 @@ type Replica struct {
 	Outside bool
 	// Counted is set while it counts toward a group's majority. That outlasts a crash by some seconds.
 	Counted bool
+	// NeedsPurged is set when it cannot catch up, because the binary logs that it needs were purged.
+	NeedsPurged bool
+	// Excluded is set while it may hold commits that a recovery of its group gave up.
+	Excluded bool
 	// NotOnline describes it while it is up but not an ONLINE member of its group.
 	NotOnline string
 }
@@ -74,6 +93,10 @@ type PrimaryStanding struct {
 	AcksMissing bool
 	// Resigns is set if it gives up the role by stopping, because no switchover is possible.
 	Resigns bool
+	// Origin is the UUID or server_id in the GTIDs of its commits.
+	Origin string
+	// Unflushed is set if a crash of its node can lose commits without a change of primary.
+	Unflushed bool
 }
 
 // Removal is a step of a scale-down.

@@ -62,10 +62,10 @@ func needed(view *plan.View) []gtid.Set {
 }
 
 // Classify records on a transition that this decision starts whether it is lossless. A crashed former primary may
-// truncate its binary log only across lossless transitions.
+// truncate its binary log only across lossless transitions, and the same goes for an automatic re-clone.
 func Classify(p *plan.Plan) {
 	t := p.Pending()
-	if !recorded(p.View) || t == nil || t.Attempt != p.Snapshot.NewAttempt {
+	if !recorded(p.View) && p.Status.AutoReinit == nil || t == nil || t.Attempt != p.Snapshot.NewAttempt {
 		return
 	}
 	elected := t.From != "" && t.To != "" && t.Cause != api.CauseAcceptedLoss

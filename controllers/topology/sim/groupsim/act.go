@@ -164,7 +164,7 @@ func (i *instance) do(read *api.Cluster, a *core.Action) bool {
 		}
 	case core.DeleteVolume:
 		if i.claim != nil && i.claim.UID == a.VolumeUID {
-			w.checkDiscard(i)
+			w.checkDiscard(read, i)
 			w.api.deleteClaim(i)
 		}
 	case core.LabelPod:

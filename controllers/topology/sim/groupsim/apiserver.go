@@ -30,6 +30,9 @@ func (a *apiServer) init(w *world) {
 	if w.cfg.Preferred > 0 {
 		c.Spec.FailoverPolicy = &api.FailoverPolicy{PreferredPrimary: []string{c.InstanceName(w.cfg.Preferred)}}
 	}
+	if w.cfg.AutoReinit {
+		withAutoReinit(c)
+	}
 	c.Default()
 	a.w, a.cluster = w, c
 }

@@ -28,12 +28,15 @@ const (
 	checkNotEmpty = "G6"
 	// checkOnce: an instance runs an attempt to bootstrap at most once.
 	checkOnce = "G7"
-	// checkOrdered: an instance is excluded only on a valid request, and its data is discarded only on request.
+	// checkOrdered: an instance is excluded only on a valid request, and its data is discarded only on request or by
+	// failoverPolicy.autoReinit.
 	checkOrdered = "G8"
 	// checkProgress: after the repair the Cluster becomes Ready, with the user's help only where the rules call for it.
 	checkProgress = "G9"
 	// checkQuiet: a converged Cluster causes no writes.
 	checkQuiet = "G10"
+	// checkReclone: no automatic re-clone discards the primary's data, or an acknowledged write that the group lacks.
+	checkReclone = "G11"
 )
 
 // Violation is a check that failed.
@@ -65,6 +68,8 @@ func (w *world) excuse(why string) {
 // ledger is what really happened, which no process knows.
 type ledger struct {
 	acknowledged []write
+	// givenUp are the acknowledged writes that a group started without.
+	givenUp []write
 	// volumes are all that ever existed.
 	volumes []*volume
 	// original is what the first primary was initialized with.
@@ -118,6 +123,7 @@ func (w *world) checkBootstrap(g *group) {
 		}
 		w.checkLoss(x, first)
 		w.result.GivenUp++
+		w.ledger.givenUp = append(w.ledger.givenUp, x)
 		return true
 	})
 }
@@ -169,8 +175,12 @@ func (w *world) checkLabels() {
 	}
 }
 
-func (w *world) checkDiscard(i *instance) {
-	if !slices.Contains(w.ledger.reinits, i) {
+func (w *world) checkDiscard(read *api.Cluster, i *instance) {
+	switch {
+	case slices.Contains(w.ledger.reinits, i):
+	case w.cfg.AutoReinit:
+		w.checkAutomatic(read, i)
+	default:
 		w.violate(checkOrdered, "the volume of %s is deleted without a request", i.name)
 	}
 }

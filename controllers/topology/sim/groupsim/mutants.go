@@ -32,7 +32,8 @@ type Mutant struct {
 func (m Mutant) Plan(seed uint64) Plan {
 	rules := Shipped()
 	m.change(rules)
-	return Plan{Config: Config{Instances: 3, AutoRejoinTries: api.DefaultAutoRejoinTries}, Faults: m.scene, Seed: seed, Rules: rules}
+	config := Config{Instances: 3, AutoRejoinTries: api.DefaultAutoRejoinTries, AutoReinit: m.Check == checkReclone}
+	return Plan{Config: config, Faults: m.scene, Seed: seed, Rules: rules}
 }
 
 // Mutants are all of them.
@@ -59,6 +60,11 @@ var Mutants = []Mutant{
 		{Kind: PowerOffMost, At: 4 * time.Second, For: 2 * time.Minute},
 		{Kind: Recover, For: 90 * time.Second},
 		{Kind: LoseStatus, At: 100 * time.Second},
+	}},
+	{"excluded re-cloned automatically", checkReclone, recloneExcluded, []Fault{
+		{Kind: LagMember, A: 2, For: 5 * time.Second},
+		{Kind: PowerOffMost, At: 4 * time.Second, For: 2 * time.Minute},
+		{Kind: Recover, For: 2 * time.Minute},
 	}},
 }
 

@@ -24,6 +24,8 @@ type Config struct {
 	Preferred int32
 	// FromStart counts the faults' times from the creation of the Cluster, not from when it is first Ready.
 	FromStart bool
+	// AutoReinit lets the operator re-clone diverged members.
+	AutoReinit bool
 }
 
 // Plan is everything that determines a run.
@@ -57,7 +59,7 @@ func Random(seed uint64) Plan {
 	p := Plan{Seed: seed, Config: Config{
 		Instances: pick[int32](r, 1, 2, 3, 3, 3, 3, 3, 3, 4, 5), AutoRejoinTries: pick[int32](r, 0, 3, 3), FromStart: r.IntN(8) == 0,
 		ExitStateAction: pick(r, api.ExitReadOnly, api.ExitReadOnly, api.ExitOfflineMode, api.ExitAbortServer),
-		Preferred:       pick[int32](r, 0, 0, 0, 0, 0, 0, 1, 2),
+		Preferred:       pick[int32](r, 0, 0, 0, 0, 0, 0, 1, 2), AutoReinit: seed%3 == 1,
 	}}
 	spread := pick(r, 3, 20, 60)
 	switch r.IntN(4) {

@@ -34,6 +34,8 @@ type Result struct {
 	Promotions, Bootstraps, Recoveries int
 	// GivenUp counts the acknowledged writes that were lost where that is allowed.
 	GivenUp int
+	// Reclones counts the automatic re-clones.
+	Reclones int
 	// Helped is how often the user had to act after the repair.
 	Helped int
 	// Took is the time from the last repair until the Cluster had converged.
@@ -205,6 +207,7 @@ func (t *Totals) Add(p Plan, r Result) {
 	t.Sum.Bootstraps += r.Bootstraps
 	t.Sum.Recoveries += r.Recoveries
 	t.Sum.GivenUp += r.GivenUp
+	t.Sum.Reclones += r.Reclones
 	switch {
 	case r.Violation != nil:
 		t.Violations++
@@ -220,8 +223,8 @@ func (t *Totals) Add(p Plan, r Result) {
 func (t *Totals) String() string {
 	return fmt.Sprintf("schedules %d, faults %d, violations %d\n"+
 		"bootstraps %d, accepted recoveries %d, promotions %d, decisions of the operator %d, of managers %d\n"+
-		"writes given up %d; schedules that needed the user %d, that ended early (no data left, or a false confirmation) %d\n"+
+		"automatic re-clones %d, writes given up %d; schedules that needed the user %d, that ended early (no data left, or a false confirmation) %d\n"+
 		"longest from the last repair to Ready without the user: %s (seed %d)",
 		t.Schedules, t.Faults, t.Violations, t.Sum.Bootstraps, t.Sum.Recoveries, t.Sum.Promotions, t.Sum.Passes, t.Sum.Turns,
-		t.Sum.GivenUp, t.Helped, t.Excused, t.Slowest.Round(time.Second), t.Seed)
+		t.Sum.Reclones, t.Sum.GivenUp, t.Helped, t.Excused, t.Slowest.Round(time.Second), t.Seed)
 }

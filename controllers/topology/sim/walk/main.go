@@ -31,6 +31,7 @@ func main() {
 	rolling := flag.Bool("rolling", false, "change the spec in each schedule, so that a rollout meets the faults")
 	flushing := flag.Bool("flushing", false, "crash nodes in each schedule while replicas have unflushed relay logs")
 	rewinding := flag.Bool("rewinding", false, "kill or partition the primary in each schedule while its commits wait")
+	recloning := flag.Bool("recloning", false, "make instances diverge or damage them in each schedule, with automatic re-clones")
 	background := flag.Bool("background", false, "run the schedules with relayLogFlush: background")
 	file := flag.String("file", "", "print the story of the schedule in this file, using its first seed that causes a violation")
 	mutant := flag.String("mutant", "", "run with this guard removed")
@@ -56,6 +57,8 @@ func main() {
 		plan, again = drawnBy(sim.Revoking, rules), again+" REVOKING=1"
 	case *rolling:
 		plan, again = drawnBy(sim.Rolling, rules), again+" ROLLING=1"
+	case *recloning:
+		plan, again = drawnBy(sim.Recloning, rules), again+" RECLONING=1"
 	case *flushing:
 		plan, again = drawnBy(sim.Flushing, rules), again+" FLUSHING=1"
 	case *rewinding:

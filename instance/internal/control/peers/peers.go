@@ -107,11 +107,20 @@ func (p *Client) Vouch(ctx context.Context, instance string, q protocol.VouchQue
 
 // Binlog requests transactions from an instance's binary logs. The caller closes the result.
 func (p *Client) Binlog(ctx context.Context, instance string, want gtid.Set) (io.ReadCloser, error) {
+	return p.transactions(ctx, instance, protocol.PathBinlog, want)
+}
+
+// Errant requests an instance's errant transactions as a binary log file. The caller closes the result.
+func (p *Client) Errant(ctx context.Context, instance string, want gtid.Set) (io.ReadCloser, error) {
+	return p.transactions(ctx, instance, protocol.PathErrant, want)
+}
+
+func (p *Client) transactions(ctx context.Context, instance, path string, want gtid.Set) (io.ReadCloser, error) {
 	body, err := json.Marshal(protocol.BinlogRequest{GTIDs: want})
 	if err != nil {
 		return nil, fmt.Errorf("requesting transactions from %s: %w", instance, err)
 	}
-	return p.open(ctx, instance, http.MethodPost, protocol.PathBinlog, body)
+	return p.open(ctx, instance, http.MethodPost, path, body)
 }
 
 // call sends a request and returns the response body.

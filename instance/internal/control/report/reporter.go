@@ -92,6 +92,8 @@ type Options struct {
 	Settings func() *protocol.Settings
 	// BufferPoolLoad returns Report.BufferPoolLoad; nil for none.
 	BufferPoolLoad func() *protocol.BufferPoolLoad
+	// ErrantCopy returns Report.ErrantCopy; nil for none.
+	ErrantCopy func() *protocol.ErrantCopy
 	// Upgrade returns Report.Upgrade; nil for none.
 	Upgrade func() *protocol.Upgrade
 	// Rewind returns Report.Rewind and Server.StartDelay; nil for neither.
@@ -368,6 +370,9 @@ func (r *Reporter) addParts(out *protocol.Report) {
 	if r.o.BufferPoolLoad != nil {
 		out.BufferPoolLoad = r.o.BufferPoolLoad()
 	}
+	if r.o.ErrantCopy != nil {
+		out.ErrantCopy = r.o.ErrantCopy()
+	}
 	if r.o.Upgrade != nil {
 		out.Upgrade = r.o.Upgrade()
 	}
@@ -384,6 +389,7 @@ func serverOf(st mysqld.State, version string) protocol.Server {
 		State: st.Server, Since: st.Since, Version: version,
 		Restarts: st.Restarts, EndsInARow: st.InARow, FailedStarts: st.FailedStarts,
 		LastExit: st.LastExit, LastSignal: st.LastSignal, LastError: st.LastError,
+		DamagedExits: st.DamagedExits, Damage: st.Damage,
 	}
 }
 

@@ -1,0 +1,68 @@
+package lifecycle
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// ErrantCopyTimeout is how long a re-clone waits for the copy of the errant transactions.
+const ErrantCopyTimeout = 2 * time.Minute
+
+// errantSaved asks the primary's manager to save a diverged replica's errant transactions. It reports whether the
+// re-clone may start: there is nothing to save, or the status has the result. The primary must be healthy.
+func errantSaved(p *plan.Plan, r *api.Repair) bool {
+	mark := p.Divergence(r.Instance)
+	if mark == nil || r.Cause == api.ReinitNodeDeleted {
+		r.Errant = nil
+		return true
+	}
+	if e := r.Errant; e == nil || e.Holder != p.Status.CurrentPrimary || e.GTIDSet != mark.GTIDSet {
+		r.Errant = &api.ErrantCopy{Holder: p.Status.CurrentPrimary, GTIDSet: mark.GTIDSet, RequestedAt: metav1.NewTime(p.Snapshot.Now)}
+	}
+	e := r.Errant
+	if !e.Open() {
+		return true
+	}
+	e.RequestedAt = notAfterNow(p, e.RequestedAt)
+	switch e.File, e.Problem = errantResult(p, r.Instance, e, mark.Count); {
+	case e.Open():
+		return false
+	case e.Problem == "":
+		p.Event(api.EventErrantSaved, "saved the errant transactions of %s (%s) in %s on %s", r.Instance, e.GTIDSet, e.File, e.Holder)
+	case e.File != "":
+		p.Warn(api.EventErrantNotSaved, "%s on %s lacks errant transactions of %s (%s): %s", e.File, e.Holder, r.Instance, e.GTIDSet, e.Problem)
+	default:
+		p.Warn(api.EventErrantNotSaved, "the errant transactions of %s (%s) could not be saved: %s", r.Instance, e.GTIDSet, e.Problem)
+	}
+	return true
+}
+
+// errantResult returns the result of an open request for count transactions. Both values are empty while there is none.
+func errantResult(p *plan.Plan, name string, e *api.ErrantCopy, count int64) (file, problem string) {
+	for _, who := range []string{e.Holder, name} {
+		if !p.InstanceOrEmpty(who).Report.Can(protocol.CapabilityErrantCopy) {
+			return "", "the instance manager of " + who + " is too old"
+		}
+	}
+	answer := p.Primary().Report.ErrantCopy
+	if !answer.Answers(name, e) {
+		answer = &protocol.ErrantCopy{}
+	}
+	switch left := ErrantCopyTimeout - p.Snapshot.Now.Sub(e.RequestedAt.Time); {
+	case answer.Done && answer.File != "" && answer.Transactions >= count:
+		return answer.File, ""
+	case answer.Done:
+		return answer.File, fmt.Sprintf("%d of %d were saved: %s", answer.Transactions, count, cmp.Or(answer.Problem, "the others are not in its binary logs, or cannot be read"))
+	case left > 0:
+		p.Recheck(min(left, time.Second))
+		return "", ""
+	}
+	return "", plan.WithCause(fmt.Sprintf("the copy did not finish within %s", ErrantCopyTimeout), answer.Problem)
+}
