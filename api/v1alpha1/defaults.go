@@ -184,8 +184,10 @@ func (c *Cluster) MaintenanceInProgress() bool {
 }
 
 // SemiSyncEnabled reports whether commits wait for acknowledgements.
-func (c *Cluster) SemiSyncEnabled() bool {
-	return c.Spec.MySQL.SemiSync != nil && c.Spec.MySQL.SemiSync.Enabled && c.Spec.MinSyncReplicas > 0
+func (c *Cluster) SemiSyncEnabled() bool { return c.Spec.semiSyncEnabled() }
+
+func (s *ClusterSpec) semiSyncEnabled() bool {
+	return s.MySQL.SemiSync != nil && s.MySQL.SemiSync.Enabled && s.MinSyncReplicas > 0
 }
 
 // AckCount is how many acknowledgements a primary starts with, and the fewest it may fall back to: the count that the

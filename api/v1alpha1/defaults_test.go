@@ -205,7 +205,7 @@ func TestRewindIsStoredInNewClustersOnly(t *testing.T) {
 	} {
 		tc.after.DefaultStored(tc.before)
 		tc.after.Default()
-		if got := tc.after.RewindEnabled(); got != tc.want {
+		if got := tc.after.Spec.RewindEnabled(); got != tc.want {
 			t.Errorf("%s: got %t, want %t", name, got, tc.want)
 		}
 	}

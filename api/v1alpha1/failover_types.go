@@ -58,7 +58,7 @@ type FailoverPolicy struct {
 	Fencing FencingMethod `json:"fencing,omitempty"`
 
 	// FailureTimeout is how long neither the operator nor any replica must have reached the primary before it counts as
-	// failed, from 1s to 15s. It requires fencing: acknowledgements. Default: 2s.
+	// failed, from 1s to 15s. It applies only with fencing: acknowledgements. Default: 2s.
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$`
 	// +kubebuilder:validation:MaxLength=16
@@ -132,34 +132,34 @@ const DefaultAutoReinitAfter = 5 * time.Minute
 
 // FencesByAcknowledgements reports whether a failover may revoke the primary's acknowledgements instead of waiting for
 // its lease.
-func (c *Cluster) FencesByAcknowledgements() bool {
-	f := c.Spec.FailoverPolicy
-	return f != nil && f.Fencing == FencingAcknowledgements && c.UsesLease() && c.SemiSyncEnabled()
+func (s *ClusterSpec) FencesByAcknowledgements() bool {
+	f := s.FailoverPolicy
+	return f != nil && f.Fencing == FencingAcknowledgements && s.semiSyncEnabled()
 }
 
 // FailureTimeout is failoverPolicy.failureTimeout or its default, clamped to its bounds.
-func (c *Cluster) FailureTimeout() time.Duration {
-	if f := c.Spec.FailoverPolicy; f != nil && f.FailureTimeout != nil {
+func (s *ClusterSpec) FailureTimeout() time.Duration {
+	if f := s.FailoverPolicy; f != nil && f.FailureTimeout != nil {
 		return min(max(f.FailureTimeout.Duration, MinFailureTimeout), MaxFailureTimeout)
 	}
 	return DefaultFailureTimeout
 }
 
 // RewindEnabled reports whether a former primary may remove unacknowledged commits from its binary log.
-func (c *Cluster) RewindEnabled() bool {
-	if f := c.Spec.FailoverPolicy; f != nil && f.Rewind != nil {
+func (s *ClusterSpec) RewindEnabled() bool {
+	if f := s.FailoverPolicy; f != nil && f.Rewind != nil {
 		return *f.Rewind
 	}
-	return c.Spec.Flavor == FlavorMariaDB
+	return s.Flavor == FlavorMariaDB
 }
 
 // AutoReinitAfter returns how long a fault must last before the operator re-clones the replica. It returns false if the
 // spec does not list the cause.
-func (c *Cluster) AutoReinitAfter(cause ReinitCause) (time.Duration, bool) {
-	if c.Spec.FailoverPolicy == nil {
+func (s *ClusterSpec) AutoReinitAfter(cause ReinitCause) (time.Duration, bool) {
+	if s.FailoverPolicy == nil {
 		return 0, false
 	}
-	for _, r := range c.Spec.FailoverPolicy.AutoReinit {
+	for _, r := range s.FailoverPolicy.AutoReinit {
 		switch {
 		case r.Cause != cause:
 		case r.After == nil:

@@ -181,8 +181,8 @@ func (r *Reconciler) follow(ctx context.Context, c *api.Cluster, pods map[string
 			continue
 		}
 		t := observer.Target{Instance: name, PodUID: string(pod.UID), PodIP: pod.Status.PodIP}
-		if name == c.Status.CurrentPrimary && c.FencesByAcknowledgements() {
-			t.Primary = observer.Primary{Generation: c.Status.CurrentPrimaryGeneration, FailureTimeout: c.FailureTimeout()}
+		if name == c.Status.CurrentPrimary && c.Spec.FencesByAcknowledgements() {
+			t.Primary = observer.Primary{Generation: c.Status.CurrentPrimaryGeneration, FailureTimeout: c.Spec.FailureTimeout()}
 		}
 		targets = append(targets, t)
 	}

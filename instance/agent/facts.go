@@ -43,7 +43,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 			Elected: t.ElectedGTIDSet, Revocation: ptr.Deref(t.Revocation, api.Revocation{}),
 		}
 	}
-	if c.FencesByAcknowledgements() {
+	if c.Spec.FencesByAcknowledgements() {
 		i.SpecGeneration = c.Generation
 	}
 	// A MariaDB primary has an empty position until the first write.

@@ -2,6 +2,7 @@ package role
 
 import (
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -68,8 +69,11 @@ func enforcesAcks(s protocol.SemiSync) bool {
 
 // Rewindable reports whether the primary of this MySQL Cluster can be replaced and then rewound. cluster may be nil.
 func Rewindable(cluster *api.Cluster) bool {
-	if cluster == nil || cluster.Spec.Flavor == api.FlavorMariaDB || cluster.UsesGroup() || !cluster.RewindEnabled() || !cluster.SemiSyncEnabled() {
+	if cluster == nil || !cluster.Spec.RewindEnabled() || !cluster.SemiSyncEnabled() {
 		return false
+	}
+	if dialect, err := flavor.DialectOf(flavor.Flavor(cluster.Spec.Flavor)); err != nil || dialect.RelayLog.TruncateOption != "" {
+		return false // the server truncates its binary log itself
 	}
 	timeout := cluster.Spec.MySQL.SemiSync.TimeoutMillis
 	return len(cluster.Status.InstanceNames) > 1 && (timeout == 0 || timeout >= api.LongestSemiSyncTimeout)

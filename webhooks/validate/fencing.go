@@ -41,7 +41,7 @@ func failureTimeout(c *api.Cluster) field.ErrorList {
 }
 
 func ignoredFailureTimeout(c *api.Cluster) string {
-	if c.Spec.FailoverPolicy.FailureTimeout == nil || c.FencesByAcknowledgements() || c.UsesGroup() {
+	if c.Spec.FailoverPolicy.FailureTimeout == nil || c.Spec.FencesByAcknowledgements() || c.UsesGroup() {
 		return ""
 	}
 	return "spec.failoverPolicy.failureTimeout: has no effect while a failover waits for the lease. Set failoverPolicy.fencing to " +

@@ -19,7 +19,7 @@ type VolumeNode struct {
 // StrandedClaims returns the bound PVCs of the instances that have no Pod on a node, if failoverPolicy.autoReinit lists
 // nodeDeleted. Kubernetes removes the Pods of a deleted node, so no other volume can be on one for long.
 func (f *Facts) StrandedClaims() []*corev1.PersistentVolumeClaim {
-	if _, listed := f.Cluster.AutoReinitAfter(api.ReinitNodeDeleted); !listed || f.Cluster.Hibernated() {
+	if _, listed := f.Cluster.Spec.AutoReinitAfter(api.ReinitNodeDeleted); !listed || f.Cluster.Hibernated() {
 		return nil
 	}
 	var all []*corev1.PersistentVolumeClaim

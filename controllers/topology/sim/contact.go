@@ -46,10 +46,10 @@ func (i *instance) answersProbe(from int, timeout time.Duration) bool {
 func (m *manager) probePrimary() {
 	c, p := m.cluster.c, &m.probe
 	primary, generation := ordinal(c.Status.CurrentPrimary), c.Status.CurrentPrimaryGeneration
-	if primary == m.n || !c.FencesByAcknowledgements() {
+	if primary == m.n || !c.Spec.FencesByAcknowledgements() {
 		generation = 0
 	}
-	timeout := c.FailureTimeout()
+	timeout := c.Spec.FailureTimeout()
 	lost := generation != 0 && !m.p.paused && !m.w.named(primary).answersProbe(m.n, timeout)
 	if p.generation == generation && p.lost == lost {
 		return
@@ -95,7 +95,7 @@ func (m *manager) noteBlocked() {
 		return
 	}
 	k, c, waited := &m.leaseHolder, m.cluster.c, m.srv().blockedFor()
-	if blocked := c.FencesByAcknowledgements() && waited >= c.FailureTimeout(); blocked != k.state.Blocked() {
+	if blocked := c.Spec.FencesByAcknowledgements() && waited >= c.Spec.FailureTimeout(); blocked != k.state.Blocked() {
 		k.state = k.state.WithBlocked(m.now(), blocked)
 		m.w.after(m.p, 0, k.tick)
 	}
@@ -111,7 +111,7 @@ func (o *operator) suspect(c *protocol.PrimaryContact) {
 	if c == nil || c.SilentMillis == 0 || o.cluster == nil || c.Generation != o.cluster.c.Status.CurrentPrimaryGeneration {
 		return
 	}
-	w, n, timeout := o.w, ordinal(c.Instance), o.cluster.c.FailureTimeout()
+	w, n, timeout := o.w, ordinal(c.Instance), o.cluster.c.Spec.FailureTimeout()
 	s, peer := &o.sights[n], o.pod(n).mgr
 	var r *protocol.Report
 	w.call(o.p, w.net.operator, n, peer.p, timeout/2, func() bool { r = peer.fresh(); return true }, func(ok bool) {

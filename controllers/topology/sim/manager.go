@@ -307,7 +307,7 @@ func (m *manager) intentOf(c *stored) role.Intent {
 		i.Transition = &role.Transition{Attempt: t.Attempt, Kind: role.Kind(t.Kind), From: t.From, To: t.To, Generation: t.Generation, Unserved: t.Unserved(), Elected: t.ElectedGTIDSet}
 		i.Transition.Revocation = ptr.Deref(t.Revocation, api.Revocation{})
 	}
-	if c.c.FencesByAcknowledgements() {
+	if c.c.Spec.FencesByAcknowledgements() {
 		i.SpecGeneration = c.c.Generation
 	}
 	i.PromotionExecuted, i.Timeline = c.promoted, c.timeline

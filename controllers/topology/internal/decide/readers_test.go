@@ -36,6 +36,7 @@ var modeReaders = strings.Fields(`
 	plugin/view/group.go
 	webhooks/validate/advice.go
 	webhooks/validate/configuration.go
+	webhooks/validate/fencing.go
 	webhooks/validate/group.go
 	webhooks/validate/storage.go
 	webhooks/validate/topology.go

@@ -135,7 +135,7 @@ func reportsDown(_ *plan.View, i *snapshot.Instance) Verdict {
 	case server.State == protocol.ServerDown:
 		return Verdict{Failed, plan.WithCause("its server is down", server.LastExit), 0}
 	case i.Report.MySQL == nil && server.State != protocol.ServerRunning:
-		return Verdict{Failed, "its server is " + string(server.State), 0}
+		return Verdict{Failed, plan.WithCause("its server is "+string(server.State), server.StartDelay), 0}
 	}
 	return Verdict{}
 }

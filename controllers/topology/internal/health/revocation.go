@@ -19,14 +19,14 @@ func revocable(view *plan.View, _ *snapshot.Instance) Verdict {
 	if !Silent(view) || RevocationBlocker(view).Applies() {
 		return Verdict{}
 	}
-	return Verdict{Failed, fmt.Sprintf("neither the operator nor a replica has reached it for %s", view.Cluster.FailureTimeout()), 0}
+	return Verdict{Failed, fmt.Sprintf("neither the operator nor a replica has reached it for %s", view.Cluster.Spec.FailureTimeout()), 0}
 }
 
 // Silent reports whether neither the operator nor any replica has reached the primary for failoverPolicy.failureTimeout.
 // It is false without fencing by acknowledgements.
 func Silent(view *plan.View) bool {
-	i, timeout := view.Primary(), view.Cluster.FailureTimeout()
-	if !view.Cluster.FencesByAcknowledgements() || !i.Unreachable() || i.Unread < timeout {
+	i, timeout := view.Primary(), view.Cluster.Spec.FailureTimeout()
+	if !view.Cluster.Spec.FencesByAcknowledgements() || !i.Unreachable() || i.Unread < timeout {
 		return false
 	}
 	silence, probed := ShortestSilence(view)
@@ -126,7 +126,7 @@ func semiSyncUnknown(view *plan.View, r *protocol.Report) string {
 		return "was not last seen as a writable primary"
 	case l.Kept || l.Holder != "" && (l.Holder != api.LeaseHolder(r.Instance, r.PodUID) || l.Boot != r.Boot):
 		return "was not last seen as the holder of this lease"
-	case !view.Cluster.FencesByAcknowledgements() || r.Role.SpecGeneration != view.Cluster.Generation:
+	case !view.Cluster.Spec.FencesByAcknowledgements() || r.Role.SpecGeneration != view.Cluster.Generation:
 		return "was not seen to apply the current spec"
 	case !r.MySQL.SemiSync.SourceEnabled || !view.Status.AcksBegan() || r.MySQL.SemiSync.WaitFor < AckCount(view):
 		return "does not wait for acknowledgements yet"

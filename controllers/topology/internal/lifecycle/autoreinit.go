@@ -36,7 +36,7 @@ func trackRepairs(p *plan.Plan) {
 		if r.Cause == "" || !intact(p, p.InstanceOrEmpty(r.Instance)) {
 			continue
 		}
-		if _, listed := p.Cluster.AutoReinitAfter(r.Cause); !listed || !checked(p, r.Instance) || r.Instance == p.Status.CurrentPrimary {
+		if _, listed := p.Cluster.Spec.AutoReinitAfter(r.Cause); !listed || !checked(p, r.Instance) || r.Instance == p.Status.CurrentPrimary {
 			forget(p, r.Instance)
 		}
 	}

@@ -38,7 +38,7 @@ func currentFault(p *plan.Plan, r *api.Repair) api.ReinitCause {
 		return ""
 	}
 	for _, cause := range causes {
-		if _, listed := p.Cluster.AutoReinitAfter(cause); !listed {
+		if _, listed := p.Cluster.Spec.AutoReinitAfter(cause); !listed {
 			continue
 		}
 		if s := observeFault(p, r.Instance, cause); s == faultPresent || s == faultUnknown && awaitsReclone(r) && r.Cause == cause {

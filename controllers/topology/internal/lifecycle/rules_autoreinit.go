@@ -86,7 +86,7 @@ func tooManyAttempts(p *plan.Plan, r *api.Repair) string {
 }
 
 func delayRuns(p *plan.Plan, r *api.Repair) string {
-	after, _ := p.Cluster.AutoReinitAfter(r.Cause)
+	after, _ := p.Cluster.Spec.AutoReinitAfter(r.Cause)
 	due := r.Since.Add(after)
 	if !p.Snapshot.Now.Before(due) {
 		return ""

@@ -48,11 +48,11 @@ func revoke(p *plan.Plan, why string) bool {
 // explainWait adds to the outcome why an unreachable primary is not revoked.
 func explainWait(p *plan.Plan) {
 	i := p.Primary()
-	if !p.Cluster.FencesByAcknowledgements() || i != nil && i.Report != nil {
+	if !p.Cluster.Spec.FencesByAcknowledgements() || i != nil && i.Report != nil {
 		return
 	}
-	if i.Unreachable() && i.Unread < p.Cluster.FailureTimeout() {
-		p.Recheck(p.Cluster.FailureTimeout() - i.Unread)
+	if i.Unreachable() && i.Unread < p.Cluster.Spec.FailureTimeout() {
+		p.Recheck(p.Cluster.Spec.FailureTimeout() - i.Unread)
 	}
 	if health.Silent(p.View) || Evidence(p, i).State == health.Failed {
 		reportFallback(p, Fallback(p.View))

@@ -18,7 +18,7 @@ func (r *Reporter) Blocked() bool {
 	c := r.o.Watcher.Cluster()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return c != nil && c.FencesByAcknowledgements() && r.facts != nil && r.blockedFor >= c.FailureTimeout()
+	return c != nil && c.Spec.FencesByAcknowledgements() && r.facts != nil && r.blockedFor >= c.Spec.FailureTimeout()
 }
 
 // withBlocked sets SemiSync.Blocked. The caller holds the lock.

@@ -327,7 +327,7 @@ func (r *Reporter) Report() protocol.Report {
 			r.lapse = nil
 		}
 		out.MySQL = withAcknowledgements(r.facts, r.stalled, r.lapse != nil)
-		if cluster != nil && cluster.FencesByAcknowledgements() {
+		if cluster != nil && cluster.Spec.FencesByAcknowledgements() {
 			out.MySQL = r.withBlocked(out.MySQL)
 		}
 	}
