@@ -2465,7 +2465,7 @@ spec:
                   failureTimeout:
                     description: |-
                       FailureTimeout is how long neither the operator nor any replica must have reached the primary before it counts as
-                      failed, from 1s to 15s. It requires fencing: acknowledgements. Default: 2s.
+                      failed, from 1s to 15s. It applies only with fencing: acknowledgements. Default: 2s.
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
