@@ -12,5 +12,5 @@
 //   - A replica confirms a revocation only with its receiver stopped, and does not start it while that is pending.
 //   - An instance with transactions that the primary lacks is neither promoted nor attached.
 //
-// The package imports the API types, gtid, protocol and pace. It uses no clock, client or SQL.
+// The package imports the API types, flavor, gtid, protocol and pace. It uses no clock, client or SQL.
 package role
