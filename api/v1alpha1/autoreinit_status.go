@@ -1,7 +1,6 @@
 package v1alpha1
 
 import (
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -144,10 +143,4 @@ func (s *ClusterStatus) Repair(instance string) *Repair {
 		}
 	}
 	return nil
-}
-
-// ReinitDue reports whether a re-clone of an instance is requested, or an automatic one is due.
-func (c *Cluster) ReinitDue(instance string) bool {
-	r := c.Status.Repair(instance)
-	return r != nil && r.State == RepairPending || slices.Contains(ParseReinit(c.Annotations[AnnotationReinit]), instance)
 }

@@ -37,7 +37,7 @@ func (r *Reconciler) replacementsRefused(ctx context.Context, f *facts.Facts) ma
 	key := client.ObjectKeyFromObject(c)
 	inputs := []any{c.Generation, names}
 	for _, name := range c.Status.InstanceNames {
-		inputs = append(inputs, c.ReinitDue(name))
+		inputs = append(inputs, f.ReinitDue(name))
 		if pod := f.Pods()[name]; pod != nil {
 			inputs = append(inputs, pod.UID, c.ForInstance(name).Revision())
 		}
@@ -73,7 +73,7 @@ func (r *Reconciler) replacementsRefused(ctx context.Context, f *facts.Facts) ma
 func (r *Reconciler) checkReplacement(ctx context.Context, f *facts.Facts, name string) (*preflight.Refusal, error) {
 	c, check := f.Cluster, preflight.Checker{Client: r.Client, Live: r.Live, Manager: Manager}
 	present, next := f.Pods()[name], objects.Pod(c, name, r.Objects)
-	reinit := c.ReinitDue(name)
+	reinit := f.ReinitDue(name)
 	swap := preflight.Replacement{Next: []client.Object{next}}
 	if present != nil {
 		swap.Present = []client.Object{present}

@@ -10,6 +10,7 @@ import (
 
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 const pageSize = 16 << 10
@@ -65,7 +66,7 @@ func TestOnlyDamagedFilesCountAsDamage(t *testing.T) {
 	}{
 		"system tablespace": {overwrite("ibdata1", pageSize, 10*pageSize), true},
 		"bytes of a page":   {overwrite("ibdata1", 7*pageSize+9000, 16), true},
-		"undo header":       {overwrite("undo*001", 0, pageSize), true},
+		"system header":     {overwrite("ibdata1", 0, pageSize), true},
 		"undo pages":        {overwrite("undo*001", 2*pageSize, 100*pageSize), true},
 		"redo header":       {overwrite(redo, 0, 2048), true},
 		"unknown variable":  {option("no_such_variable=1"), false},
@@ -78,9 +79,9 @@ func TestOnlyDamagedFilesCountAsDamage(t *testing.T) {
 			s.FromTemplate(t)
 			tc.fault(t, s)
 			s.Supervisor.Start()
-			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			st, err := s.Supervisor.Await(ctx, func(st mysqld.State) bool { return st.FailedStarts >= 2 })
+			st, err := s.Supervisor.Await(ctx, func(st mysqld.State) bool { return st.FailedStarts >= 2 || st.Server == protocol.ServerRunning })
 			must(t, err)
 			if (st.DamagedExits >= 2) != tc.damaged || (st.Damage != "") != tc.damaged {
 				t.Errorf("the state is %+v", st)

@@ -284,6 +284,12 @@ func (f *Facts) AllReplaced() []string {
 		outdated := pod != nil && restart.Means(name) && pod.Annotations[api.AnnotationRestart] != restart.Value
 		step := c.RecreateStep(name)
 		due := step != nil && pod != nil && step.PodUID == string(pod.UID) && pod.DeletionTimestamp == nil
-		return !outdated && !due && !c.ReinitDue(name) && !f.stopsForResize(name)
+		return !outdated && !due && !f.ReinitDue(name) && !f.stopsForResize(name)
 	})
+}
+
+// ReinitDue reports whether a re-clone of an instance is requested, or an automatic one is due.
+func (f *Facts) ReinitDue(instance string) bool {
+	r := f.Cluster.Status.Repair(instance)
+	return r != nil && r.State == api.RepairPending || slices.Contains(api.ParseReinit(f.Cluster.Annotations[api.AnnotationReinit]), instance)
 }
