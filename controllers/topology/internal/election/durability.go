@@ -248,11 +248,14 @@ func awaited(view *plan.View, e *Result, bound time.Duration) (who string, left 
 func primaryHasMore(view *plan.View, e *Result, c *candidate) *holdback {
 	// If no acknowledgement was required, possibly no replica has the commit.
 	alone := health.AckCount(view) == 0 || health.Lapsed(view)
-	if c.missing == 0 || !alone && !mayLoseAcknowledged(view, e, c) {
+	if c.missing == 0 && !fencedWithoutHandoff(view, e, c) || !alone && !mayLoseAcknowledged(view, e, c) {
 		return nil
 	}
 	unread, old := unreadAckers(view, e), view.Status.CurrentPrimary
 	h := &holdback{reason: api.ReasonWitnessesMissing, awaiting: old, verdict: fmt.Sprintf("%s is missing %d transactions that %s had, and ", c.name, c.missing, old)}
+	if c.missing == 0 {
+		h.verdict = fmt.Sprintf("%s stopped without recording its last transactions, and ", old)
+	}
 	way := "unfence " + old
 	switch lost, _ := splitAckers(view, e); {
 	case alone:

@@ -161,3 +161,26 @@ func TestFencedPrimaryIsNotReplacedWithALossWhileAnAckerIsMissing(t *testing.T) 
 	// With required durability the missing acker blocks, as it does for any primary.
 	Want(t, behind(api.DurabilityRequired).Decide(), HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing, "must come back before c1-2"))
 }
+
+// A primary that can be rewound is killed when it is fenced with blocked commits, and records no handoff.
+func TestKilledFencedPrimaryIsNotReplacedWhileAnAckerIsMissing(t *testing.T) {
+	fenced := func() *World {
+		w := Healthy().SemiSync(1, api.DurabilityPreferred).Fence(1, 3).StopFenced(3).StopFenced(1)
+		w.Cluster.Spec.FailoverPolicy, w.Fresh = &api.FailoverPolicy{Rewind: new(true)}, true
+		return w
+	}
+	if d := fenced().Decide(); d.Status.PrimaryTransition == nil {
+		t.Errorf("no promotion with a handoff: %s", d.Status.PhaseReason)
+	}
+	w := fenced()
+	w.Lease.Handoff = nil
+	Want(t, w.Decide(), HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing))
+
+	earlier := GTIDs("1:1-50")
+	w.Lease.Handoff, w.Cluster.Status.PromotionGTIDExecuted = &earlier, earlier.String()
+	Want(t, w.Decide(), HasPhase(api.PhaseBlocked, api.ReasonWitnessesMissing))
+
+	w.Cluster.Status.FencedInstances = []string{"c1-3"}
+	w.Inst(1).Report.Server.State = protocol.ServerStarting
+	Want(t, w.Decide(), HasPhase(api.PhaseFailingOver, api.ReasonWitnessesAwaited))
+}
