@@ -25,6 +25,8 @@ func recordRewinds(p *plan.Plan) {
 				p.Status.Rewinds = append(p.Status.Rewinds, before[n])
 			}
 			continue
+		case !i.Report.Rewind.At.IsZero() && i.Report.Rewind.At.Before(p.Cluster.CreationTimestamp.Time):
+			continue // An adopted volume was rewound in its earlier Cluster.
 		case n >= 0 && before[n].Generation == i.Report.Rewind.Generation && before[n].File == i.Report.Rewind.File:
 			p.Status.Rewinds = append(p.Status.Rewinds, before[n])
 		default:

@@ -3,6 +3,7 @@ package record_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -55,4 +56,14 @@ func TestRewindClearsWhatWasRecordedBeforeIt(t *testing.T) {
 	}
 	// InnoDB had committed one of them.
 	WantDiverged(t, w.Holds(2, "1:1-100, 2:1", "").Decide(), "c1-2")
+}
+
+func TestRewindInAnEarlierClusterIsNotReported(t *testing.T) {
+	w := Healthy()
+	w.Cluster.CreationTimestamp = metav1.NewTime(Now)
+	rewound(w).At = Now.Add(-time.Hour)
+	d := w.Decide()
+	if d.Status.Rewinds != nil || slices.ContainsFunc(d.Events, func(e core.Event) bool { return e.Reason == api.EventRewound }) {
+		t.Errorf("status %+v, events %+v", d.Status.Rewinds, d.Events)
+	}
 }
