@@ -16,7 +16,7 @@ import (
 func checkVolumes(p *plan.Plan) {
 	st := p.Status
 	if st.AutoReinit == nil {
-		st.AutoReinit = &api.AutoReinitStatus{}
+		st.AutoReinit = &api.AutoReinitStatus{MayLapse: true} // an earlier spec may have had a short timeout
 	}
 	a, primary := st.AutoReinit, p.Primary()
 	if a.Generation != st.CurrentPrimaryGeneration && !p.Judge.KeptCommits(a) {

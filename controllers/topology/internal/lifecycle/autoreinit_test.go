@@ -228,6 +228,14 @@ func TestARaisedTimeoutCountsOnlyOnceThePrimaryReportsIt(t *testing.T) {
 	}
 }
 
+func TestAutoReinitEnabledDuringAFailureDoesNotTrustThePrimary(t *testing.T) {
+	w := selfHealing().SemiSync(1, api.DurabilityRequired).UnreachableFor(1, time.Second)
+	w.Cluster.Status.AutoReinit = nil
+	if a := w.Decide().Status.AutoReinit; a == nil || !a.MayLapse {
+		t.Errorf("status.autoReinit is %+v", a)
+	}
+}
+
 func TestAReplicaThatWasUnreadableInALossyPromotionIsKept(t *testing.T) {
 	w := failOver(selfHealing(), false)
 	// c1-3 matched the new primary, c1-1 never did.

@@ -7,6 +7,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 func rewinding() *World {
@@ -25,6 +26,10 @@ func TestMySQLPromotionIsRecordedWithItsLoss(t *testing.T) {
 		"a lapse":                 {func(w *World) { w.Lapse(3, "1:1-100") }, false},
 		"external ackers":         {func(w *World) { w.ExternalAckers() }, false},
 		"a semi-sync timeout":     {func(w *World) { w.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = 60_000 }, false},
+		"a timeout that the primary still had": {func(w *World) {
+			last := &protocol.Report{MySQL: &protocol.MySQL{SemiSync: protocol.SemiSync{TimeoutMillis: 60_000}}}
+			w.UnreachableFor(1, time.Minute).Inst(1).LastReport = last
+		}, false},
 	} {
 		w := rewinding().Crash(1).ExpireLease()
 		c.change(w)

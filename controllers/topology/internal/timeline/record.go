@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -81,6 +82,13 @@ func acknowledged(view *plan.View) bool {
 	}
 	if timeout := view.Cluster.Spec.MySQL.SemiSync.TimeoutMillis; timeout > 0 && timeout < api.LongestSemiSyncTimeout {
 		return false
+	}
+	// A partitioned primary keeps its timeout when the spec drops it.
+	old := view.InstanceOrEmpty(view.Status.CurrentPrimary)
+	if r := cmp.Or(old.Report, old.LastReport); r != nil && r.MySQL != nil {
+		if timeout := r.MySQL.SemiSync.TimeoutMillis; timeout > 0 && timeout < api.LongestSemiSyncTimeout {
+			return false
+		}
 	}
 	if m := view.Cluster.Spec.MySQL; !mycnf.Sets(m.Parameters, m.AdditionalConfigFiles, "sync_relay_log") && m.SemiSync.RelayLogFlush == api.FlushBackground {
 		// A manager that follows this field reports a lost relay log, which the election counts as a risk. An older one
