@@ -12,8 +12,8 @@ const (
 	AutoReinitWindow = 24 * time.Hour
 )
 
-// ConditionAutoReinitReady: no faulty replica needs you; False if the operator refuses or has given up an automatic
-// re-clone, absent without failoverPolicy.autoReinit.
+// ConditionAutoReinitReady is False if the operator refuses or has given up an automatic re-clone. It is absent without
+// failoverPolicy.autoReinit.
 const ConditionAutoReinitReady = "AutoReinitReady"
 
 // Reasons of ConditionAutoReinitReady and of its events.

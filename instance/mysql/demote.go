@@ -104,14 +104,13 @@ func (c *readOnlySwitch) disconnectClients(ctx context.Context, killIfBlocked bo
 		if err := c.s.sessions.KillAll(ctx, clients); err != nil {
 			return released, err
 		}
-		if waits && len(processlist.Living(list, upTo, c.s.sessions.IsClient)) == 0 {
-			if closed {
-				return released, nil
-			}
-			if !released {
-				if released, err = c.releaseWaiters(ctx); err != nil {
-					return released, err
-				}
+		disconnected := waits && len(processlist.Living(list, upTo, c.s.sessions.IsClient)) == 0
+		if disconnected && closed {
+			return released, nil
+		}
+		if disconnected && !released {
+			if released, err = c.releaseWaiters(ctx); err != nil {
+				return released, err
 			}
 		}
 		if err := c.pause(ctx); err != nil {

@@ -143,12 +143,12 @@ func TestCrashedPrimaryWaitsOnlyForAFailoverThatDoesNotNeedIt(t *testing.T) {
 func TestAckRecordCoversOnlyCommitsThatWaitedForInstances(t *testing.T) {
 	type state = func(*protocol.MySQL, *api.Cluster)
 	var (
-		writable state = func(*protocol.MySQL, *api.Cluster) {}
-		closed   state = func(m *protocol.MySQL, _ *api.Cluster) { m.ReadOnly, m.SuperReadOnly = true, true }
-		lapsed   state = func(m *protocol.MySQL, _ *api.Cluster) { m.SemiSync.SourceActive = false }
-		toggled  state = func(m *protocol.MySQL, _ *api.Cluster) { m.SemiSync.Lapses = 1 }
-		external state = func(m *protocol.MySQL, _ *api.Cluster) { m.SemiSync.Outsiders = []string{"cdc@host"} }
-		replaced state = func(_ *protocol.MySQL, c *api.Cluster) {
+		writable = func(*protocol.MySQL, *api.Cluster) {}
+		closed   = func(m *protocol.MySQL, _ *api.Cluster) { m.ReadOnly, m.SuperReadOnly = true, true }
+		lapsed   = func(m *protocol.MySQL, _ *api.Cluster) { m.SemiSync.SourceActive = false }
+		toggled  = func(m *protocol.MySQL, _ *api.Cluster) { m.SemiSync.Lapses = 1 }
+		external = func(m *protocol.MySQL, _ *api.Cluster) { m.SemiSync.Outsiders = []string{"cdc@host"} }
+		replaced = func(_ *protocol.MySQL, c *api.Cluster) {
 			c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration = "b", 3
 		}
 	)

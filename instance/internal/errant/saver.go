@@ -96,7 +96,7 @@ func (s *Saver) try(ctx context.Context, c *api.Cluster, gtidSet string, out *pr
 	if err != nil {
 		return err
 	}
-	defer in.Close()
+	defer func() { _ = in.Close() }()
 	path := filepath.Join(s.Dir(), out.RequestedAt.UTC().Format("20060102T150405Z")+"-"+out.Instance+suffix)
 	result, err := save(ctx, in, want, path, limit)
 	if err != nil {

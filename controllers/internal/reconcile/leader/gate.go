@@ -44,7 +44,7 @@ func (g *Gate) Enter(ctx context.Context) (_ context.Context, leave func(), ok b
 	}
 	g.work.Add(1)
 	ctx, cancel := context.WithCancel(ctx)
-	stop := context.AfterFunc(g.term, cancel) //nolint:contextcheck // it joins two contexts
+	stop := context.AfterFunc(g.term, cancel)
 	return ctx, func() {
 		stop()
 		cancel()

@@ -157,7 +157,7 @@ func (w *watcher) unlessFailed(ctx context.Context) (context.Context, context.Ca
 	if alive.Err() != nil {
 		cancel(errFailed)
 	}
-	stop := context.AfterFunc(alive, func() { cancel(errFailed) }) //nolint:contextcheck // it joins two contexts
+	stop := context.AfterFunc(alive, func() { cancel(errFailed) })
 	return ctx, func() {
 		stop()
 		cancel(nil)

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -25,13 +26,7 @@ func main() {
 	replay := flag.Bool("replay", false, "print the story of the schedule with this seed")
 	stop := flag.Int("stop", 10, "stop after this many violations")
 	pairs := flag.Bool("pairs", false, "run every pair of faults instead of random schedules; seed is then its number")
-	lasting := flag.Bool("lasting", false, "leave one fault, such as a partition, unrepaired in each schedule")
-	raising := flag.Bool("raising", false, "lower and raise the number of acknowledgements in each schedule")
-	revoking := flag.Bool("revoking", false, "silence the primary in each schedule, with fencing by acknowledgements")
-	rolling := flag.Bool("rolling", false, "change the spec in each schedule, so that a rollout meets the faults")
-	flushing := flag.Bool("flushing", false, "crash nodes in each schedule while replicas have unflushed relay logs")
-	rewinding := flag.Bool("rewinding", false, "kill or partition the primary in each schedule while its commits wait")
-	recloning := flag.Bool("recloning", false, "make instances diverge or damage them in each schedule, with automatic re-clones")
+	chosenGenerator := generatorFlags()
 	background := flag.Bool("background", false, "run the schedules with relayLogFlush: background")
 	file := flag.String("file", "", "print the story of the schedule in this file, using its first seed that causes a violation")
 	mutant := flag.String("mutant", "", "run with this guard removed")
@@ -45,24 +40,11 @@ func main() {
 		os.Exit(walkGroups(w, *mode, *mutant, *replay, *workers))
 	}
 	plan, rules, again := withMutant(*mutant)
-	switch {
-	case *pairs:
+	if *pairs {
 		plan, *schedules = numberedPairs(rules, *schedules)
 		again += " PAIRS=1"
-	case *lasting:
-		plan, again = drawnBy(sim.Lasting, rules), again+" LASTING=1"
-	case *raising:
-		plan, again = drawnBy(sim.Raising, rules), again+" RAISING=1"
-	case *revoking:
-		plan, again = drawnBy(sim.Revoking, rules), again+" REVOKING=1"
-	case *rolling:
-		plan, again = drawnBy(sim.Rolling, rules), again+" ROLLING=1"
-	case *recloning:
-		plan, again = drawnBy(sim.Recloning, rules), again+" RECLONING=1"
-	case *flushing:
-		plan, again = drawnBy(sim.Flushing, rules), again+" FLUSHING=1"
-	case *rewinding:
-		plan, again = drawnBy(sim.Rewinding, rules), again+" REWINDING=1"
+	} else if g := chosenGenerator(); g != nil {
+		plan, again = drawnBy(g.draw, rules), again+" "+strings.ToUpper(g.flag)+"=1"
 	}
 	if *background {
 		plan, again = inBackground(plan), again+" BACKGROUND=1"
@@ -77,6 +59,37 @@ func main() {
 	w.last, w.again = *seed+uint64(max(*schedules, 0)), again // #nosec G115 -- not negative
 	total := &sim.Totals{}
 	os.Exit(w.run(os.Stdout, *workers, total, func() schedule { return asynchronous(plan, total) }))
+}
+
+// generator draws schedules for one subject. Its flag in upper case is the variable of make sim.
+type generator struct {
+	flag  string
+	draw  func(uint64, *sim.Rules) sim.Plan
+	usage string
+}
+
+var generators = []generator{
+	{"lasting", sim.Lasting, "leave one fault, such as a partition, unrepaired in each schedule"},
+	{"raising", sim.Raising, "lower and raise the number of acknowledgements in each schedule"},
+	{"revoking", sim.Revoking, "silence the primary in each schedule, with fencing by acknowledgements"},
+	{"rolling", sim.Rolling, "change the spec in each schedule, so that a rollout meets the faults"},
+	{"recloning", sim.Recloning, "make instances diverge or damage them in each schedule, with automatic re-clones"},
+	{"flushing", sim.Flushing, "crash nodes in each schedule while replicas have unflushed relay logs"},
+	{"rewinding", sim.Rewinding, "kill or partition the primary in each schedule while its commits wait"},
+}
+
+// generatorFlags defines a flag for each generator. Once they are parsed, chosen returns the first that is set, or nil.
+func generatorFlags() (chosen func() *generator) {
+	set := make([]bool, len(generators))
+	for n, g := range generators {
+		flag.BoolVar(&set[n], g.flag, false, g.usage)
+	}
+	return func() *generator {
+		if n := slices.Index(set, true); n >= 0 {
+			return &generators[n]
+		}
+		return nil
+	}
 }
 
 // drawnBy returns the plans of a generator under these rules.
