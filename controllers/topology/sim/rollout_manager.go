@@ -125,6 +125,9 @@ func (v variant) differsStatically(other variant) bool {
 // reportConfiguration completes a report.
 func (m *manager) reportConfiguration(r *protocol.Report) {
 	if !m.w.cfg.Rollouts {
+		if m.cluster != nil {
+			r.Server.ConfigGeneration = m.cluster.c.Generation // no spec is rejected in these schedules
+		}
 		return
 	}
 	s := &r.Server

@@ -51,8 +51,8 @@ type Result struct {
 	Rewinds int
 	// Flush is which cases of the background flush the run reached.
 	Flush FlushCases
-	// Revocations is what fencing by acknowledgements did.
-	Revocations Revocations
+	// Revocations is what fencing by acknowledgements did. It is a pointer so that a Result stays comparable.
+	Revocations *Revocations
 	// Reclones counts the automatic re-clones.
 	Reclones int
 	// Excused is true if no instance was left that may be promoted, so that having no primary is correct.
@@ -108,7 +108,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo, Flush: w.flush,
 		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered, Reclones: w.reclones,
 	}
-	r.Revocations = w.revocations
+	r.Revocations = new(w.revocations)
 	if recovered {
 		r.Recovery = recovery
 	}

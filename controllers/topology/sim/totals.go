@@ -51,7 +51,9 @@ func (t *Totals) Add(p Plan, r Result) {
 	t.TargetForgot += oneIf(r.Flush.TargetForgot)
 	t.LetGo += oneIf(r.LetGo > 0)
 	t.Revoking += oneIf(p.Config.Revoking)
-	t.Revocations.add(r.Revocations)
+	if r.Revocations != nil {
+		t.Revocations.add(*r.Revocations)
+	}
 	if r.Excused {
 		t.Excused++
 	}
