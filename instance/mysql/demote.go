@@ -84,9 +84,10 @@ func (c *readOnlySwitch) disconnectClients(ctx context.Context, killIfBlocked bo
 	for {
 		// An open transaction can still start to commit while the switch waits for running statements.
 		if killIfBlocked && !released {
-			if err := c.killIfBlocked(ctx); err != nil {
-				return false, err
-			}
+			err = c.killIfBlocked(ctx)
+		}
+		if err != nil {
+			return false, err
 		}
 		closed := c.finished()
 		if closed && c.err != nil {
@@ -109,9 +110,10 @@ func (c *readOnlySwitch) disconnectClients(ctx context.Context, killIfBlocked bo
 			return released, nil
 		}
 		if disconnected && !released {
-			if released, err = c.releaseWaiters(ctx); err != nil {
-				return released, err
-			}
+			released, err = c.releaseWaiters(ctx)
+		}
+		if err != nil {
+			return released, err
 		}
 		if err := c.pause(ctx); err != nil {
 			return released, fmt.Errorf("making the server read-only: %d client sessions remain (read-only: %t): %w", len(clients), closed, err)
