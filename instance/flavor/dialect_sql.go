@@ -60,6 +60,8 @@ type ReplicationSQL struct {
 	WorkerError string
 	// ConnectingThreads returns the kernel's thread ids of receivers that are connecting.
 	ConnectingThreads string
+	// AckReceiver is nil if the server wakes that thread by itself.
+	AckReceiver *AckReceiver
 	// ApplierInTransaction returns the session id of an applier that is in the middle of a transaction. It is empty if
 	// Stop does not wait for the rest of that transaction.
 	ApplierInTransaction string
@@ -232,4 +234,12 @@ type MetricNames struct {
 	Alias func(name string) string
 	// Constants are variables of MySQL whose value is built into this flavor.
 	Constants map[string]float64
+}
+
+// AckReceiver identifies the thread that reads semi-sync acknowledgements on a primary.
+type AckReceiver struct {
+	// Name is its name in the kernel, on versions that name their threads.
+	Name string
+	// Thread returns its kernel thread id, if the performance schema is on.
+	Thread string
 }

@@ -81,6 +81,10 @@ var mariadbReplication = ReplicationSQL{
 	// A semi-sync receiver that stops connects to its source once more, so every receiver is listed.
 	ConnectingThreads: `SELECT TID FROM information_schema.PROCESSLIST
  WHERE USER = 'system user' AND COMMAND IN ('Connect', 'Slave_IO')`,
+	AckReceiver: &AckReceiver{
+		Name:   "Ack_receiver",
+		Thread: "SELECT THREAD_OS_ID FROM performance_schema.threads WHERE NAME = 'thread/sql/Ack_receiver' AND THREAD_OS_ID IS NOT NULL",
+	},
 	Purge: mysqlReplication.Purge,
 	// Without LOCAL the statement is logged, and becomes an errant transaction on a replica.
 	ReloadTLS: "FLUSH LOCAL SSL",

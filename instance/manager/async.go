@@ -34,6 +34,7 @@ type async struct {
 	contact   *contact.Probe
 	acks      *ackrequest.Requester
 	reconnect *ackrequest.Reconnector
+	waker     *ackrequest.Waker
 	shutdown  *agent.Shutdown
 }
 
@@ -64,6 +65,7 @@ func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog
 		acks.Release = func() { a.ReleaseCommits() }
 	}
 	a.acks, a.reconnect = ackrequest.New(acks), ackrequest.NewReconnector(acks)
+	a.waker = ackrequest.NewWaker(acks, m.supervisor)
 	a.Loop = agent.NewLoop(agent.LoopOptions{
 		Name: m.Instance, Instance: m.instance, Server: channelRecorder{a.tracked, m.data.keyring}, Watcher: m.watcher, Keeper: a.holder, Peers: others,
 		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, StaleLogin: m.data.keyring.StaleLogin, Publish: a.publish,
@@ -104,7 +106,7 @@ func (m *manager) newHolder(client kube.LeaseAPI, others holder.Voters, guard *w
 // Run implements mode.
 func (a *async) Run(ctx context.Context) error {
 	return runAll(ctx, a.watch, a.holder.Run, a.Loop.Run, a.m.runRelayLog, a.tracked.history.Run, a.heartbeat.Run, a.acks.Run, a.reconnect.Run,
-		a.contact.Run)
+		a.waker.Run, a.contact.Run)
 }
 
 // Shutdown implements mode.

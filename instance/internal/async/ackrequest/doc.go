@@ -8,6 +8,8 @@
 // A replica acknowledges only what the primary sends it. If it already has a waiting commit when it connects, that
 // commit waits until a later one is acknowledged. The primary then commits a transaction of its own.
 //
+// The Waker is for a flavor whose primary hangs while it removes the half-open connection of a replica.
+//
 // Invariants:
 //
 //   - A client sees success only after a replica's acknowledgement or the semi-sync timeout.

@@ -24,7 +24,7 @@ const (
 	deadlockInterval = 5 * time.Second
 )
 
-// Options configure a Requester or a Reconnector.
+// Options configure a Requester, a Reconnector or a Waker.
 type Options struct {
 	Server *mysql.Server
 	// Report returns this instance's current report, and Peers those of the instances that answer.
