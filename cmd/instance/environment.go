@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/instance/manager"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/hostsfile"
 )
 
 // containerPaths are where the Pod mounts things.
@@ -57,7 +58,7 @@ func environment(get func(string) string) (manager.Config, zapcore.Level, error)
 	c := manager.Config{
 		Cluster: get("CNMSQL_CLUSTER"), Namespace: get("CNMSQL_NAMESPACE"), ClusterUID: get("CNMSQL_CLUSTER_UID"),
 		Instance: get("CNMSQL_INSTANCE"), PodUID: get("CNMSQL_POD_UID"), Version: program.Version(), Paths: containerPaths(),
-		Dialect: d, Mysqld: serverCommand(d),
+		Dialect: d, Mysqld: serverCommand(d), HostsFile: hostsfile.Path,
 		// Run this same executable, even if its file has been replaced since.
 		Watchdog: func() mysqld.Command {
 			return mysqld.Command{Args: []string{"/proc/self/exe", "watchdog"}, Env: []string{"GOMAXPROCS=1", "GOGC=20"}}

@@ -1,7 +1,7 @@
 // Command instance is the instance manager: process 1 of an instance's container. It provisions and runs the
 // server, and gives it its role.
 //
-//	instance install PATH   copy this program to PATH
+//	instance install PATH   copy this program to PATH, and /etc/hosts beside it
 //	instance run            be the instance manager, configured by the environment
 //	instance listening      wait until the manager handles SIGTERM
 //	instance watchdog       kill the server if the manager hangs; the manager starts this
@@ -28,6 +28,7 @@ import (
 	"cnmsql.co/operator/instance/manager"
 	"cnmsql.co/operator/instance/sidecar"
 	"cnmsql.co/operator/instance/watchdog"
+	"cnmsql.co/operator/internal/hostsfile"
 )
 
 func main() {
@@ -40,7 +41,10 @@ func main() {
 func command(args []string, out io.Writer) error {
 	switch {
 	case len(args) == 2 && args[0] == "install":
-		return install(args[1])
+		if err := install(args[1]); err != nil {
+			return err
+		}
+		return hostsfile.Copy(hostsfile.Path, filepath.Join(filepath.Dir(args[1]), hostsfile.Name))
 	case len(args) == 1 && args[0] == "run":
 		// Do this first, so that an early signal is not lost.
 		signals := make(chan os.Signal, 2)

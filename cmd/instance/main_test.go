@@ -96,8 +96,8 @@ func TestInstallCopiesTheProgram(t *testing.T) {
 		t.Errorf("%d of %d bytes, mode %v", len(got), len(want), info.Mode())
 	}
 	entries, err := os.ReadDir(filepath.Dir(path))
-	if err != nil || len(entries) != 1 {
-		t.Errorf("left behind: %v, %v", entries, err)
+	if err != nil || len(entries) != 2 || entries[0].Name() != "hosts" {
+		t.Errorf("want the program and the hosts file, got %v, %v", entries, err)
 	}
 	if err := command([]string{"install", filepath.Join(path, "x")}, nil); err == nil {
 		t.Error("installed below a file")

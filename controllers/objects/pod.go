@@ -122,12 +122,16 @@ func podSpec(c *api.Cluster, instance string, o Options) corev1.PodSpec {
 		spec.HostAliases = []corev1.HostAlias{{IP: "127.0.0.1", Hostnames: []string{c.InstanceHost(instance)}}}
 	}
 	addExtras(&spec, c)
+	if !c.UsesGroup() {
+		mountHosts(&spec.Containers[0])
+	}
 	return spec
 }
 
 // dnsConfig shortens the resolver's timeout. A failed node may take one of the cluster's DNS servers with it, and the
-// queries routed there are lost. With the default timeout of 5 s and three queries for a source's name, a replica would
-// stay disconnected for up to half a minute, just when a failover needs it.
+// queries routed there are lost. An asynchronous failover does not wait for them (see mountHosts). mysqld's other lookups
+// do: a reconnect to the same source, a clone, and those of Group Replication. Each takes three queries, and the default
+// timeout is 5 s.
 func dnsConfig() *corev1.PodDNSConfig {
 	return &corev1.PodDNSConfig{Options: []corev1.PodDNSConfigOption{
 		{Name: "timeout", Value: new("1")}, {Name: "attempts", Value: new("4")},

@@ -1,10 +1,14 @@
 package objects
 
 import (
+	"path"
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/hostsfile"
 	"cnmsql.co/operator/internal/podlayout"
 )
 
@@ -40,6 +44,14 @@ func mounts(c *api.Cluster) []corev1.VolumeMount {
 		corev1.VolumeMount{Name: podlayout.VolumeCredentials, MountPath: PathCredentials, ReadOnly: true},
 		corev1.VolumeMount{Name: podlayout.VolumeStore, MountPath: protocol.StoreDir, ReadOnly: true},
 	)
+}
+
+// mountHosts replaces the kubelet's /etc/hosts with the init container's writable copy, in which the instance manager
+// lists a replica's new source. A mount of the user's at that path takes precedence.
+func mountHosts(server *corev1.Container) {
+	if !slices.ContainsFunc(server.VolumeMounts, func(m corev1.VolumeMount) bool { return path.Clean(m.MountPath) == hostsfile.Path }) {
+		server.VolumeMounts = append(server.VolumeMounts, corev1.VolumeMount{Name: podlayout.VolumeController, MountPath: hostsfile.Path, SubPath: hostsfile.Name})
+	}
 }
 
 func claim(name, pvc string) corev1.Volume {

@@ -99,6 +99,7 @@ func TestExtrasThatConflictWithTheOperatorAreRejected(t *testing.T) {
 	for _, m := range own.Containers[0].VolumeMounts {
 		cases[mount(m.MountPath)] = "spec.volumeMounts[0].mountPath"
 	}
+	delete(cases, mount("/etc/hosts")) // see TestTheUsersHostsFileReplacesTheManagers
 	plain := objects.TemplateHash(minimal(), "c1-1", options)
 	for text, want := range cases {
 		c := withSpec(t, text)

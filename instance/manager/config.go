@@ -23,6 +23,8 @@ type Config struct {
 	// Version is the version of the manager.
 	Version string
 	Paths   Paths
+	// HostsFile is where verified peers are listed for mysqld; empty for nowhere.
+	HostsFile string
 	// Listen is the address that the manager's servers listen on; empty for all.
 	Listen string
 	// Dialect is that of the Cluster's flavor; nil means flavor.Default.

@@ -33,6 +33,7 @@ import (
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/internal/control/report"
+	"cnmsql.co/operator/instance/internal/control/resolver"
 	"cnmsql.co/operator/instance/internal/customqueries"
 	"cnmsql.co/operator/instance/internal/errant"
 	"cnmsql.co/operator/instance/internal/scheduler"
@@ -67,6 +68,7 @@ type manager struct {
 	data         *data
 	watcher      *kube.Watcher
 	certificates *certs.Reloader
+	resolver     *resolver.Resolver
 	events       *scheduler.Scheduler
 	eventSwitch  *scheduler.Switch
 	reporter     *report.Reporter
@@ -147,7 +149,8 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Manager: c.Paths.ServerTLS, Server: c.Paths.MySQLTLS, Replication: c.Paths.Replication, Trust: c.Paths.Trust, Trusted: c.paths().Trusted(""),
 		Reload: m.reloadTLS, Changed: func() { m.reporter.Wake() }, Log: log.WithName("certificates"),
 	})
-	others := peers.New(m.certificates, func(instance string) string {
+	m.resolver = m.newResolver()
+	others := peers.NewDialing(m.resolver.DialTLS, func(instance string) string {
 		return net.JoinHostPort(api.InstanceHost(c.Namespace, instance), strconv.Itoa(api.PortControl))
 	})
 	m.copies, m.errant = m.newCopies(others.HTTP()), m.newErrantSaver(others)
@@ -246,7 +249,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	parts.Go(func() error {
 		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run,
 			m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
-			m.runRotation, m.configurer.Reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run, m.errant.Run)
+			m.runRotation, m.configurer.Reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run, m.errant.Run, m.resolver.Run)
 	})
 	provisioned := make(chan struct{})
 	parts.Go(func() error {

@@ -4,7 +4,7 @@ metadata:
     mysql.cnmsql.co/image: percona/percona-server:8.4
     mysql.cnmsql.co/revision: v1-de0da0e234-44136fa355
     mysql.cnmsql.co/role-generation: "0"
-    mysql.cnmsql.co/template-hash: 8b3f421dd4d66e86
+    mysql.cnmsql.co/template-hash: 74e68d1a6034e7e0
     owner: payments@example.com
   labels:
     app.kubernetes.io/managed-by: cnmsql
@@ -162,6 +162,9 @@ spec:
     - mountPath: /etc/cnmsql/store
       name: store
       readOnly: true
+    - mountPath: /etc/hosts
+      name: controller
+      subPath: hosts
   dnsConfig:
     options:
     - name: timeout

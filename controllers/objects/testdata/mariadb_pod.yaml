@@ -4,7 +4,7 @@ metadata:
     mysql.cnmsql.co/image: mariadb:11.8
     mysql.cnmsql.co/revision: v1-73d7803701-44136fa355
     mysql.cnmsql.co/role-generation: "0"
-    mysql.cnmsql.co/template-hash: fa95c3af366ea7d6
+    mysql.cnmsql.co/template-hash: 10e46a71d7c225ba
   labels:
     app.kubernetes.io/managed-by: cnmsql
     mysql.cnmsql.co/cluster: c1
@@ -150,6 +150,9 @@ spec:
     - mountPath: /etc/cnmsql/store
       name: store
       readOnly: true
+    - mountPath: /etc/hosts
+      name: controller
+      subPath: hosts
   dnsConfig:
     options:
     - name: timeout

@@ -4,7 +4,7 @@ metadata:
     mysql.cnmsql.co/image: mysql:9.7
     mysql.cnmsql.co/revision: v1-1bdefa8f6f-44136fa355
     mysql.cnmsql.co/role-generation: "0"
-    mysql.cnmsql.co/template-hash: cec3c945e0d1927e
+    mysql.cnmsql.co/template-hash: 4ab07cf3a0a5a144
   labels:
     app.kubernetes.io/managed-by: cnmsql
     mysql.cnmsql.co/cluster: c1
@@ -148,6 +148,9 @@ spec:
     - mountPath: /etc/cnmsql/store
       name: store
       readOnly: true
+    - mountPath: /etc/hosts
+      name: controller
+      subPath: hosts
   dnsConfig:
     options:
     - name: timeout

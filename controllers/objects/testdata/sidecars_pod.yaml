@@ -5,7 +5,7 @@ metadata:
     mysql.cnmsql.co/image: mysql:9.7
     mysql.cnmsql.co/revision: v1-8776aef5eb-44136fa355
     mysql.cnmsql.co/role-generation: "0"
-    mysql.cnmsql.co/template-hash: 62b6fddc9a599087
+    mysql.cnmsql.co/template-hash: 2b69443a8e9b1197
   labels:
     app.kubernetes.io/managed-by: cnmsql
     mysql.cnmsql.co/cluster: c1
@@ -153,6 +153,9 @@ spec:
       name: logs
     - mountPath: /var/lib/mysql-ca
       name: ca
+    - mountPath: /etc/hosts
+      name: controller
+      subPath: hosts
   - args:
     - -F
     - /logs/slow.log

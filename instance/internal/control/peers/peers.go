@@ -36,10 +36,15 @@ type Client struct {
 // New returns a Client. address returns the host:port of an instance's control API.
 func New(certificates *certs.Reloader, address func(instance string) string) *Client {
 	dialer := &net.Dialer{Timeout: dialTimeout}
+	return NewDialing(func(ctx context.Context, network, address string) (net.Conn, error) {
+		return certificates.Dial(ctx, dialer, network, address)
+	}, address)
+}
+
+// NewDialing is like New, but dialTLS opens the connections and verifies the peer.
+func NewDialing(dialTLS func(ctx context.Context, network, address string) (net.Conn, error), address func(instance string) string) *Client {
 	transport := &http.Transport{
-		DialTLSContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			return certificates.Dial(ctx, dialer, network, address)
-		},
+		DialTLSContext: dialTLS,
 		// Requests are rare, and an idle connection to a failed node would lose the one that matters.
 		DisableKeepAlives:      true,
 		MaxResponseHeaderBytes: 64 << 10,

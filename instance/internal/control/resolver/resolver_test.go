@@ -1,0 +1,177 @@
+package resolver
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	. "github.com/onsi/gomega"
+
+	"cnmsql.co/operator/internal/hostsfile"
+)
+
+const peer = "c-2.ns.svc"
+
+var first, second = netip.MustParseAddr("127.0.0.1"), netip.MustParseAddr("127.0.0.2")
+
+func answers(addresses ...netip.Addr) Lookup {
+	return func(context.Context, string) ([]netip.Addr, error) { return addresses, nil }
+}
+
+func fails(err error) Lookup {
+	return func(context.Context, string) ([]netip.Addr, error) { return nil, err }
+}
+
+func hangs(ctx context.Context, _ string) ([]netip.Addr, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+// fixture is a Resolver with one peer, whose DNS can be replaced.
+type fixture struct {
+	*Resolver
+	dns atomic.Pointer[Lookup]
+}
+
+func newFixture(t *testing.T, dns Lookup) *fixture {
+	t.Helper()
+	f, dir := &fixture{}, t.TempDir()
+	f.dns.Store(&dns)
+	f.Resolver = New(Options{
+		Peers:     func() []string { return []string{peer} },
+		Lookup:    func(ctx context.Context, host string) ([]netip.Addr, error) { return (*f.dns.Load())(ctx, host) },
+		HostsFile: filepath.Join(dir, hostsfile.Name),
+	})
+	NewWithT(t).Expect(hostsfile.Copy(filepath.Join(dir, "none"), f.o.HostsFile)).To(Succeed())
+	return f
+}
+
+// run starts the Resolver in a synctest bubble.
+func (f *fixture) run(t *testing.T) {
+	t.Helper()
+	go func() { _ = f.Run(t.Context()) }()
+	synctest.Wait()
+}
+
+func (f *fixture) hosts() (string, error) {
+	content, err := os.ReadFile(f.o.HostsFile)
+	return string(content), err
+}
+
+func TestTheRememberedAddressIsUsedOnlyIfDNSFails(t *testing.T) {
+	for name, tc := range map[string]struct {
+		dns  Lookup
+		want []netip.Addr
+		took time.Duration
+	}{
+		"new address":    {answers(second), []netip.Addr{second}, 0},
+		"no response":    {hangs, []netip.Addr{first}, fallbackAfter},
+		"server failure": {fails(&net.DNSError{IsTemporary: true}), []netip.Addr{first}, 0},
+		"no such name":   {fails(&net.DNSError{IsNotFound: true}), nil, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				g, f := NewWithT(t), newFixture(t, answers(first))
+				f.run(t)
+				f.dns.Store(&tc.dns)
+				time.Sleep(2 * refreshKnown)
+				began := time.Now()
+				got, err := f.resolve(t.Context(), peer)
+				g.Expect(got).To(Equal(tc.want))
+				g.Expect(err != nil).To(Equal(tc.want == nil))
+				g.Expect(time.Since(began)).To(Equal(tc.took))
+				time.Sleep(lookupTimeout)
+			})
+		})
+	}
+}
+
+func TestAddressesAreRefreshedInTheBackground(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, f := NewWithT(t), newFixture(t, fails(errors.New("down")))
+		f.run(t)
+		for _, step := range []struct {
+			address netip.Addr
+			within  time.Duration
+		}{{first, refreshUnknown}, {second, refreshKnown}} {
+			f.dns.Store(new(answers(step.address)))
+			time.Sleep(step.within)
+			synctest.Wait()
+			f.dns.Store(new(fails(errors.New("down"))))
+			g.Expect(f.resolve(t.Context(), peer)).To(ConsistOf(step.address))
+		}
+	})
+}
+
+func TestEntriesInTheHostsFileExpire(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, f := NewWithT(t), newFixture(t, answers(first))
+		g.Expect(hostsfile.Write(f.o.HostsFile, map[string]netip.Addr{peer: second})).To(Succeed())
+		f.run(t)
+		g.Expect(f.hosts()).NotTo(ContainSubstring(peer), "the entry of an earlier manager")
+		f.list(peer, first)
+		time.Sleep(listedFor - time.Millisecond)
+		g.Expect(f.hosts()).To(ContainSubstring(peer))
+		time.Sleep(time.Second)
+		g.Expect(f.hosts()).NotTo(ContainSubstring(peer))
+	})
+}
+
+func TestOnlyAVerifiedAddressIsListed(t *testing.T) {
+	g, f := NewWithT(t), newFixture(t, answers(second, first))
+	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	g.Expect(err).NotTo(HaveOccurred())
+	defer listener.Close()
+	_, port, err := net.SplitHostPort(listener.Addr().String())
+	g.Expect(err).NotTo(HaveOccurred())
+	var rejected error
+	f.o.Handshake = func(_ context.Context, conn net.Conn, host string) (net.Conn, error) {
+		g.Expect(host).To(Equal(peer))
+		return conn, rejected
+	}
+	conn, err := f.DialTLS(t.Context(), "tcp", net.JoinHostPort(peer, port))
+	g.Expect(err).NotTo(HaveOccurred())
+	g.Expect(conn.Close()).To(Succeed())
+	g.Expect(f.hosts()).To(ContainSubstring("\n127.0.0.1 " + peer + "\n"))
+
+	rejected = errors.New("another instance's certificate")
+	g.Expect(f.DialTLS(t.Context(), "tcp", net.JoinHostPort(peer, port))).Error().To(MatchError(rejected))
+	g.Expect(f.hosts()).NotTo(ContainSubstring(peer))
+}
+
+// The server loses the first three copies of each query, and every socket that it has seen. The resolver's own attempts
+// would not get an answer.
+func TestALostQueryIsRepeatedOnNewSockets(t *testing.T) {
+	g := NewWithT(t)
+	server, err := (&net.ListenConfig{}).ListenPacket(t.Context(), "udp", "127.0.0.1:0")
+	g.Expect(err).NotTo(HaveOccurred())
+	defer server.Close()
+	go func() {
+		sockets := map[string]map[string]bool{}
+		for buffer := make([]byte, 1500); ; {
+			n, from, err := server.ReadFrom(buffer)
+			if err != nil {
+				return
+			}
+			query := string(buffer[:n])
+			if sockets[query] == nil {
+				sockets[query] = map[string]bool{}
+			}
+			if sockets[query][from.String()] = true; len(sockets[query]) > 3 {
+				buffer[2], buffer[3] = 0x81, 0x83 // the query becomes a response: NXDOMAIN
+				_, _ = server.WriteTo(buffer[:n], from)
+			}
+		}
+	}()
+	lookup := hedged(func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return (&net.Dialer{}).DialContext(ctx, "udp", server.LocalAddr().String())
+	})
+	g.Expect(lookup(t.Context(), peer+".")).Error().To(HaveField("IsNotFound", true))
+}
