@@ -156,13 +156,20 @@ func (s *server) applyStrictly() {
 
 // keepsReceiverStopped is what precedes the start of a thread. If both are stopped, the server would purge the relay log,
 // so the applier replays it first, alone.
-func (s *server) keepsReceiverStopped() bool {
+//
+// With nothing left to apply, a receiver starts after the binary log, as in mysql.Server.StartReplica. That holds with a
+// running applier too: a former primary may still have the channel and the position from before its promotion.
+func (s *server) keepsReceiverStopped(receiver bool) bool {
 	s.sqlErrno = 0
-	if !s.io && !s.sql {
-		if s.replaying = len(s.relay) > 0; !s.replaying {
-			s.applied = positionOf(s.log)
-			s.queued = s.applied
-		}
+	if s.io {
+		return s.replaying
+	}
+	if !s.sql {
+		s.replaying = len(s.relay) > 0
+	}
+	if len(s.relay) == 0 && (receiver || !s.sql) {
+		s.applied = positionOf(s.log)
+		s.queued = s.applied
 	}
 	return s.replaying
 }

@@ -186,7 +186,7 @@ func (s *server) apply() {
 
 // startReplica starts both threads, or the applier alone.
 func (s *server) startReplica(receiver bool) {
-	if s.w.cfg.MariaDB && s.keepsReceiverStopped() {
+	if s.w.cfg.MariaDB && s.keepsReceiverStopped(receiver) {
 		receiver = false
 	}
 	s.sql = true
