@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
 )
 
 // prepareStart precedes the start of both threads on a server that deletes its relay log if both were stopped.
@@ -59,6 +60,17 @@ func reposition(ctx context.Context, s *Server) error {
 		return fmt.Errorf("setting gtid_slave_pos: %w", err)
 	}
 	return nil
+}
+
+// PositionBefore returns the position at the start of a MariaDB binary log file.
+func PositionBefore(ctx context.Context, s *Server, file string) (gtid.Set, error) {
+	ctx, cancel := step(ctx)
+	defer cancel()
+	var text string
+	if err := s.db.QueryRowContext(ctx, s.d.Facts.Positions.Before(file)).Scan(&text); err != nil {
+		return gtid.Set{}, fmt.Errorf("reading the GTID position before %s: %w", file, err)
+	}
+	return s.d.ParseGTIDs(text)
 }
 
 // ForgetApplied is for a primary whose binary log was reset. MariaDB keeps gtid_slave_pos then, so the server and its

@@ -333,6 +333,12 @@ type MySQL struct {
 	Committing gtid.Set `json:"committing,omitzero"`
 	// Replicated is MariaDB's gtid_slave_pos. What Executed has beyond it was written on this server.
 	Replicated gtid.Set `json:"replicated,omitzero"`
+	// TruncatedAt is set while a MariaDB server whose binary log was truncated has executed more than it kept or
+	// replicated since. It is the unresolved position before those transactions; see ReusedIn.
+	TruncatedAt *gtid.Set `json:"truncatedAt,omitempty"`
+	// ReuseUndecided is set with TruncatedAt while those transactions may be the applier's, which updates gtid_slave_pos
+	// after the binary log. That ends when the applier has either committed or stopped with error 1950.
+	ReuseUndecided bool `json:"reuseUndecided,omitempty"`
 	// History identifies the numbering of these GTIDs. It grows when the primary's binary log is reset, and is 0 if unknown.
 	History int64 `json:"history,omitempty"`
 	// Replication is the state of the channel; nil when none is configured.

@@ -89,7 +89,7 @@ func (m *MySQL) Errant(executed gtid.Set, serverUUID string) gtid.Set {
 // ErrantIn is Errant for sets that are resolved by t.
 func (m *MySQL) ErrantIn(t gtid.Timeline, executed gtid.Set, serverUUID string) gtid.Set {
 	held := m.Held()
-	return held.Minus(executed).Minus(t.BySource(held, serverUUID)).Minus(m.ReceivedFrom(serverUUID))
+	return held.Minus(executed).Minus(t.BySource(held, serverUUID)).Minus(m.ReceivedFrom(serverUUID)).Union(m.ReusedIn(t))
 }
 
 // SameHistory is false if a reset of the binary log is known to separate two servers. Equal GTIDs then name different

@@ -38,7 +38,7 @@ func promote(f Facts, i Intent, t *Transition) Decision {
 	if d, due := leaseForPromotion(f, i, t); due {
 		return d
 	}
-	if d, due := receiveHandoff(f, t); due {
+	if d, due := receiveHandoff(f, i, t); due {
 		return d
 	}
 	if d, due := applyAll(f); due {
@@ -106,10 +106,10 @@ func awaitHandoff(f Facts, i Intent, t *Transition) Decision {
 
 // receiveHandoff keeps the receiver running in a switchover until it has everything that the old primary executed. A
 // failover has no handoff, so it stops the receiver at once.
-func receiveHandoff(f Facts, t *Transition) (Decision, bool) {
+func receiveHandoff(f Facts, i Intent, t *Transition) (Decision, bool) {
 	m := f.MySQL
 	if t.Kind == Switchover {
-		if errant := m.Held().Minus(*f.Lease.Handoff); !errant.IsEmpty() {
+		if errant := m.Held().Minus(*f.Lease.Handoff).Union(m.ReusedIn(i.Timeline)); !errant.IsEmpty() {
 			return refuse(f, t, fmt.Sprintf("it has %s that %s did not have: %s", transactions(errant), t.From, errant)), true
 		}
 		if missing := f.Lease.Handoff.Minus(m.Held()); !missing.IsEmpty() {
@@ -136,7 +136,7 @@ func receive(f Facts, why string) Decision {
 // applyAll waits until everything received is executed.
 func applyAll(f Facts) (Decision, bool) {
 	rest := f.MySQL.Unapplied()
-	if rest.IsEmpty() {
+	if rest.IsEmpty() && !f.MySQL.ReuseUndecided {
 		return Decision{}, false
 	}
 	if d, due := disableSemiSyncSource(f); due {
@@ -146,6 +146,9 @@ func applyAll(f Facts) (Decision, bool) {
 		return do(Replica, ApplyAtOnce, fmt.Sprintf("removing the replication delay of %d s", late)), true
 	}
 	why := fmt.Sprintf("applying the last %s", transactions(rest))
+	if rest.IsEmpty() {
+		why = "applying the transactions that crash recovery truncated"
+	}
 	if !f.MySQL.Replication.SQLRunning {
 		return do(Replica, StartApplier, why), true
 	}

@@ -34,6 +34,9 @@ func TestPromotionStepOrder(t *testing.T) {
 			s.f.MySQL.Replication.SQLRunning, s.f.MySQL.Replication.DelaySeconds = true, 3600
 			s.f.MySQL.Replication.Received = s.set(uuidA + ":50-120")
 		}, role.ApplyAtOnce, nil},
+		{"a transaction that may be a local write waits for the applier", promotable, func(s *scenario) {
+			s.f.MySQL.Replication.SQLRunning, s.f.MySQL.ReuseUndecided = true, true
+		}, role.Wait, nil},
 		{"then the peers are queried", promotable, func(s *scenario) { s.f.Peers = nil }, role.AskPeers, nil},
 		{"again if they were queried before the lease was acquired", promotable, func(s *scenario) { s.f.Peers.SinceLease = false }, role.AskPeers, nil},
 		{"an idle applier is not stopped first", promotable, func(s *scenario) { s.f.MySQL.Replication.SQLRunning = true }, role.Claim, nil},

@@ -326,11 +326,6 @@ func (s *server) flushTables() {
 	if !s.p.alive || !s.ready || s.p.paused || !s.readOnly || s.full || s.sourceOn || s.w.api.cluster.c.Status.CurrentPrimary == name(s.n) {
 		return
 	}
-	if !s.owed.IsEmpty() && !s.heldSet().Contains(s.owed) {
-		// After a truncation, MariaDB would reuse the GTID of a truncated transaction. Nothing detects that, and
-		// docs/mariadb.md lists it as an exception to I4.
-		return
-	}
 	if id, ok := s.w.led.fresh(); ok {
 		s.w.led.strays[id] = s.w.t
 		s.append(entry{id: id, source: s.id(), number: s.numbers(s.log)[s.id()] + 1})

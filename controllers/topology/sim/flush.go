@@ -209,12 +209,12 @@ func (m *manager) flushStep() func() {
 
 // relayLogLost reports whether the instance may lack something that it acknowledged.
 func (s *server) relayLogLost() bool {
-	return s.owesUnknown || !s.owed.IsEmpty() && !s.heldSet().Contains(s.owed)
+	return s.owesUnknown || !s.owed.IsEmpty() && !s.heldSet().Contains(s.owed) || s.truncatedAt() != nil
 }
 
 // catchUp clears the record of a loss once the instance holds what a writable primary had in its binary log after it.
 func (s *server) catchUp() {
-	if !s.owesUnknown && s.owed.IsEmpty() {
+	if !s.owesUnknown && s.owed.IsEmpty() || s.truncatedAt() != nil {
 		return
 	}
 	if s.receives() && s.upstream.accepting() && s.goalOf != s.upstream {
@@ -226,6 +226,6 @@ func (s *server) catchUp() {
 	}
 	reached := s.connected > 0 && s.goalOf == s.upstream && (holds || s.w.rules.ClearDebtEarly)
 	if reached || s.accepting() || !s.owesUnknown && s.w.sets.at(positionOf(s.log)).Contains(s.owed) {
-		s.owed, s.owesUnknown, s.goalOf, s.forgot = gtid.Set{}, false, nil, content{}
+		s.owed, s.owesUnknown, s.goalOf, s.forgot, s.truncation = gtid.Set{}, false, nil, content{}, nil
 	}
 }

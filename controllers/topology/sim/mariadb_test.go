@@ -30,3 +30,24 @@ func TestAMariaDBScheduleIsWrittenAndRead(t *testing.T) {
 		t.Errorf("%v, %v", plans, err)
 	}
 }
+
+// The former primary cannot reach its successor, so it has not fetched its truncated transactions when it logs a FLUSH.
+func TestAReusedGTIDOnATruncatedMariaDBPrimaryIsRecloned(t *testing.T) {
+	p := Plan{Config: Config{Instances: 3, SemiSync: 1, ReinitAfter: 3}, Faults: []Fault{
+		{Kind: KillServer, A: 0, At: 5 * time.Second, For: 15 * time.Second},
+		{Kind: CutInstances, A: 0, B: 1, At: 5 * time.Second, For: 40 * time.Second},
+		{Kind: CutInstances, A: 0, B: 2, At: 5 * time.Second, For: 40 * time.Second},
+		{Kind: FlushTables, A: 0, At: 40 * time.Second},
+	}}.OnMariaDB()
+	reused := 0
+	for p.Seed = range 12 {
+		story, r := Tell(p)
+		if r.Violation != nil || !strings.Contains(story, "c1-1       the volume is gone") {
+			t.Fatalf("seed %d: not re-cloned, %v\n%s", p.Seed, r.Violation, story)
+		}
+		reused += oneIf(strings.Contains(story, "truncates the last 2"))
+	}
+	if reused == 0 {
+		t.Error("no seed truncated a replicated transaction")
+	}
+}

@@ -184,8 +184,11 @@ func (s *server) apply() {
 	})
 }
 
-// startReplica starts both threads, or the applier alone.
-func (s *server) startReplica(receiver bool) {
+// startReplica starts both threads, or the applier alone. It reports whether the manager allows that.
+func (s *server) startReplica(receiver bool) bool {
+	if s.truncatedAt() != nil {
+		return false
+	}
 	if s.w.cfg.MariaDB && s.keepsReceiverStopped(receiver) {
 		receiver = false
 	}
@@ -196,6 +199,7 @@ func (s *server) startReplica(receiver bool) {
 		s.connect()
 	}
 	s.apply()
+	return true
 }
 
 func (s *server) stopReceiver() {
@@ -223,8 +227,7 @@ func (s *server) follow(source int, known numbers) bool {
 		s.received = numbers{}
 	}
 	s.configured, s.met, s.source = true, s.met && s.source == source, source
-	s.startReplica(true)
-	return true
+	return s.startReplica(true)
 }
 
 // sent reports whether another instance holds a transaction.

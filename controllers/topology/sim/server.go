@@ -287,6 +287,9 @@ func (s *server) facts() *protocol.MySQL {
 	if w.cfg.MariaDB {
 		s.mariadbFacts(m)
 	}
+	if t := s.truncation; t != nil {
+		m.NoteTruncation(t.recovered, t.handoff)
+	}
 	return m
 }
 

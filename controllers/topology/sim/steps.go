@@ -52,9 +52,9 @@ func (m *manager) take(mo *moment, d role.Decision) {
 	case role.StopReplica:
 		m.statement(pace.StepTimeout, func() bool { s.stopReceiver(); s.sql = false; return true }, done)
 	case role.StartReplica:
-		m.statement(pace.StepTimeout, func() bool { s.startReplica(true); return true }, done)
+		m.statement(pace.StepTimeout, func() bool { return s.startReplica(true) }, done)
 	case role.StartApplier:
-		m.statement(pace.StepTimeout, func() bool { s.startReplica(false); return true }, done)
+		m.statement(pace.StepTimeout, func() bool { return s.startReplica(false) }, done)
 	case role.ResetReplica:
 		m.statement(pace.StepTimeout, func() bool {
 			s.stopReceiver()
@@ -137,6 +137,9 @@ func (m *manager) follow(d role.Decision, done func(bool)) {
 	known := *d.Step.Executed
 	moved := true
 	m.statement(pace.StepTimeout, func() bool {
+		if s.truncatedAt() != nil {
+			return false
+		}
 		held := s.held()
 		s.stopReceiver()
 		fits := known.Position().Contains(s.heldSet())

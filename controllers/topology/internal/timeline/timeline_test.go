@@ -116,3 +116,31 @@ func TestMarkOutlivesTheReuseOfItsGTID(t *testing.T) {
 	w.Cluster.Status.Divergence = []api.Divergence{{Instance: "c1-3", GTIDSet: "0-1-90..90", Count: 1}}
 	wantMarks(t, w.DecideResolved(t), "c1-3 0-1-90..90 1")
 }
+
+// c1-2 wrote up to 0-2-50 as the primary. The current primary c1-1 is at 0-1-100.
+func TestALocalWriteThatStopsTheApplierIsMarked(t *testing.T) {
+	for name, c := range map[string]struct {
+		executed, replicated string
+		truncated, applying  bool
+		want                 []string
+	}{
+		"after the handoff":           {executed: "0-2-61", replicated: "0-1-60", want: []string{"c1-2 0-2-61..61 1"}},
+		"with a truncated GTID":       {executed: "0-2-50", replicated: "0-2-48", truncated: true, want: []string{"c1-2 0-2-49..50 2"}},
+		"the applier may have run it": {executed: "0-2-50", replicated: "0-2-49", truncated: true, applying: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := MariaDB().At(2, c.executed)
+			m := w.Inst(2).Report.MySQL
+			m.Replicated, m.Replication.Received = Position(c.replicated), Position("0-1-100")
+			if !c.applying {
+				m.Replication.SQLRunning, m.Replication.SQLErrno = false, 1950
+			}
+			if c.truncated {
+				m.NoteTruncation(Position("0-2-47"), Position("0-2-50"))
+			}
+			d := w.DecideResolved(t)
+			wantMarks(t, d, c.want...)
+			wantMarks(t, w.Apply(d).DecideResolved(t), c.want...)
+		})
+	}
+}

@@ -68,7 +68,7 @@ func (g *Guard) catchUp(ctx context.Context, target *goal) error {
 	}
 	m, err := g.Read(ctx)
 	switch {
-	case err != nil:
+	case err != nil || m.TruncatedAt != nil:
 		return err
 	case !d.Unknown && m.Executed.Contains(d.Position):
 		return g.record.clear(epoch)

@@ -88,6 +88,9 @@ func (g *Guard) Read(ctx context.Context) (*protocol.MySQL, error) {
 	if err == nil && g.hidesBacklog(m) {
 		m, err = g.readStopped(ctx)
 	}
+	if err == nil {
+		err = g.noteTruncation(ctx, m)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +111,7 @@ func (g *Guard) Read(ctx context.Context) (*protocol.MySQL, error) {
 		d = debt{Unknown: true, Damaged: true}
 		g.lose(d, fmt.Sprintf("the applier stopped with error %d", m.Replication.SQLErrno))
 	}
-	m.RelayLogLost = d.Unknown || !m.Held().Contains(d.Position)
+	m.RelayLogLost = d.Unknown || !m.Held().Contains(d.Position) || m.TruncatedAt != nil
 	return m, nil
 }
 

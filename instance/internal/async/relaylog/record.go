@@ -1,6 +1,7 @@
 package relaylog
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -24,6 +25,8 @@ type debt struct {
 	Unknown bool `json:"unknown,omitempty"`
 	// Damaged is set with Unknown if the present relay log cannot be trusted. Only executed transactions count then.
 	Damaged bool `json:"damaged,omitempty"`
+	// Truncation is set if the loss includes the end of the binary log. It is replaced, never modified.
+	Truncation *truncation `json:"truncation,omitempty"`
 }
 
 // stored is the content of the file.
@@ -34,7 +37,7 @@ type stored struct {
 	Unflushed string `json:"unflushed,omitempty"`
 }
 
-func (d debt) none() bool { return !d.Unknown && d.Position.IsEmpty() }
+func (d debt) none() bool { return !d.Unknown && d.Position.IsEmpty() && d.Truncation == nil }
 
 // record keeps a debt and the mark on the volume.
 type record struct {
@@ -87,8 +90,11 @@ func (r *record) add(d debt) error {
 	err := r.loadLocked()
 	if was := r.stored.debt; err == nil && !d.none() {
 		r.epoch++
-		r.unsaved = r.unsaved || d.Unknown && !was.Unknown || d.Damaged && !was.Damaged || !was.Position.Contains(d.Position)
-		r.stored.debt = debt{Position: was.Position.Union(d.Position), Unknown: was.Unknown || d.Unknown, Damaged: was.Damaged || d.Damaged}
+		r.unsaved = r.unsaved || d.Unknown && !was.Unknown || d.Damaged && !was.Damaged || !was.Position.Contains(d.Position) || d.Truncation != nil
+		r.stored.debt = debt{
+			Position: was.Position.Union(d.Position), Unknown: was.Unknown || d.Unknown, Damaged: was.Damaged || d.Damaged,
+			Truncation: cmp.Or(d.Truncation, was.Truncation),
+		}
 	}
 	r.mu.Unlock()
 	if err != nil {

@@ -116,7 +116,7 @@ func (g *Guard) Answered() { g.truncating.Store(false) }
 func (g *Guard) truncate(successor api.TimelineEntry) []string {
 	handoff, err := gtid.ParseAny(successor.Handoff)
 	if err == nil {
-		err = g.record.add(debt{Position: handoff.Position()})
+		err = g.recordTruncation(handoff.Position())
 	}
 	if err != nil {
 		g.o.Log.Error(err, "starting without truncating the binary log")

@@ -27,6 +27,9 @@ func (g *Guard) StartReplicaSQL(ctx context.Context) error {
 // Follow is mysql.Server.Follow, which does not see what the relay log held before a restart.
 func (g *Guard) Follow(ctx context.Context, source mysql.Source, known gtid.Set) error {
 	return g.step(ctx, func(m *protocol.MySQL, _ backlog) error {
+		if err := g.refuseLocalWrite(ctx, m); err != nil {
+			return err
+		}
 		if err := g.markIfUnsynced(m); err != nil {
 			return err
 		}
@@ -80,6 +83,9 @@ func (g *Guard) step(ctx context.Context, run func(*protocol.MySQL, backlog) err
 
 func (g *Guard) start(ctx context.Context, receives bool, threads func(context.Context) error) error {
 	return g.step(ctx, func(m *protocol.MySQL, b backlog) error {
+		if err := g.refuseLocalWrite(ctx, m); err != nil {
+			return err
+		}
 		if receives {
 			if err := g.markIfUnsynced(m); err != nil {
 				return err
