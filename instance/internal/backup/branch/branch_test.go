@@ -52,6 +52,10 @@ func TestWhatIsNotOnTheCurrentBranch(t *testing.T) {
 		"a dead backup with a live GTID": {timeline.Backup(parse(t, "0-1-170"), timeline[:1]), "0-1-101..170"},
 		"a live backup with that GTID":   {timeline.Backup(parse(t, "0-1-170"), timeline[2:]), ""},
 		"a backup across a failover":     {timeline.Backup(parse(t, "0-2-140"), timeline[:1]), ""},
+		"a backup across a failback":     {timeline.Backup(parse(t, "0-1-170"), timeline[:2]), ""},
+		"that with a pruned timeline":    {timeline.Backup(parse(t, "0-1-170"), timeline[1:2]), ""},
+		"a backup of a lagging replica":  {timeline.Backup(parse(t, "0-1-90"), timeline[:2]), ""},
+		"a backup before the failback":   {timeline.Backup(parse(t, "0-1-120"), timeline[:2]), "0-1-101..120"},
 	} {
 		if got := branch.Text(c.set.Minus(current)); got != c.want || c.set.IsEmpty() {
 			t.Errorf("%s: got %q of %s, want %q", name, got, c.set, c.want)

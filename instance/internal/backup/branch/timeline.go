@@ -43,7 +43,8 @@ func (t Timeline) Primary(position gtid.Set) gtid.Set {
 }
 
 // Backup is History for a position that was read soon after the timeline was then. A branch from after that time counts
-// only if no earlier one fits: it may reuse the numbers.
+// only if no earlier one fits: it may reuse the numbers. The donor followed the primary of that time, so a branch that had
+// already ended does not fit beyond that primary's handoff.
 func (t Timeline) Backup(position gtid.Set, then Timeline) gtid.Set {
 	if len(then) == 0 {
 		return t.History(position)
@@ -51,8 +52,11 @@ func (t Timeline) Backup(position gtid.Set, then Timeline) gtid.Set {
 	all := t.Extend(then)
 	known := all.index(then[len(then)-1]) + 1
 	return each(position, func(tip run) []run {
-		n := known
-		for n < len(all) && all[:n].author(tip) < 0 {
+		n, oldest := known, 0
+		if known > 0 && all.handoff(known-1, tip.domain).last < tip.last {
+			oldest = known - 1
+		}
+		for n < len(all) && all[:n].author(tip) < oldest {
 			n++
 		}
 		return all[:n].history(tip)
