@@ -14,7 +14,7 @@ import (
 )
 
 // Guard returns mgr with a client that stops creating objects in a terminating namespace, and with event recorders
-// that drop the events which such a namespace refuses.
+// that drop the events which such a namespace refuses. They merge only events with the same note.
 func Guard(mgr manager.Manager) (manager.Manager, error) {
 	eventsAPI, err := eventsclient.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
@@ -42,7 +42,7 @@ func (g *guardedManager) GetClient() client.Client { return g.client }
 
 // GetEventRecorder implements manager.Manager.
 func (g *guardedManager) GetEventRecorder(name string) recorder.EventRecorder {
-	return g.events.NewRecorder(g.GetScheme(), name).(recorder.EventRecorder)
+	return notedRecorder{g.events.NewRecorder(g.GetScheme(), name).(recorder.EventRecorder)}
 }
 
 // broadcaster replaces the manager's own, which logs every refused event as an error.
@@ -64,7 +64,7 @@ type sink struct{ events.EventSink }
 
 // Create reports an event that a terminating namespace refuses as stored.
 func (s sink) Create(ctx context.Context, event *eventsv1.Event) (*eventsv1.Event, error) {
-	stored, err := s.EventSink.Create(ctx, event)
+	stored, err := s.EventSink.Create(ctx, withoutChecksum(event))
 	if Refused(err) {
 		return event, nil
 	}
