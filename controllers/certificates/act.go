@@ -145,7 +145,7 @@ func needsUserAction(reason string) bool {
 
 // writeStatus writes the status, and emits an event if the user has to act.
 func (r *Reconciler) writeStatus(ctx context.Context, c *api.Cluster, certificates *api.CertificatesStatus, now metav1.Condition) error {
-	status.Warn(r.Events, c, now)
+	status.Warn(ctx, r.Events, c, now)
 	if needsUserAction(now.Reason) && status.Changed(c, now) {
 		r.Events.Eventf(c, nil, corev1.EventTypeWarning, now.Reason, "Check", "%s", status.Note(now.Message))
 	}

@@ -41,7 +41,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, seen []found, p pl
 		ctrl.LoggerFrom(ctx).Info("filled a Secret", "secret", s.secret, "created", s.create)
 	}
 	now := p.condition(failed)
-	status.Warn(r.Events, c, now)
+	status.Warn(ctx, r.Events, c, now)
 	incomplete := now.Reason == api.ReasonSecretMissing || now.Reason == api.ReasonSecretIncomplete
 	if incomplete && status.Changed(c, now) {
 		r.Events.Eventf(c, nil, corev1.EventTypeWarning, api.EventCredentialsIncomplete, "Check", "%s", status.Note(now.Message))

@@ -43,7 +43,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, lease *coordinatio
 		lease, result = nil, foreignLease(lease).And(result)
 	}
 	now := result.Condition(api.ConditionLeaseReady, ready)
-	status.Warn(r.Events, c, now)
+	status.Warn(ctx, r.Events, c, now)
 	before := c.Status.PrimaryLease
 	holder, later := leaseStatus(before, lease), time.Duration(0)
 	if holder != before {

@@ -27,7 +27,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, services []*corev1
 		ctrl.LoggerFrom(ctx).Info("applied Services", "changed", result.Written)
 	}
 	now := result.Condition(api.ConditionServicesReady, "every Service matches the spec")
-	status.Warn(r.Events, c, now)
+	status.Warn(ctx, r.Events, c, now)
 	sweepErr := errors.Join(
 		sweep.Removed(ctx, r.Client, r.Live, c, &corev1.ServiceList{}),
 		sweep.Unwanted(ctx, r.Client, c, &corev1.ServiceList{}, names(services)),

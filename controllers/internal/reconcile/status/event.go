@@ -1,6 +1,7 @@
 package status
 
 import (
+	"context"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -14,12 +15,12 @@ import (
 const maxNote = 1024
 
 // Warn emits a warning event if condition reports a foreign object or a failed apply, and the stored status does not
-// show that yet.
-func Warn(recorder events.EventRecorder, cluster *api.Cluster, condition metav1.Condition) {
+// show that yet. A cancelled pass, as after the loss of the leader lease, emits none: its writes fail for that reason.
+func Warn(ctx context.Context, recorder events.EventRecorder, cluster *api.Cluster, condition metav1.Condition) {
 	reason := map[string]string{
 		api.ReasonForeignObject: api.EventForeignObject, api.ReasonApplyFailed: api.EventApplyFailed,
 	}[condition.Reason]
-	if reason == "" || !Changed(cluster, condition) {
+	if reason == "" || ctx.Err() != nil || !Changed(cluster, condition) {
 		return
 	}
 	recorder.Eventf(cluster, nil, corev1.EventTypeWarning, reason, "Apply", "%s", Note(condition.Message))
