@@ -30,7 +30,11 @@ func repairNotes(r *api.Repair) []string {
 	if e := r.Errant; e != nil && e.File != "" {
 		notes = append(notes, fmt.Sprintf("errant transactions are saved in %s on %s", e.File, e.Holder))
 	}
-	if e := r.Errant; e != nil && e.Problem != "" {
+	switch e := r.Errant; {
+	case e == nil || e.Problem == "":
+	case e.File == "":
+		notes = append(notes, "errant transactions are not saved: "+e.Problem)
+	default:
 		notes = append(notes, "not all errant transactions were saved: "+e.Problem)
 	}
 	return notes

@@ -50,6 +50,7 @@ func trackRepairs(p *plan.Plan) {
 			r = *before
 		}
 		expireAttempts(p, &r)
+		trackErrantCopy(p, &r)
 		trackFault(p, &r)
 		if r.State != api.RepairEnded || len(r.Attempts) > 0 {
 			next = append(next, r)

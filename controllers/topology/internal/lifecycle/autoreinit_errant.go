@@ -66,3 +66,10 @@ func errantResult(p *plan.Plan, name string, e *api.ErrantCopy, count int64) (fi
 	}
 	return "", plan.WithCause(fmt.Sprintf("the copy did not finish within %s", ErrantCopyTimeout), answer.Problem)
 }
+
+// trackErrantCopy stops naming a file once its holder has lost the volume, as in a re-clone. A removed holder keeps it.
+func trackErrantCopy(p *plan.Plan, r *api.Repair) {
+	if e := r.Errant; e != nil && e.File != "" && p.IsMember(e.Holder) && p.InstanceOrEmpty(e.Holder).DataGone() {
+		e.File, e.Problem = "", "their copy was deleted with the data of "+e.Holder
+	}
+}

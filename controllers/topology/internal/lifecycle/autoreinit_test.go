@@ -369,6 +369,22 @@ func TestErrantTransactionsAreSavedOrTheLossIsReported(t *testing.T) {
 	Want(t, due(diverge(selfHealing(), 3)).Decide(), HasEvent(api.EventErrantNotSaved, "too old"))
 }
 
+func TestAnErrantCopyIsNotNamedOnceItsHolderIsRecloned(t *testing.T) {
+	w := selfHealing()
+	w.Cluster.Status.AutoReinit.Repairs = []api.Repair{{
+		Instance: "c1-3", Cause: api.ReinitDiverged, State: api.RepairEnded, Attempts: []metav1.Time{metav1.NewTime(w.Now)},
+		Errant: &api.ErrantCopy{Holder: "c1-2", File: "x.binlog"},
+	}}
+	if e := w.Decide().Status.AutoReinit.Repairs[0].Errant; e.File == "" || e.Problem != "" {
+		t.Errorf("while the holder has its volume: %+v", e)
+	}
+	i := w.LosePod(2).Inst(2)
+	i.Volumes, i.MissingVolumes = nil, []string{i.Name}
+	if e := w.Decide().Status.AutoReinit.Repairs[0].Errant; e.File != "" || e.Open() {
+		t.Errorf("after the holder has lost its volume: %+v", e)
+	}
+}
+
 func TestAGroupMemberIsReclonedUnlessARecoveryExcludedIt(t *testing.T) {
 	for name, fault := range map[string]func(*GroupWorld){
 		"purged":  func(w *GroupWorld) { w.Inst(3).Report.Membership.JoinProblem = protocol.JoinPurged },
