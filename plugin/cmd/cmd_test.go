@@ -300,6 +300,21 @@ func TestPromoteReportsWhyItWasRefused(t *testing.T) {
 	}
 }
 
+func TestPromoteReportsAFailoverThatReplacedTheSwitchover(t *testing.T) {
+	event := &corev1.Event{
+		ObjectMeta:     metav1.ObjectMeta{Namespace: "a", Name: "e"},
+		InvolvedObject: corev1.ObjectReference{UID: "uid-c1"},
+		Reason:         api.EventFailoverStarted, Message: "the primary c1-1 has failed; promoting c1-3",
+		EventTime: metav1.NewMicroTime(time.Now().Add(time.Minute)),
+	}
+	w := newWorld(t, cluster("a", "c1"), event)
+	w.operator("c1", func(c *api.Cluster) { c.Status.TargetPrimary = "c1-3" })
+	out, err := w.call("promote", "c1", "2", "--wait")
+	if err == nil || !strings.Contains(err.Error(), event.Message) {
+		t.Errorf("%q, %v", out, err)
+	}
+}
+
 func TestPromoteTimeoutReportsTheProgress(t *testing.T) {
 	w := newWorld(t, cluster("a", "c1"))
 	out, err := w.call("promote", "c1", "2", "--wait", "--timeout", "50ms")

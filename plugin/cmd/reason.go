@@ -15,7 +15,7 @@ import (
 
 // reason is why a switchover was not carried out.
 func (p *promotion) reason(ctx context.Context, c *api.Cluster) string {
-	return cmp.Or(p.told(ctx, c, api.EventSwitchoverRefused, api.EventSwitchoverAborted),
+	return cmp.Or(p.told(ctx, c, api.EventSwitchoverRefused, api.EventSwitchoverAborted, api.EventFailoverStarted),
 		fmt.Sprintf("status.targetPrimary changed to %s, and no event gives the reason; see kubectl describe mysql %s", c.Status.TargetPrimary, c.Name))
 }
 

@@ -155,6 +155,9 @@ func byFailover(st *api.ClusterStatus) bool {
 	if st.LastFailoverTimestamp == nil || st.LastFailoverTarget != st.CurrentPrimary {
 		return false
 	}
+	if g := st.LastFailoverGeneration; g != 0 && g != st.CurrentPrimaryGeneration {
+		return false // The role has left that instance and returned.
+	}
 	return st.CurrentPrimaryTimestamp == nil || st.LastFailoverTimestamp.Sub(st.CurrentPrimaryTimestamp.Time).Abs() < 5*time.Minute
 }
 
@@ -162,6 +165,9 @@ func byFailover(st *api.ClusterStatus) bool {
 // is not recorded as a failover, unlike an automatic one.
 func byFence(st *api.ClusterStatus) bool {
 	e := st.LastElection
+	if e != nil && st.LastFailoverTarget == e.Winner && st.LastFailoverTimestamp != nil && !e.At.After(st.LastFailoverTimestamp.Time) {
+		return false // The election was that of the last failover.
+	}
 	return e != nil && e.Winner == st.CurrentPrimary && st.CurrentPrimaryTimestamp != nil &&
 		e.At.Sub(st.CurrentPrimaryTimestamp.Time).Abs() < 5*time.Minute && st.LastFailoverGeneration != st.CurrentPrimaryGeneration
 }

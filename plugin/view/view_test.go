@@ -379,6 +379,22 @@ func TestTheInputIsNotChanged(t *testing.T) {
 	}
 }
 
+func TestASwitchoverBackToTheFailoverTargetIsNotAFailover(t *testing.T) {
+	st := &afterFailover().Cluster.Status
+	st.LastFailoverGeneration, st.LastElection.At = 2, ago(91*time.Second)
+	if !byFailover(st) {
+		t.Error("the failover is not recognized")
+	}
+	st.CurrentPrimaryGeneration, st.CurrentPrimaryTimestamp = 4, new(microAgo(10*time.Second))
+	if byFailover(st) || byFence(st) {
+		t.Errorf("after two switchovers: by a failover %t, by a fence %t", byFailover(st), byFence(st))
+	}
+	st.LastElection.At = ago(11 * time.Second)
+	if byFailover(st) || !byFence(st) {
+		t.Errorf("after a later election: by a failover %t, by a fence %t", byFailover(st), byFence(st))
+	}
+}
+
 func TestCooldownIsShownWhileActive(t *testing.T) {
 	in := afterFailover()
 	in.Cluster.Spec.FailoverPolicy = &api.FailoverPolicy{MinTimeBetweenFailovers: &metav1.Duration{Duration: time.Hour}}
