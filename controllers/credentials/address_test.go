@@ -83,5 +83,5 @@ func TestOnlyUsablePasswordsAreOfferedForRotation(t *testing.T) {
 		And(HaveField("Usable", true), HaveField("User", "root"), HaveField("Password", `a#b'c"d\e;f %p@/:?é`)),
 		Equal(Login{Account: "app", Secret: "c1-app"}),
 		Equal(Login{Account: "replication", Secret: "c1-replication"}),
-		Equal(Login{Account: "control", Secret: "c1-control"})))
+		Equal(Login{Account: "control", Secret: "c1-control", Pending: true})))
 }

@@ -13,11 +13,13 @@ import (
 type Login struct {
 	// Account is root, app, replication or control, and Secret the name of its Secret.
 	Account, Secret string
-	// Usable is false if CredentialsReady names a problem with the Secret. The other fields are then empty.
+	// Usable is false if CredentialsReady names a problem with the Secret. The values are then empty.
 	Usable                          bool
 	User, Password, ResourceVersion string
 	// Generated reports whether the operator created the Secret for this Cluster, not for an earlier one of its name.
 	Generated bool
+	// Pending is true if the Secret is not usable yet, and the operator is about to create or complete it.
+	Pending bool
 }
 
 // Logins reads the Secrets of a Cluster's built-in accounts. The Cluster must have its defaults.
@@ -31,6 +33,9 @@ func Logins(ctx context.Context, live client.Reader, c *api.Cluster) ([]Login, e
 		f := seen[i]
 		logins[i] = Login{Account: a.name, Secret: a.secret}
 		if !usable(a, f) {
+			var p plan
+			p.account(a, f, c.Established())
+			logins[i].Pending = len(p.steps) > 0
 			continue
 		}
 		logins[i] = Login{

@@ -198,7 +198,8 @@ func (f facts) nextSuperuser() (bool, protocol.RotationPhase) {
 }
 
 func (f facts) cannotStartSuperuser() obstacle {
-	if _, known := f.record.Accounts[api.BuiltinRoot]; !known && f.cluster.Spec.EnableSuperuserAccess {
+	pending := slices.ContainsFunc(f.secrets, func(s credentials.Login) bool { return s.Account == api.BuiltinRoot && s.Pending })
+	if _, known := f.record.Accounts[api.BuiltinRoot]; !known && !pending && f.cluster.Spec.EnableSuperuserAccess {
 		return obstacle{api.ReasonPasswordNotApplied, "root's Secret is unusable; see the condition CredentialsReady"}
 	}
 	return f.unavailable(false)

@@ -219,3 +219,28 @@ func TestTheStatusIsWrittenAlthoughOthersWroteDuringThePass(t *testing.T) {
 	g.Expect(b.r.pass(t.Context(), stale, "")).To(BeZero())
 	g.Expect(b.cluster().Status).To(And(HaveField("Passwords", HaveLen(4)), HaveField("ReadyInstances", BeEquivalentTo(3))))
 }
+
+func TestMissingSecretWarnsOnlyIfItWillNotBeGenerated(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change   func(*api.Cluster)
+		reason   string
+		warnings int
+	}{
+		"a new Cluster":          {func(*api.Cluster) {}, api.ReasonPasswordChanging, 0},
+		"with superuser access":  {func(c *api.Cluster) { c.Spec.EnableSuperuserAccess = true }, api.ReasonPasswordChanging, 0},
+		"the user's Secret":      {func(c *api.Cluster) { c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: "mine"} }, api.ReasonPasswordNotApplied, 1},
+		"an established Cluster": {func(c *api.Cluster) { c.Status = aCluster().Status }, api.ReasonPasswordNotApplied, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g, c := NewWithT(t), aCluster()
+			c.Status = api.ClusterStatus{}
+			tc.change(c)
+			b := newBench(t, c)
+			for account := range users {
+				g.Expect(b.Delete(t.Context(), aSecret("c1-"+account, "", ""))).To(Succeed())
+			}
+			g.Expect(meta.FindStatusCondition(b.settle().Status.Conditions, api.ConditionPasswordsApplied).Reason).To(Equal(tc.reason))
+			g.Expect(b.events.Events).To(HaveLen(tc.warnings))
+		})
+	}
+}

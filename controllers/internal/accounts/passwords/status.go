@@ -51,6 +51,8 @@ func (f facts) stateOf(s credentials.Login) (api.RotationState, obstacle) {
 	e := f.record.Accounts[s.Account]
 	failure := f.failure(s.Account)
 	switch {
+	case s.Pending:
+		return api.RotationWaiting, obstacle{api.ReasonPasswordChanging, "waiting for Secret " + s.Secret + " to be generated"}
 	case !s.Usable:
 		return api.RotationFailed, obstacle{api.ReasonPasswordNotApplied, "Secret " + s.Secret + " is missing or unusable and changes nothing; see the condition CredentialsReady"}
 	case s.Password != e.Current || s.User != e.User:
