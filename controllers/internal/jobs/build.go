@@ -42,6 +42,8 @@ const (
 	annotationTTL = "mysql.cnmsql.co/job-ttl"
 	// annotationResult keeps the result after the Pod is deleted.
 	annotationResult = "mysql.cnmsql.co/job-result"
+	// annotationFailureSeen is when the operator first saw that the Job had failed, in RFC 3339.
+	annotationFailureSeen = "mysql.cnmsql.co/job-failure-seen"
 	// annotationReleased records that Release has finished.
 	annotationReleased = "mysql.cnmsql.co/job-released"
 )

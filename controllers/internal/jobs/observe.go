@@ -32,6 +32,8 @@ type State struct {
 	Progress *api.JobProgress
 	// Result is nil until the Job has finished. It has a Failure, or the field that matches the task.
 	Result *protocol.JobResult
+	// FailureSeen is the time given to RecordFailure; zero before that.
+	FailureSeen time.Time
 }
 
 // MaxRetries is how often a backup or a verification starts again after an interruption.
@@ -53,6 +55,7 @@ func (r *Runner) Observe(ctx context.Context, namespace, name string) (State, er
 		return State{}, err
 	}
 	state := State{Exists: true, Created: job.CreationTimestamp.Time, Result: resultOf(job, pods)}
+	state.FailureSeen, _ = time.Parse(time.RFC3339Nano, job.Annotations[annotationFailureSeen]) // zero if absent or invalid
 	switch {
 	case state.Result != nil:
 	case len(pods) == 0:

@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -106,6 +107,17 @@ func (r *Runner) create(ctx context.Context, kind string, owner, o client.Object
 		return &apply.ForeignError{Kind: kind, Name: o.GetName()}
 	}
 	return nil
+}
+
+// RecordFailure stores on a Job when its failure was first seen, so that the next leader knows it too.
+func (r *Runner) RecordFailure(ctx context.Context, namespace, name string, seen time.Time) error {
+	job, err := r.job(ctx, namespace, name)
+	if job == nil {
+		return err
+	}
+	return r.patch(ctx, job, func() {
+		metav1.SetMetaDataAnnotation(&job.ObjectMeta, annotationFailureSeen, seen.UTC().Format(time.RFC3339Nano))
+	})
 }
 
 // Released reports whether Release has finished for job.

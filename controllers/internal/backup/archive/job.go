@@ -45,13 +45,12 @@ func asPrimary(c *api.Cluster) *api.Cluster { return c.ForInstance(c.Status.Curr
 func needsStart(s jobs.State) bool { return !s.Exists || s.Result == nil && s.Waiting != "" }
 
 // retryAfter keeps a failed Job for a while, with its log, and then deletes it so that it can start again.
-func (p *pass) retryAfter(ctx context.Context, name string, delay time.Duration) error {
-	since, known := p.memory.failedSince[name]
-	if !known {
-		since = p.now
-		p.memory.failedSince[name] = since
+func (p *pass) retryAfter(ctx context.Context, name string, state jobs.State, delay time.Duration) error {
+	if state.FailureSeen.IsZero() {
+		p.requeue(delay)
+		return p.Jobs.RecordFailure(ctx, p.cluster.Namespace, name, p.now)
 	}
-	if wait := since.Add(delay).Sub(p.now); wait > 0 {
+	if wait := state.FailureSeen.Add(delay).Sub(p.now); wait > 0 {
 		p.requeue(wait)
 		return nil
 	}

@@ -54,9 +54,10 @@ func (p *pass) prune(ctx context.Context) error {
 		p.requeue(statusInterval)
 		return nil
 	case state.Result.Failure != nil:
-		failure := state.Result.Failure
-		p.warn("prune", string(failure.Cause), "retention failed in Job %s and will be retried: %s", name, failure.Message)
-		return p.retryAfter(ctx, name, pruneRetry)
+		if failure := state.Result.Failure; state.FailureSeen.IsZero() {
+			p.warn("prune", string(failure.Cause), "retention failed in Job %s and will be retried: %s", name, failure.Message)
+		}
+		return p.retryAfter(ctx, name, state, pruneRetry)
 	}
 	result := state.Result.Prune
 	if done, err := p.deleteBackups(ctx, expired(p.facts, result.KeptFrom)); !done || err != nil {
@@ -96,7 +97,6 @@ func (p *pass) startPrune(ctx context.Context, name string) error {
 		p.warn("prune", api.EventApplyFailed, "cannot start the retention Job %s: %s", name, err)
 		return err
 	}
-	delete(p.memory.failedSince, name)
 	p.requeue(statusInterval)
 	return nil
 }

@@ -94,7 +94,7 @@ func (p *pass) deleteArchive(ctx context.Context) (bool, error) {
 		return false, p.start(ctx, name, protocol.Job{Delete: &protocol.DeleteJob{}})
 	case state.Result != nil:
 		p.warnBlocked(state.Result.Failure.Message)
-		return false, p.retryAfter(ctx, name, deleteRetry)
+		return false, p.retryAfter(ctx, name, state, deleteRetry)
 	}
 	return false, nil
 }
@@ -122,7 +122,6 @@ func (p *pass) startDeletion(ctx context.Context, name string) (release bool, er
 	if stopped, err := p.stopWriters(ctx, instances); !stopped || err != nil {
 		return false, err
 	}
-	delete(p.memory.failedSince, name)
 	if err = p.start(ctx, name, protocol.Job{Delete: &protocol.DeleteJob{}}); err != nil {
 		p.warnBlocked(err.Error())
 	}

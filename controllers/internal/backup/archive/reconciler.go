@@ -49,8 +49,6 @@ type Reconciler struct {
 type memory struct {
 	uid         types.UID
 	wroteStatus time.Time
-	// failedSince is when a Job, by name, was first seen to have failed.
-	failedSince map[string]time.Time
 	// warned is the last message of each recurring warning.
 	warned map[string]string
 }
@@ -165,7 +163,7 @@ func (r *Reconciler) remember(c *api.Cluster) *memory {
 		return m
 	}
 	series.delete(key)
-	m := &memory{uid: c.UID, failedSince: map[string]time.Time{}, warned: map[string]string{}}
+	m := &memory{uid: c.UID, warned: map[string]string{}}
 	r.memories.Put(key, m)
 	return m
 }

@@ -266,7 +266,12 @@ func retention(w *world) {
 	w.settle()
 	w.Expect(w.emitted()).To(ConsistOf("Warning StoreAccessDenied"))
 	w.Expect(w.read().Status.LastRetentionRunTime).To(BeNil())
-	w.now = w.now.Add(pruneRetry)
+	// A new leader neither repeats the event nor restarts the delay.
+	w.r.memories.Clear()
+	w.now = w.now.Add(pruneRetry / 2)
+	w.settle()
+	w.Expect(w.emitted()).To(BeEmpty())
+	w.now = w.now.Add(pruneRetry / 2)
 	w.delete(&corev1.Secret{ObjectMeta: w.named(name)}) // as the garbage collector will
 	w.settle()
 
