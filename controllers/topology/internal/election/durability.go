@@ -86,19 +86,13 @@ var Holdbacks = []HoldbackRule{
 
 // explainWinner explains why the winner may be promoted, and what that may lose.
 func explainWinner(view *plan.View, e *Result, c *candidate) string {
-	text := "it holds all known transactions of the primary"
-	if c.missing > 0 {
-		text = fmt.Sprintf("it is missing %d of the primary's last known transactions", c.missing)
-	}
+	text := describeHoldings(view, e, c)
 	lost, unreachable := splitAckers(view, e)
 	if len(unreachable) > 0 {
 		text += "; unreachable and not checked: " + listNames(view, unreachable)
 	}
 	if len(lost) > 0 {
 		text += "; " + describeLost(lost)
-	}
-	if e.Risk.Unacknowledged {
-		text += fmt.Sprintf("; %s, so the commits of its last seconds may be lost", describeLapse(view))
 	}
 	switch {
 	case !ackersMissing(view, e):
@@ -111,6 +105,20 @@ func explainWinner(view *plan.View, e *Result, c *candidate) string {
 		return text + ", so an acknowledged commit may exist only on " + strings.Join(append(unreachable, view.Status.CurrentPrimary), ", ") + " and may be lost"
 	}
 	return text + ", so an acknowledged commit may exist only there"
+}
+
+// describeHoldings describes how much of the primary's history the winner has. The known transactions may omit commits
+// that reached no replica, unless the primary itself was read.
+func describeHoldings(view *plan.View, e *Result, c *candidate) string {
+	text, warning := "it holds all known transactions of the primary", ""
+	read := isIntactPrimary(view, c) || intactPrimaryRead(view, e, c)
+	if doubt := health.AckDoubt(view); doubt != "" && (!read || e.Risk.Unacknowledged) {
+		text, warning = "no reachable instance holds more", "; "+doubt+", so commits confirmed to clients may be lost"
+	}
+	if c.missing > 0 {
+		text = fmt.Sprintf("it is missing %d of the primary's last known transactions", c.missing)
+	}
+	return text + warning
 }
 
 // mayLoseAcknowledged reports whether an acknowledged commit may exist only on instances that were not read.
@@ -133,7 +141,7 @@ func externalAckers(view *plan.View, e *Result, c *candidate) *holdback {
 	old := view.Status.CurrentPrimary
 	return &holdback{reason: api.ReasonWitnessesMissing, awaiting: old, verdict: fmt.Sprintf(
 		"%s, and %s may be missing its last commits; %s must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred, or accept the loss with %s",
-		describeLapse(view), c.name, old, c.name, view.AcceptLossCommand(c.name))}
+		health.DescribeLapse(view), c.name, old, c.name, view.AcceptLossCommand(c.name))}
 }
 
 // lapseLost blocks a candidate that lacks transactions which the primary committed without acknowledgements.
@@ -200,14 +208,6 @@ func timeoutFor(view *plan.View, c *candidate) time.Duration {
 func startedSince(view *plan.View, c *candidate) bool {
 	r := view.Instance(c.name).Report.MySQL.Replication
 	return r != nil && r.HeartbeatAgeMillis < 0
-}
-
-// describeLapse describes how the primary committed during a semi-sync lapse.
-func describeLapse(view *plan.View) string {
-	if view.Status.SemiSync.Lapse.Outsiders {
-		return view.Status.CurrentPrimary + " accepted acknowledgements from external replicas"
-	}
-	return view.Status.CurrentPrimary + " committed without acknowledgements"
 }
 
 // ackersMissing reports whether the unread replicas are enough to have acknowledged a commit on their own.

@@ -354,7 +354,7 @@ func TestFailoverBlockedByAnAckerIsReportedOnceAndContinuesWhenItReturns(t *test
 }
 
 func TestFailoverRiskMatchesItsVerdict(t *testing.T) {
-	semiSync := func() *World { return FailedPrimary().SemiSync(1, api.DurabilityPreferred) }
+	semiSync := func() *World { return waitingForAcks(FailedPrimary()) }
 	for _, tc := range []struct {
 		world *World
 		risk  core.Risk
@@ -362,12 +362,56 @@ func TestFailoverRiskMatchesItsVerdict(t *testing.T) {
 	}{
 		{semiSync(), core.Risk{}, "it holds all known transactions of the primary"},
 		{semiSync().UnreachableFor(3, time.Hour), core.Risk{UnreadAckers: true}, "an acknowledged commit may exist only there"},
-		{semiSync().Lapse(3, "1:1-100"), core.Risk{Unacknowledged: true}, "of its last seconds may be lost"},
+		{semiSync().Lapse(3, "1:1-100"), core.Risk{Unacknowledged: true}, "committed without acknowledgements, so commits confirmed to clients may be lost"},
 	} {
 		d := tc.world.Decide()
 		if d.Risk != tc.risk || d.Status.PrimaryTransition == nil {
 			t.Errorf("risk %+v, want %+v: %s", d.Risk, tc.risk, d.Status.PhaseReason)
 		}
 		Want(t, d, HasVerdict(tc.text))
+	}
+}
+
+func waitingForAcks(w *World) *World {
+	w.SemiSync(1, api.DurabilityPreferred).Cluster.Status.SemiSync.Active = true
+	return w
+}
+
+func TestFailoverWarnsUnlessALapseIsRuledOut(t *testing.T) {
+	const warning, claim = "commits confirmed to clients may be lost", "holds all"
+	timeout := func(w *World) { w.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = 1000 }
+	for name, tc := range map[string]struct {
+		change func(*World)
+		// cause is empty if nothing can be lost.
+		cause string
+	}{
+		"no timeout": {func(*World) {}, ""},
+		"a timeout":  {timeout, "semi-sync timeout (1s)"},
+		"a timeout that the spec dropped during the partition": {func(w *World) {
+			last := &protocol.Report{MySQL: &protocol.MySQL{SemiSync: protocol.SemiSync{TimeoutMillis: 1000}}}
+			w.UnreachableFor(1, time.Minute).Inst(1).LastReport = last
+		}, "semi-sync timeout (1s)"},
+		"a timeout, and the primary was read": {func(w *World) {
+			*w = *waitingForAcks(Healthy().ExpireLease())
+			timeout(w)
+			w.Inst(1).Pod.Terminating, w.Inst(1).Report.MySQL.ReadOnly, w.Inst(1).Report.MySQL.SuperReadOnly = true, true, true
+		}, ""},
+		"a recorded lapse":   {func(w *World) { w.Lapse(3, "1:1-100") }, "committed without acknowledgements"},
+		"semi-sync inactive": {func(w *World) { w.Cluster.Status.SemiSync.Active = false }, "not last seen waiting"},
+		"no semi-sync":       {func(w *World) { w.Cluster.Spec.MySQL.SemiSync, w.Cluster.Status.SemiSync = nil, nil }, "is asynchronous"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := waitingForAcks(FailedPrimary())
+			tc.change(w)
+			d := w.Decide()
+			if tr := d.Status.PrimaryTransition; tr == nil || tr.To != "c1-2" {
+				t.Fatalf("transition %+v: %s", tr, d.Status.PhaseReason)
+			}
+			verdict, warns := d.Status.LastElection.Verdict, tc.cause != ""
+			if strings.Contains(verdict, warning) != warns || strings.Contains(verdict, claim) == warns {
+				t.Errorf("verdict %q", verdict)
+			}
+			Want(t, d, All(HasVerdict(tc.cause), HasEvent(api.EventFailoverStarted, verdict)))
+		})
 	}
 }

@@ -1,15 +1,12 @@
 package timeline
 
 import (
-	"cmp"
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
-	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -70,30 +67,5 @@ func Classify(p *plan.Plan) {
 		return
 	}
 	elected := t.From != "" && t.To != "" && t.Cause != api.CauseAcceptedLoss
-	t.Lossless = t.Kind == api.TransitionSwitchover || elected && p.Decision.Risk == plan.Risk{} && acknowledged(p.View)
-}
-
-// acknowledged reports whether every commit that the primary confirmed to a client reached a replica. With a
-// semi-sync timeout that is never certain: the primary may have failed before it could report a lapse.
-func acknowledged(view *plan.View) bool {
-	s := view.Status.SemiSync
-	if !view.Cluster.SemiSyncEnabled() || !view.Status.AcksBegan() || !s.Active || health.Lapsed(view) {
-		return false
-	}
-	if timeout := view.Cluster.Spec.MySQL.SemiSync.TimeoutMillis; timeout > 0 && timeout < api.LongestSemiSyncTimeout {
-		return false
-	}
-	// A partitioned primary keeps its timeout when the spec drops it.
-	old := view.InstanceOrEmpty(view.Status.CurrentPrimary)
-	if r := cmp.Or(old.Report, old.LastReport); r != nil && r.MySQL != nil {
-		if timeout := r.MySQL.SemiSync.TimeoutMillis; timeout > 0 && timeout < api.LongestSemiSyncTimeout {
-			return false
-		}
-	}
-	if m := view.Cluster.Spec.MySQL; !mycnf.Sets(m.Parameters, m.AdditionalConfigFiles, "sync_relay_log") && m.SemiSync.RelayLogFlush == api.FlushBackground {
-		// A manager that follows this field reports a lost relay log, which the election counts as a risk. An older one
-		// flushes every event, unless the parameter is set.
-		return true
-	}
-	return len(view.Names(func(i *snapshot.Instance) bool { return i.Running() && i.Report.MySQL.SemiSync.RelayLogUnsynced })) == 0
+	t.Lossless = t.Kind == api.TransitionSwitchover || elected && p.Decision.Risk == plan.Risk{} && health.AckDoubt(p.View) == ""
 }
