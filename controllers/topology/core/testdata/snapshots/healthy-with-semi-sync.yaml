@@ -21,7 +21,7 @@ cluster:
       semiSync:
         dataDurability: preferred
         enabled: true
-        timeoutMillis: 3600000
+        timeoutMillis: 4294967295
     replication:
       mode: async
     resources: {}
