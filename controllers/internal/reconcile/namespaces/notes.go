@@ -19,7 +19,7 @@ const checksumMark = "\x00"
 type notedRecorder struct{ recorder.EventRecorder }
 
 // Eventf implements recorder.EventRecorder.
-func (r notedRecorder) Eventf(regarding, related runtime.Object, kind, reason, action, note string, args ...any) {
+func (r notedRecorder) Eventf(regarding, related runtime.Object, kind, reason, action, note string, args ...any) { //nolint:revive // client-go fixes the signature
 	r.AnnotatedEventf(regarding, related, nil, kind, reason, action, note, args...)
 }
 
