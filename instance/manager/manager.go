@@ -132,6 +132,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Kill:      func() { m.supervisor.Kill() },
 		MayOpen:   func() error { return m.mode.mayOpen() },
 		Interrupt: func(thread int) error { return m.supervisor.Interrupt(thread) },
+		PinSource: func() func() { return m.resolver.PinPeers() },
 		Log:       log.WithName("mysql"),
 	})
 	m.declared = m.newApplier()

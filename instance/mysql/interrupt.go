@@ -18,7 +18,13 @@ const interruptEvery = 50 * time.Millisecond
 // receiver that is connecting to a dead node resumes its wait after the first signal (vio_io_wait), so each replica
 // would add 2 s to a failover. stopReceiving signals it sooner. Only the statement's result shows that the thread has
 // stopped.
+//
+// MariaDB's semi-sync receiver also connects to its source once more as it exits. No signal ends that DNS lookup, and
+// the DNS server may have been on the source's node.
 func (s *Server) stopReceiving(ctx context.Context, what string, threads flavor.Thread) error {
+	if s.o.PinSource != nil {
+		defer s.o.PinSource()()
+	}
 	var hurrying sync.WaitGroup
 	defer hurrying.Wait()
 	ctx, cancel := context.WithCancel(ctx)

@@ -51,6 +51,8 @@ type Options struct {
 	// Interrupt interrupts the system call in which a server thread is blocked, given its kernel thread ID. Without it,
 	// a receiver whose source is unreachable takes 2 s to stop.
 	Interrupt func(thread int) error
+	// PinSource lets the server resolve its source without DNS, until unpin is called. It may be nil.
+	PinSource func() (unpin func())
 	// Kill kills the server process. Demote calls it before it returns ErrCommitsInFlight or ErrCommitsBlocked. It may be nil.
 	Kill func()
 	// RowsOnly logs the manager's own writes as rows, not as statements. A replication group requires that.

@@ -5,6 +5,7 @@
 //   - The peers' addresses are looked up in the background and remembered. They are used only if DNS is slow or fails.
 //   - An address at which a peer has just proved its identity is listed in /etc/hosts for a few seconds. A replica
 //     queries the primary's manager before it follows it, so mysqld finds its new source there.
+//   - While a receiver stops, all remembered addresses are listed, because MariaDB then looks up its old source.
 //
 // TLS still verifies the host name, in the manager and in mysqld. A stale address can only fail a connection.
 package resolver

@@ -55,6 +55,8 @@ type Resolver struct {
 	fileMu   sync.Mutex
 	listed   map[string]netip.Addr
 	listedAt map[string]time.Time
+	// pins counts the PinPeers calls that have not ended.
+	pins int
 }
 
 // record is the last answer for a host, and when its last lookup began.
@@ -213,9 +215,37 @@ func (r *Resolver) unlist(match func(host string, since time.Time) bool) {
 	}
 }
 
+// PinPeers lists every peer's remembered address in the hosts file, reachable or not, until unpin is called.
+func (r *Resolver) PinPeers() (unpin func()) {
+	add := func(n int) {
+		r.fileMu.Lock()
+		defer r.fileMu.Unlock()
+		r.pins += n
+		r.writeHosts()
+	}
+	add(1)
+	return func() { add(-1) }
+}
+
+// entries needs fileMu. A verified address takes precedence over a remembered one.
+func (r *Resolver) entries() map[string]netip.Addr {
+	entries := maps.Clone(r.listed)
+	if r.pins == 0 {
+		return entries
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for host, k := range r.known {
+		if _, verified := entries[host]; !verified && len(k.addresses) > 0 {
+			entries[host] = k.addresses[0].Unmap()
+		}
+	}
+	return entries
+}
+
 // writeHosts needs fileMu.
 func (r *Resolver) writeHosts() {
-	if err := hostsfile.Write(r.o.HostsFile, r.listed); err != nil {
+	if err := hostsfile.Write(r.o.HostsFile, r.entries()); err != nil {
 		r.o.Log.Error(err, "cannot update the hosts file; mysqld may wait for DNS in a failover")
 	}
 }

@@ -124,6 +124,21 @@ func TestEntriesInTheHostsFileExpire(t *testing.T) {
 	})
 }
 
+func TestAPinnedPeerIsListedAlthoughItIsUnreachable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, f := NewWithT(t), newFixture(t, answers(first))
+		f.run(t)
+		f.list(peer, second)
+		unpin, unpinAgain := f.PinPeers(), f.PinPeers()
+		g.Expect(f.hosts()).To(ContainSubstring("127.0.0.2 "+peer), "the verified address")
+		f.unlist(func(string, time.Time) bool { return true })
+		unpin()
+		g.Expect(f.hosts()).To(ContainSubstring("127.0.0.1 "+peer), "the remembered address")
+		unpinAgain()
+		g.Expect(f.hosts()).NotTo(ContainSubstring(peer))
+	})
+}
+
 func TestOnlyAVerifiedAddressIsListed(t *testing.T) {
 	g, f := NewWithT(t), newFixture(t, answers(second, first))
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
