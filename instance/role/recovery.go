@@ -42,7 +42,7 @@ type Crash struct {
 	Replica bool
 	// Refused reports whether the last start was to truncate and the server never answered.
 	Refused bool
-	// Waited is how long this start has been delayed. With Cuts, it counts only the time for which Live has been true.
+	// Waited is how long this start has been delayed while the API server was reachable.
 	Waited time.Duration
 	// Cuts is true on MySQL, where the manager cuts the binary log itself. Acks and Live apply only then, and Replica
 	// need not be set: a server that has replicated since it was the primary has no record.

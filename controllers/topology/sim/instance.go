@@ -182,7 +182,7 @@ func (m *manager) startServer() {
 		return
 	}
 	if m.w.cfg.MariaDB {
-		m.recoverThen(0, m.bootServer)
+		m.recoverThen(0, false, m.bootServer)
 		return
 	}
 	if m.w.cfg.Rewind {

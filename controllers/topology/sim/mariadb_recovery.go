@@ -22,17 +22,11 @@ func (s *server) truncatedAt() *gtid.Set {
 }
 
 // recoverThen decides, by the shipped rule, whether crash recovery truncates the binary log, and then starts the server.
-func (m *manager) recoverThen(waited time.Duration, start func()) {
-	const poll = 250 * time.Millisecond
+func (m *manager) recoverThen(waited time.Duration, live bool, start func()) {
 	s, crash := m.srv(), m.crash(waited)
 	switch m.w.rules.Recovery(crash) {
 	case role.AwaitSuccessor:
-		m.recovering = true
-		m.w.later(m.p, poll, func() {
-			if m.recovering = false; !m.held && !s.p.alive && !m.pod.stopping {
-				m.recoverThen(waited+poll, start)
-			}
-		})
+		m.awaitSuccessor(waited, live, func(waited time.Duration, live bool) { m.recoverThen(waited, live, start) })
 		return
 	case role.TruncateTail:
 		m.say("truncates the last %d transactions of the binary log", s.tail)

@@ -57,7 +57,7 @@ func (m *manager) rewindThen(waited time.Duration, live bool, start func()) {
 	crash := role.Crash{Instance: m.me(), Unclean: s.unclean, Waited: waited, Cuts: true, Acks: s.ackRecord, Live: live}.WithCluster(m.cluster.cluster())
 	switch m.w.rules.Recovery(crash) {
 	case role.AwaitSuccessor:
-		m.awaitSuccessor(waited, live, start)
+		m.awaitSuccessor(waited, live, func(waited time.Duration, live bool) { m.rewindThen(waited, live, start) })
 		return
 	case role.TruncateTail:
 		m.cut(*crash.Keep, crash.Generation)
@@ -72,7 +72,7 @@ func (m *manager) rewindThen(waited time.Duration, live bool, start func()) {
 }
 
 // awaitSuccessor reads the Cluster from the API server after a pause, and decides again.
-func (m *manager) awaitSuccessor(waited time.Duration, live bool, start func()) {
+func (m *manager) awaitSuccessor(waited time.Duration, live bool, decide func(waited time.Duration, live bool)) {
 	const poll = 250 * time.Millisecond
 	m.recovering = true
 	m.publish(m.decision)
@@ -83,7 +83,7 @@ func (m *manager) awaitSuccessor(waited time.Duration, live bool, start func()) 
 				waited += m.now() - began
 			}
 			if m.recovering = false; !m.held && !m.srv().p.alive && !m.pod.stopping {
-				m.rewindThen(waited, c != nil, start)
+				decide(waited, c != nil)
 			}
 		})
 	})

@@ -11,7 +11,15 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-func TestACrashedMySQLPrimaryWaitsOutAPartition(t *testing.T) {
+func TestACrashedPrimaryWaitsOutAPartition(t *testing.T) {
+	t.Run("MySQL", func(t *testing.T) {
+		waitsOutAPartition(t, role.Crash{Instance: "c-1", Cuts: true, Unclean: true, Acks: role.AckRecord{Generation: 1}})
+	})
+	t.Run("MariaDB", func(t *testing.T) { waitsOutAPartition(t, role.Crash{Instance: "c-1", Unclean: true}) })
+}
+
+func waitsOutAPartition(t *testing.T, crash role.Crash) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		cluster := &api.Cluster{Status: api.ClusterStatus{InstanceNames: []string{"c-1", "c-2"}, CurrentPrimary: "c-1", CurrentPrimaryGeneration: 1}}
 		cluster.Spec.FailoverPolicy = &api.FailoverPolicy{Rewind: new(true)}
@@ -27,7 +35,6 @@ func TestACrashedMySQLPrimaryWaitsOutAPartition(t *testing.T) {
 			}
 			return cluster, nil
 		}})
-		crash := role.Crash{Instance: "c-1", Cuts: true, Unclean: true, Acks: role.AckRecord{Generation: 1}}
 		cached := func() *api.Cluster { return cluster }
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

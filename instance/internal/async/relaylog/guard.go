@@ -29,7 +29,7 @@ type Options struct {
 	Policy func() (p Policy, known bool)
 	// PauseRole waits for the role's running step and blocks the next one until resume is called.
 	PauseRole func(context.Context) (resume func(), err error)
-	// Rewinder is set on MySQL, together with Live, which reads the Cluster from the API server.
+	// Rewinder is set on MySQL. Live reads the Cluster from the API server.
 	Rewinder *rewind.Rewinder
 	Live     func(context.Context) (*api.Cluster, error)
 	// Changed is called when StartDelay changes. It may be nil.

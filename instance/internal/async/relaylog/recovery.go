@@ -13,12 +13,8 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-const (
-	// successorPoll is how often a crashed primary checks the cached Cluster, and livePoll how often it reads it from the
-	// API server.
-	successorPoll = 50 * time.Millisecond
-	livePoll      = 500 * time.Millisecond
-)
+// livePoll is how often a crashed primary reads the Cluster from the API server.
+const livePoll = 500 * time.Millisecond
 
 // BeforeStart settles what crash recovery does with the tail of the binary log, and returns the extra options for the
 // next start. It must succeed before any server starts on the volume. A crashed primary waits here, for as long as
@@ -53,27 +49,28 @@ func (g *Guard) BeforeStart(ctx context.Context, instance string, cluster func()
 }
 
 // awaitDecision returns the crash as it is when role.DecideRecovery no longer waits, and the Cluster that is in it.
+// Time without the API server does not count as waited: a partitioned primary must not commit its tail before it knows
+// whether it was replaced.
 func (g *Guard) awaitDecision(ctx context.Context, crash role.Crash, cluster func() *api.Cluster) (role.Crash, *api.Cluster, error) {
 	defer g.delayStart("")
 	for {
-		began, c, pause := time.Now(), cluster(), successorPoll
+		began, c := time.Now(), cluster()
 		now := crash.WithCluster(c)
-		if crash.Cuts && role.DecideRecovery(now) == role.AwaitSuccessor {
+		if role.DecideRecovery(now) == role.AwaitSuccessor {
 			g.delayStart(cmp.Or(g.StartDelay(), startDelay(now))) // The read may take until its timeout.
 			if live, err := g.o.Live(ctx); err == nil {
 				c, now = live, crash.WithCluster(live)
 				now.Live = true
 			}
-			pause = livePoll
 		}
 		if role.DecideRecovery(now) != role.AwaitSuccessor {
 			return now, c, nil
 		}
 		g.delayStart(startDelay(now))
-		if !clock.Sleep(ctx, pause) {
+		if !clock.Sleep(ctx, livePoll) {
 			return now, c, ctx.Err()
 		}
-		if now.Live || !crash.Cuts {
+		if now.Live {
 			crash.Waited += time.Since(began)
 		}
 	}
