@@ -152,6 +152,10 @@ type ClusterStatus struct {
 	// +optional
 	GroupReplication *GroupReplicationStatus `json:"groupReplication,omitempty"`
 
+	// Replica is the state of a replica cluster, or the record of its promotion.
+	// +optional
+	Replica *ReplicaStatus `json:"replica,omitempty"`
+
 	// DivergedInstances have errant transactions, which the primary does not have. They keep their data and stay
 	// read-only and out of every Service until you re-clone them (kubectl cnmsql reinit, or the annotation
 	// mysql.cnmsql.co/reinit).

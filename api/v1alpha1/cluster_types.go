@@ -60,6 +60,7 @@ type ClusterList struct {
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.flavor) ? self.flavor : 'mysql') == (has(oldSelf.flavor) ? oldSelf.flavor : 'mysql')",message="flavor is immutable, because the data files depend on it: revert the change, or create a new Cluster"
 // +kubebuilder:validation:XValidation:rule="(has(self.replication) && has(self.replication.mode) ? self.replication.mode : 'async') == (has(oldSelf.replication) && has(oldSelf.replication.mode) ? oldSelf.replication.mode : 'async')",message="replication.mode is immutable: revert the change, or create a new Cluster"
+// +kubebuilder:validation:XValidation:rule="self.?replication.?serverIDBase.orValue(0) == oldSelf.?replication.?serverIDBase.orValue(0)",message="replication.serverIDBase is immutable, because the binary logs contain the server IDs: revert the change"
 // +kubebuilder:validation:XValidation:rule="has(self.binlogStorage) == has(oldSelf.binlogStorage)",message="binlogStorage cannot be added or removed later, because existing instances would lose their binary and relay logs, including unapplied transactions: revert the change, or create a new Cluster"
 // +kubebuilder:validation:XValidation:rule="!has(self.minSyncReplicas) || !has(self.maxSyncReplicas) || self.maxSyncReplicas == 0 || self.minSyncReplicas <= self.maxSyncReplicas",message="minSyncReplicas must not exceed maxSyncReplicas: lower it or raise maxSyncReplicas"
 // +kubebuilder:validation:XValidation:rule="!has(self.maxSyncReplicas) || self.maxSyncReplicas == 0 || self.maxSyncReplicas < self.instances",message="maxSyncReplicas must be below instances, because only replicas acknowledge commits"
@@ -182,12 +183,16 @@ type ClusterSpec struct {
 	// +optional
 	Backup *BackupConfiguration `json:"backup,omitempty"`
 
-	// ExternalClusters are the stores of other Clusters, for bootstrap.recovery.source.
+	// ExternalClusters are other servers, Clusters or their stores, for replica.source and bootstrap.recovery.source.
 	// +kubebuilder:validation:MaxItems=16
 	// +listType=map
 	// +listMapKey=name
 	// +optional
 	ExternalClusters []ExternalCluster `json:"externalClusters,omitempty"`
+
+	// Replica makes this a replica cluster: a read-only copy that follows another server or Cluster until it is promoted.
+	// +optional
+	Replica *ReplicaConfiguration `json:"replica,omitempty"`
 
 	// RootPasswordSecret names an existing Secret with root's password under the key "password". Changing that value,
 	// or naming a Secret with another, changes the password. Default: a generated Secret, <cluster>-root.

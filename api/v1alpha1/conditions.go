@@ -3,7 +3,7 @@ package v1alpha1
 // Condition types of a Cluster. True is the normal state, except for FailoverBlocked, Progressing, Degraded and
 // Hibernated.
 const (
-	// ConditionReady: the primary is writable and every instance is Ready.
+	// ConditionReady: the primary is writable, or leads a replica cluster, and every instance is Ready.
 	ConditionReady = "Ready"
 	// ConditionProgressing: instances are being added or removed, or the primary is changing.
 	ConditionProgressing = "Progressing"

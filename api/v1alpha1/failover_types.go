@@ -32,6 +32,14 @@ type FailoverPolicy struct {
 	// +optional
 	PreferredPrimary []string `json:"preferredPrimary,omitempty"`
 
+	// NeverPromote lists instances for reports or backups. They are not elected, not switchover targets, and do not
+	// acknowledge semi-sync commits. A Service with selectorType neverPromote routes only to them. If the list names the
+	// primary, the operator switches over. Names of instances that do not exist are ignored.
+	// +kubebuilder:validation:MaxItems=100
+	// +listType=set
+	// +optional
+	NeverPromote []string `json:"neverPromote,omitempty"`
+
 	// MinTimeBetweenFailovers is the failover cooldown, such as 10m. Until this long after the last failover has
 	// settled, the operator neither fails over nor switches back to a preferred instance; it waits for a failed primary
 	// to recover. The cooldown does not apply to changes that you request, or to a primary that is terminating or

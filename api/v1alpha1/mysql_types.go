@@ -158,6 +158,13 @@ type ReplicationConfiguration struct {
 	// +kubebuilder:validation:MaxLength=16
 	// +optional
 	MaxReadyLag *metav1.Duration `json:"maxReadyLag,omitempty"`
+
+	// ServerIDBase is added to an instance's number to give its server_id. Servers that replicate from each other need
+	// different IDs. Immutable. A Cluster that is created with spec.replica enabled stores a random base. Default: 0.
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=2000000000
+	// +optional
+	ServerIDBase int32 `json:"serverIDBase,omitempty"`
 }
 
 // HeartbeatConfiguration configures the timestamps that the primary writes to measure replication lag. They go to the

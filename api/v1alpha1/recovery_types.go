@@ -56,14 +56,30 @@ type RecoveryTarget struct {
 	TargetImmediate bool `json:"targetImmediate,omitempty"`
 }
 
-// ExternalCluster is another Cluster's store, as a source for recovery.
+// ExternalCluster is another server or Cluster: a connection to it, its store, or both.
 type ExternalCluster struct {
-	// Name is the name that the source Cluster had.
+	// Name identifies the entry. With a store, it is the name of the Cluster that wrote to it.
 	// +kubebuilder:validation:Pattern=`^[a-z]([-a-z0-9]*[a-z0-9])?$`
 	// +kubebuilder:validation:MaxLength=63
 	Name string `json:"name"`
 
 	Store `json:",inline"`
+
+	// ConnectionParameters is the server that a replica cluster replicates from.
+	// +optional
+	ConnectionParameters *ConnectionParameters `json:"connectionParameters,omitempty"`
+	// Password is the password of connectionParameters.user.
+	// +optional
+	Password *SecretKeySelector `json:"password,omitempty"`
+	// SSLRootCert is the CA that signed the server's certificate, in PEM. VERIFY_IDENTITY and VERIFY_CA require it.
+	// +optional
+	SSLRootCert *SecretKeySelector `json:"sslRootCert,omitempty"`
+	// SSLCert is a client certificate, in PEM. It requires sslKey.
+	// +optional
+	SSLCert *SecretKeySelector `json:"sslCert,omitempty"`
+	// SSLKey is the private key of sslCert, in PEM.
+	// +optional
+	SSLKey *SecretKeySelector `json:"sslKey,omitempty"`
 }
 
 // Recovery is spec.bootstrap.recovery; nil for a Cluster that starts empty.

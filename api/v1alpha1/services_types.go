@@ -71,7 +71,7 @@ func (c *Cluster) HeadlessInstanceServices() bool {
 type DefaultService string
 
 // ServiceSelector is the set of instances that a Service routes to.
-// +kubebuilder:validation:Enum=rw;ro;r
+// +kubebuilder:validation:Enum=rw;ro;r;neverPromote
 type ServiceSelector string
 
 // The selectors: rw routes to the primary, ro to the replicas, r to all instances.
@@ -79,6 +79,9 @@ const (
 	ServiceRW ServiceSelector = "rw"
 	ServiceRO ServiceSelector = "ro"
 	ServiceR  ServiceSelector = "r"
+
+	// ServiceNeverPromote routes to the replicas in failoverPolicy.neverPromote.
+	ServiceNeverPromote ServiceSelector = "neverPromote"
 )
 
 // ServiceUpdateStrategy is how an additional Service is built from its template.
@@ -101,7 +104,8 @@ type ManagedService struct {
 	// +kubebuilder:validation:XValidation:rule="!(self in ['rw', 'ro', 'r'])",message="rw, ro and r are the default Services: choose another name"
 	Name string `json:"name"`
 
-	// SelectorType is where the Service routes: rw to the primary, ro to the replicas, r to all instances.
+	// SelectorType is where the Service routes: rw to the primary, ro to the replicas, r to all instances,
+	// neverPromote to the replicas in failoverPolicy.neverPromote.
 	SelectorType ServiceSelector `json:"selectorType"`
 
 	// UpdateStrategy is patch or replace. patch merges serviceTemplate over spec.inheritedMetadata and the shared

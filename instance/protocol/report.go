@@ -111,6 +111,10 @@ type Report struct {
 	Rewind *Rewind `json:"rewind,omitempty"`
 	// ErrantCopy is present once this manager has tried to save another instance's errant transactions.
 	ErrantCopy *ErrantCopy `json:"errantCopy,omitempty"`
+	// SourceAccess is the version of the last SourceAccess that this manager has received.
+	SourceAccess SourceAccessVersion `json:"sourceAccess,omitempty"`
+	// Following is present on the primary of a replica cluster.
+	Following *Following `json:"following,omitempty"`
 }
 
 // Certificates holds the fingerprints (pki.Fingerprint) of the certificates in use. A certificate is in use once the
@@ -280,6 +284,10 @@ const (
 	StepRestoring = "restoring"
 	// StepReplaying: archived transactions are applied.
 	StepReplaying = "replaying"
+	// StepCheckingSource: the source of a replica cluster is checked before it is copied.
+	StepCheckingSource = "checkingSource"
+	// StepDumping: the source's rows are copied.
+	StepDumping = "dumping"
 )
 
 // Provision is the progress of creating the data directory. It is absent once that is complete.
@@ -299,6 +307,8 @@ type Provision struct {
 	Recovery *Progress `json:"recovery,omitempty"`
 	// VolumeOf is the UID of the other Cluster whose data is on the volume, while the manager refuses it for that reason.
 	VolumeOf string `json:"volumeOf,omitempty"`
+	// Source lists every reason why the source of a replica cluster cannot be copied. It is nil if none is known.
+	Source *SourceProblems `json:"source,omitempty"`
 }
 
 // Unseen reports whether the volume has not been checked yet. Its data may be complete.
@@ -311,7 +321,7 @@ func (p *Provision) Busy() bool {
 		return false
 	}
 	switch p.Step {
-	case StepInitialising, StepCloning, StepRestarting, StepFenced, StepPlanning, StepRestoring, StepReplaying:
+	case StepInitialising, StepCloning, StepRestarting, StepFenced, StepPlanning, StepRestoring, StepReplaying, StepDumping:
 		return true
 	}
 	return false

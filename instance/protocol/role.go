@@ -19,6 +19,9 @@ type Role struct {
 	Name string `json:"name"`
 	// Generation is the currentPrimaryGeneration that the manager acts in.
 	Generation int64 `json:"generation"`
+	// ReadOnlyPrimary is true if this instance holds the lease and serves as the primary of a replica cluster. It stands
+	// in for a writable server; see Report.Leads. It does not depend on the state of the source.
+	ReadOnlyPrimary bool `json:"readOnlyPrimary,omitempty"`
 	// Doing describes the current step or wait, in a sentence.
 	Doing string `json:"doing,omitempty"`
 	// ResumeRefused is why a former primary does not make itself writable.

@@ -2203,14 +2203,51 @@ spec:
                 - message: 'envFrom: each entry must set either configMapRef or secretRef'
                   rule: self.all(e, has(e.configMapRef) != has(e.secretRef))
               externalClusters:
-                description: ExternalClusters are the stores of other Clusters, for
-                  bootstrap.recovery.source.
+                description: ExternalClusters are other servers, Clusters or their
+                  stores, for replica.source and bootstrap.recovery.source.
                 items:
-                  description: ExternalCluster is another Cluster's store, as a source
-                    for recovery.
+                  description: 'ExternalCluster is another server or Cluster: a connection
+                    to it, its store, or both.'
                   properties:
+                    connectionParameters:
+                      description: ConnectionParameters is the server that a replica
+                        cluster replicates from.
+                      properties:
+                        host:
+                          description: Host is a DNS name or an IP address. For another
+                            Cluster, use its -rw Service, which follows its failovers.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        port:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: 'Port is a number, which may be quoted. Default:
+                            3306.'
+                          x-kubernetes-int-or-string: true
+                        sslMode:
+                          description: |-
+                            SSLMode is VERIFY_IDENTITY, which checks the server's certificate and host name; VERIFY_CA, which checks only the
+                            certificate; REQUIRED, which encrypts without checking; or DISABLED. Default: VERIFY_IDENTITY.
+                          enum:
+                          - VERIFY_IDENTITY
+                          - VERIFY_CA
+                          - REQUIRED
+                          - DISABLED
+                          type: string
+                        user:
+                          description: User is the account on the external server.
+                          maxLength: 32
+                          minLength: 1
+                          type: string
+                      required:
+                      - host
+                      - user
+                      type: object
                     name:
-                      description: Name is the name that the source Cluster had.
+                      description: Name identifies the entry. With a store, it is
+                        the name of the Cluster that wrote to it.
                       maxLength: 63
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                       type: string
@@ -2373,6 +2410,77 @@ spec:
                       - bucket
                       - credentials
                       type: object
+                    password:
+                      description: Password is the password of connectionParameters.user.
+                      properties:
+                        key:
+                          description: Key in the Secret's data.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        name:
+                          description: Name of the Secret.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                      required:
+                      - key
+                      - name
+                      type: object
+                    sslCert:
+                      description: SSLCert is a client certificate, in PEM. It requires
+                        sslKey.
+                      properties:
+                        key:
+                          description: Key in the Secret's data.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        name:
+                          description: Name of the Secret.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                      required:
+                      - key
+                      - name
+                      type: object
+                    sslKey:
+                      description: SSLKey is the private key of sslCert, in PEM.
+                      properties:
+                        key:
+                          description: Key in the Secret's data.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        name:
+                          description: Name of the Secret.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                      required:
+                      - key
+                      - name
+                      type: object
+                    sslRootCert:
+                      description: SSLRootCert is the CA that signed the server's
+                        certificate, in PEM. VERIFY_IDENTITY and VERIFY_CA require
+                        it.
+                      properties:
+                        key:
+                          description: Key in the Secret's data.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        name:
+                          description: Name of the Secret.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                      required:
+                      - key
+                      - name
+                      type: object
                     volumeStore:
                       description: VolumeStore is an existing PersistentVolumeClaim.
                         Set this or objectStore.
@@ -2503,6 +2611,16 @@ spec:
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
+                  neverPromote:
+                    description: |-
+                      NeverPromote lists instances for reports or backups. They are not elected, not switchover targets, and do not
+                      acknowledge semi-sync commits. A Service with selectorType neverPromote routes only to them. If the list names the
+                      primary, the operator switches over. Names of instances that do not exist are ignored.
+                    items:
+                      type: string
+                    maxItems: 100
+                    type: array
+                    x-kubernetes-list-type: set
                   preferredPrimary:
                     description: |-
                       PreferredPrimary lists the instances that should be the primary, most preferred first. It breaks ties between
@@ -2783,12 +2901,14 @@ spec:
                                   another name'
                                 rule: '!(self in [''rw'', ''ro'', ''r''])'
                             selectorType:
-                              description: 'SelectorType is where the Service routes:
-                                rw to the primary, ro to the replicas, r to all instances.'
+                              description: |-
+                                SelectorType is where the Service routes: rw to the primary, ro to the replicas, r to all instances,
+                                neverPromote to the replicas in failoverPolicy.neverPromote.
                               enum:
                               - rw
                               - ro
                               - r
+                              - neverPromote
                               type: string
                             serviceTemplate:
                               description: ServiceTemplate is the metadata and spec
@@ -3501,6 +3621,43 @@ spec:
               priorityClassName:
                 description: PriorityClassName is passed to the Pods.
                 type: string
+              replica:
+                description: 'Replica makes this a replica cluster: a read-only copy
+                  that follows another server or Cluster until it is promoted.'
+                properties:
+                  enabled:
+                    description: |-
+                      Enabled keeps the Cluster read-only and following its source. true demotes a writable Cluster. false promotes a
+                      replica cluster, once its source is read-only and all of its transactions are applied. Default: true.
+                    type: boolean
+                  minApplyDelay:
+                    description: |-
+                      MinApplyDelay applies each transaction no sooner than this long after the source committed it, such as 1h. Remove
+                      it before a promotion. Default: no delay.
+                    maxLength: 16
+                    pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
+                    type: string
+                  seed:
+                    description: |-
+                      Seed is how the first instance gets the source's data. clone copies the data files from a server of the same
+                      series. dump copies the rows, and also works for older series and hosted servers. backup restores
+                      bootstrap.recovery. It is not read once the Cluster has data. Default: backup with bootstrap.recovery, otherwise
+                      clone for MySQL and dump for MariaDB.
+                    enum:
+                    - clone
+                    - dump
+                    - backup
+                    type: string
+                  source:
+                    description: |-
+                      Source names the entry of spec.externalClusters to follow. With connectionParameters, the primary replicates from
+                      that server. With only a store, it applies that store's binary log archive.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                required:
+                - source
+                type: object
               replication:
                 description: Replication configures how replicas replicate from the
                   primary.
@@ -3583,6 +3740,14 @@ spec:
                     - async
                     - groupReplication
                     type: string
+                  serverIDBase:
+                    description: |-
+                      ServerIDBase is added to an instance's number to give its server_id. Servers that replicate from each other need
+                      different IDs. Immutable. A Cluster that is created with spec.replica enabled stores a random base. Default: 0.
+                    format: int32
+                    maximum: 2000000000
+                    minimum: 0
+                    type: integer
                 type: object
                 x-kubernetes-validations:
                 - message: 'maxReadyLag needs the heartbeat to measure lag: enable
@@ -6053,6 +6218,9 @@ spec:
               rule: '(has(self.replication) && has(self.replication.mode) ? self.replication.mode
                 : ''async'') == (has(oldSelf.replication) && has(oldSelf.replication.mode)
                 ? oldSelf.replication.mode : ''async'')'
+            - message: 'replication.serverIDBase is immutable, because the binary
+                logs contain the server IDs: revert the change'
+              rule: self.?replication.?serverIDBase.orValue(0) == oldSelf.?replication.?serverIDBase.orValue(0)
             - message: 'binlogStorage cannot be added or removed later, because existing
                 instances would lose their binary and relay logs, including unapplied
                 transactions: revert the change, or create a new Cluster'
@@ -7458,6 +7626,106 @@ spec:
                 x-kubernetes-list-map-keys:
                 - instance
                 x-kubernetes-list-type: map
+              replica:
+                description: Replica is the state of a replica cluster, or the record
+                  of its promotion.
+                properties:
+                  attempt:
+                    description: Attempt identifies the promotion or demotion in progress.
+                    type: string
+                  finalGTIDSet:
+                    description: FinalGTIDSet is what the primary had executed when
+                      a demotion stopped its writes.
+                    type: string
+                  forced:
+                    description: Forced is true if the promotion in progress, or the
+                      last one, was forced.
+                    type: boolean
+                  handover:
+                    description: |-
+                      Handover is true from the demotion of this Cluster or its source until one of them accepts writes. Meanwhile -rw
+                      routes to the read-only primary, so that the two can check each other.
+                    type: boolean
+                  lagSeconds:
+                    description: LagSeconds is how far the primary is behind the source;
+                      absent if that is unknown.
+                    format: int64
+                    type: integer
+                  lastError:
+                    description: LastError is why the Cluster cannot seed from or
+                      follow its source; empty while it can.
+                    type: string
+                  missingGTIDSet:
+                    description: |-
+                      MissingGTIDSet is the part of sourceGTIDSet that the primary had not executed. After a forced promotion it is the
+                      known loss; the source may have committed more after sourceCheckedAt.
+                    type: string
+                  missingTransactions:
+                    description: MissingTransactions is the number of transactions
+                      in missingGTIDSet; absent if the source was never read.
+                    format: int64
+                    type: integer
+                  promotedGTIDSet:
+                    description: PromotedGTIDSet is what the primary had executed
+                      when the Cluster was promoted.
+                    type: string
+                  promotedGeneration:
+                    description: PromotedGeneration is status.currentPrimaryGeneration
+                      when the Cluster was promoted.
+                    format: int64
+                    type: integer
+                  seeding:
+                    description: Seeding is the progress of the first copy.
+                    properties:
+                      method:
+                        description: Method is clone, dump or backup.
+                        enum:
+                        - clone
+                        - dump
+                        - backup
+                        type: string
+                      percent:
+                        description: Percent is how much has been copied. For a dump
+                          it is an estimate.
+                        format: int32
+                        type: integer
+                      step:
+                        description: Step is what the first instance is doing.
+                        type: string
+                    required:
+                    - method
+                    type: object
+                  since:
+                    description: Since is when this state began.
+                    format: date-time
+                    type: string
+                  source:
+                    description: Source is the entry of spec.externalClusters that
+                      the Cluster follows or last followed.
+                    type: string
+                  sourceCheckedAt:
+                    description: SourceCheckedAt is when the source was read for sourceGTIDSet,
+                      missingGTIDSet and missingTransactions.
+                    format: date-time
+                    type: string
+                  sourceGTIDSet:
+                    description: SourceGTIDSet is what the source had executed at
+                      sourceCheckedAt. It is refreshed periodically.
+                    type: string
+                  state:
+                    description: |-
+                      State is Seeding, Following, Promoting, Promoted or Demoting. Only Promoted accepts writes. The condition
+                      ReplicaReady reports whether replication works.
+                    enum:
+                    - Seeding
+                    - Following
+                    - Promoting
+                    - Promoted
+                    - Demoting
+                    type: string
+                required:
+                - state
+                type: object
               replicationBrokenInstances:
                 description: |-
                   ReplicationBrokenInstances are reachable replicas whose replication stopped with an error, that cannot connect to

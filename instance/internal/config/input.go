@@ -26,7 +26,7 @@ func (c *Configurer) input(server flavor.Server, cluster *api.Cluster) mycnf.Inp
 	layout, s := c.Layout(), &cluster.Spec
 	ordinal, _ := cluster.InstanceOrdinal(c.Instance)
 	return mycnf.Input{
-		Server: server, InstanceName: c.Instance, ServerID: api.ServerID(ordinal),
+		Server: server, InstanceName: c.Instance, ServerID: s.ServerID(ordinal),
 		ReportHost: cluster.InstanceHost(c.Instance), Port: c.Port,
 		DataDir: layout.Data, BinlogDir: layout.Binlog, SocketPath: c.Paths.Socket(),
 		PidFile: filepath.Join(c.Paths.Run, "mysqld.pid"), TmpDir: c.Paths.tmpDir(),

@@ -1,0 +1,91 @@
+package protocol
+
+import (
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// PathSource takes PUT of a SourceAccess. Only the operator may call it.
+const PathSource = "/v1/source"
+
+// CapabilityReplicaCluster means that the manager follows status.replica. An older one would make its server writable.
+const CapabilityReplicaCluster Capability = "replicaCluster"
+
+// SourceAccess is how to connect to the source of a replica cluster, with the values of its Secrets.
+type SourceAccess struct {
+	// Version changes with any other field, and reveals none of them. It is empty if there is no connection.
+	Version SourceAccessVersion `json:"version"`
+	// Name is the entry of spec.externalClusters.
+	Name     string      `json:"name"`
+	Host     string      `json:"host"`
+	Port     int         `json:"port"`
+	User     string      `json:"user"`
+	Password string      `json:"password"`
+	SSLMode  api.SSLMode `json:"sslMode"`
+	// CA, Cert and Key are PEM text, or empty.
+	CA   string `json:"ca,omitempty"`
+	Cert string `json:"cert,omitempty"`
+	Key  string `json:"key,omitempty"`
+}
+
+// SourceAccessVersion identifies one SourceAccess.
+type SourceAccessVersion string
+
+// SourceReason is a reason of the condition ReplicaReady, such as api.ReasonSourceUnreachable.
+type SourceReason string
+
+// SourceProblem is why a source cannot be copied or followed, or why a promotion waits.
+type SourceProblem struct {
+	Reason SourceReason `json:"reason"`
+	// Message names the cause and the remedy.
+	Message string `json:"message"`
+}
+
+// SourceProblems is a list of problems, the most important one first. A pointer to it keeps Provision comparable.
+type SourceProblems []SourceProblem
+
+// SourceState is the result of one read of the source.
+type SourceState struct {
+	// ServerUUID is its server_uuid, or on MariaDB its server_id. It is empty for an archive.
+	ServerUUID string `json:"serverUUID,omitempty"`
+	// Archive is true if this is the state of a binary log archive. Only Executed is then set.
+	Archive bool `json:"archive,omitempty"`
+	// ReadOnly was read before Executed.
+	ReadOnly bool `json:"readOnly,omitempty"`
+	// Replicating is true if the source receives or still has to apply transactions from another server.
+	Replicating bool `json:"replicating,omitempty"`
+	// Managed is true if the source is an instance of a Cluster, where read-only may be only a moment of a failover.
+	Managed bool `json:"managed,omitempty"`
+	// HandsOver is true if the source is the primary of a Cluster that will not accept writes until it has checked this
+	// one: it holds HandoverLock. It was read before Executed.
+	HandsOver bool `json:"handsOver,omitempty"`
+	// Executed excludes heartbeat writes.
+	Executed gtid.Set `json:"executed"`
+}
+
+// HandoverLock is the user-level lock that the primary of a Cluster holds while status.replica is Following with
+// handover. Any account can test it with IS_USED_LOCK.
+const HandoverLock = "cnmsql.handover"
+
+// Following is the state of the primary of a replica cluster.
+type Following struct {
+	// Source is the last successful read of the source, or nil if there was none with the present SourceAccess.
+	// SourceAgeMillis is how long ago it began.
+	Source          *SourceState `json:"source,omitempty"`
+	SourceAgeMillis int64        `json:"sourceAgeMillis,omitempty"`
+	// Streaming is true if the primary is connected to the source and applies its transactions.
+	Streaming bool `json:"streaming,omitempty"`
+	// LagMillis is how far the primary is behind the source; absent if that is unknown.
+	LagMillis *int64 `json:"lagMillis,omitempty"`
+	// Problems are why it does not follow, or why its promotion waits. The most important one is first.
+	Problems []SourceProblem `json:"problems,omitempty"`
+	// Completed is the promotion or demotion whose conditions the primary has met. While it is set, the server is
+	// read-only and its source channel is stopped, so the executed set in the same report is final.
+	Completed api.ReplicaAttempt `json:"completed,omitempty"`
+}
+
+// Leads reports whether the instance serves as the primary: its server is writable, or it is the read-only primary of a
+// replica cluster.
+func (r *Report) Leads() bool {
+	return r != nil && (r.MySQL.Writable() || r.Role.ReadOnlyPrimary && r.MySQL.Closed())
+}
