@@ -148,6 +148,11 @@ type ClusterStatus struct {
 	// +optional
 	SemiSync *SemiSyncStatus `json:"semiSync,omitempty"`
 
+	// NeverPromote lists the replicas in failoverPolicy.neverPromote that must not acknowledge commits.
+	// +listType=atomic
+	// +optional
+	NeverPromote []NonAcker `json:"neverPromote,omitempty"`
+
 	// GroupReplication is the state of the group, in the mode groupReplication.
 	// +optional
 	GroupReplication *GroupReplicationStatus `json:"groupReplication,omitempty"`

@@ -39,6 +39,8 @@ type Role struct {
 	Attempt *string `json:"attempt,omitempty"`
 	// Revoked is the revocation for which this replica has stopped its receiver; see Report.Confirms.
 	Revoked api.RevocationID `json:"revoked,omitempty"`
+	// NonAcker is the generation of this instance's entry in status.neverPromote, once its server no longer acknowledges.
+	NonAcker int64 `json:"nonAcker,omitempty"`
 	// SpecGeneration is the Cluster's metadata.generation in the last decision. No step for an earlier spec follows. It
 	// is reported only with fencing by acknowledgements.
 	SpecGeneration int64 `json:"specGeneration,omitempty"`

@@ -7258,6 +7258,43 @@ spec:
                   type: object
                 type: array
                 x-kubernetes-list-type: atomic
+              neverPromote:
+                description: NeverPromote lists the replicas in failoverPolicy.neverPromote
+                  that must not acknowledge commits.
+                items:
+                  description: |-
+                    NonAcker is the state of a replica in failoverPolicy.neverPromote. It may have acknowledged commits before it was
+                    listed, so elections disregard it only once other replicas have those.
+                  properties:
+                    generation:
+                      description: Generation is the Cluster's metadata.generation
+                        when the entry was added.
+                      format: int64
+                      type: integer
+                    gtidSet:
+                      description: GTIDSet includes every commit that it has acknowledged.
+                        It is set in the state Stopped.
+                      type: string
+                    instance:
+                      description: Instance must not acknowledge commits while it
+                        has this entry.
+                      type: string
+                    state:
+                      description: |-
+                        State is Stopping until the instance confirms that it no longer acknowledges, Stopped until enough other replicas
+                        hold gtidSet, and then Excluded.
+                      enum:
+                      - Stopping
+                      - Stopped
+                      - Excluded
+                      type: string
+                  required:
+                  - generation
+                  - instance
+                  - state
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               observedGeneration:
                 description: ObservedGeneration is the metadata.generation that the
                   phase and conditions describe.
