@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -34,6 +35,7 @@ import (
 	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/internal/control/report"
 	"cnmsql.co/operator/instance/internal/control/resolver"
+	"cnmsql.co/operator/instance/internal/control/sourceaccess"
 	"cnmsql.co/operator/instance/internal/customqueries"
 	"cnmsql.co/operator/instance/internal/errant"
 	"cnmsql.co/operator/instance/internal/scheduler"
@@ -69,6 +71,7 @@ type manager struct {
 	watcher      *kube.Watcher
 	certificates *certs.Reloader
 	resolver     *resolver.Resolver
+	sourceAccess *sourceaccess.Store
 	events       *scheduler.Scheduler
 	eventSwitch  *scheduler.Switch
 	reporter     *report.Reporter
@@ -121,6 +124,9 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	cluster := func() *api.Cluster { return m.watcher.Cluster() }
 	m.data = &data{Config: c, cluster: cluster, secrets: newSecrets(c.Paths.Credentials)}
 	m.data.keyring = rotation.NewKeyring(c.Instance, m.data.secrets.value)
+	m.sourceAccess = sourceaccess.New(sourceaccess.Options{
+		Dir: filepath.Join(c.Paths.Run, "source"), Cluster: cluster, Changed: m.wake, Log: log.WithName("source"),
+	})
 	m.configurer = &config.Configurer{Options: config.Options{
 		Instance: c.Instance, Port: c.port(c.Instance), MemoryLimit: c.MemoryLimit, Paths: c.paths(), Dialect: c.Dialect,
 		Mysqld: c.Mysqld, Reaper: reaper, Cluster: cluster, Changed: func() { m.reporter.Wake() }, Log: log,
@@ -189,6 +195,7 @@ func (m *manager) reportOptions(reader report.Reader) report.Options {
 		Queries: m.queries.Report, Upgrade: m.upgradeReport, Passwords: m.data.keyring.Report, StoreAccess: m.access.Report,
 		AwaitBinaryLog: func(ctx context.Context) error { return mysql.AwaitBinaryLog(ctx, m.server) },
 		ErrantCopy:     m.errant.Report,
+		SourceAccess:   m.sourceAccess.Version,
 		BufferPoolLoad: m.bufferPool.Report, Changed: func() { m.mode.Wake() }, Log: m.log.WithName("reporter"),
 	}
 }
@@ -344,7 +351,7 @@ func (m *manager) configured() any {
 func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
 		Cluster: m.Cluster, Reporter: m.reporter, Done: ctx.Done(),
-		Passwords: m.data.keyring, CopyPasswords: m.data.keyring, Errant: m.errantLogs(),
+		Passwords: m.data.keyring, CopyPasswords: m.data.keyring, Errant: m.errantLogs(), SourceAccess: m.sourceAccess,
 		Binlogs: m.archiving, Copies: m.copies.handler(), Queries: m.queries, Accounts: &server.Accounts{Apply: m.declared.Apply, Refused: declared.ErrBusy},
 	}
 	m.mode.addRoutes(c)

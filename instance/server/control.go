@@ -55,6 +55,8 @@ type Control struct {
 	Queries Queries
 	// Passwords may be nil; protocol.PathPasswords is then not served.
 	Passwords Passwords
+	// SourceAccess may be nil; protocol.PathSource is then not served.
+	SourceAccess SourceAccess
 	// Accounts may be nil; protocol.PathAccounts is then not served.
 	Accounts *Accounts
 	// Refused is the error by which Settings reports that it rejects a request, as opposed to failing to apply it.
@@ -82,6 +84,9 @@ func (c *Control) Handler() http.Handler {
 	}
 	if c.Passwords != nil {
 		mux.HandleFunc("PUT "+protocol.PathPasswords, c.operator(c.passwords))
+	}
+	if c.SourceAccess != nil {
+		mux.HandleFunc("PUT "+protocol.PathSource, c.operator(c.sourceAccess))
 	}
 	if c.Queries != nil {
 		mux.HandleFunc("PUT "+protocol.PathQueries, c.operator(c.queries))

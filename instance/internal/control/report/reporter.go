@@ -86,6 +86,8 @@ type Options struct {
 	Accounts func() *protocol.Accounts
 	// Passwords returns Report.Passwords; nil for none.
 	Passwords func() *protocol.PasswordsReport
+	// SourceAccess returns Report.SourceAccess; nil for none.
+	SourceAccess func() protocol.SourceAccessVersion
 	// Queries returns Report.Queries; nil for none.
 	Queries func() *protocol.Queries
 	// Settings returns Report.Settings; nil for none.
@@ -363,6 +365,9 @@ func (r *Reporter) addParts(out *protocol.Report) {
 	}
 	if r.o.Passwords != nil {
 		out.Passwords = r.o.Passwords()
+	}
+	if r.o.SourceAccess != nil {
+		out.SourceAccess = r.o.SourceAccess()
 	}
 	if r.o.Queries != nil {
 		out.Queries = r.o.Queries()

@@ -1,0 +1,177 @@
+// Package sourceaccess holds what an instance needs to connect to the source of its replica cluster.
+//
+// The operator sends it, so a changed source or Secret restarts nothing. It is kept in the Pod's run directory, and
+// survives a restart of the container but not of the Pod. No log line or error contains a secret.
+package sourceaccess
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+
+	"github.com/go-logr/logr"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/control/kube"
+	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	accessFile = "access.json"
+	caFile     = "ca.crt"
+	certFile   = "tls.crt"
+	keyFile    = "tls.key"
+)
+
+// Files are the paths of the TLS files, which mysqld can read. A path is empty if the source has no such file. The
+// paths stay the same when the content changes.
+type Files struct{ CA, Cert, Key string }
+
+// Options configure a Store.
+type Options struct {
+	// Dir is a directory that only the Store uses. It is created when needed.
+	Dir string
+	// Cluster returns the cached Cluster, or nil.
+	Cluster func() *api.Cluster
+	// Changed is called after a new version is stored.
+	Changed func()
+	Log     logr.Logger
+}
+
+// Store holds the last SourceAccess that the operator sent. It is safe for concurrent use.
+type Store struct {
+	o Options
+	// writing serializes writes. Readers do not take it, so a slow disk cannot block a report.
+	writing sync.Mutex
+	access  atomic.Pointer[protocol.SourceAccess]
+}
+
+// New returns a Store with what an earlier manager of this Pod left in o.Dir.
+func New(o Options) *Store {
+	s := &Store{o: o}
+	s.access.Store(&protocol.SourceAccess{})
+	if err := s.load(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		o.Log.Info("cannot load the source's credentials; waiting for the operator to send them", "reason", err.Error())
+	}
+	return s
+}
+
+func (s *Store) load() error {
+	content, err := os.ReadFile(s.path(accessFile))
+	if err != nil {
+		return err
+	}
+	var a protocol.SourceAccess
+	if json.Unmarshal(content, &a) != nil { // the error could quote a secret
+		return errors.New(accessFile + " is not valid JSON")
+	}
+	// The earlier manager may have been killed between two files.
+	if err := s.writeTLS(a); err != nil {
+		return err
+	}
+	s.access.Store(&a)
+	return nil
+}
+
+// SetSourceAccess stores a. An empty version removes what is stored. After an error the previous version stays current.
+func (s *Store) SetSourceAccess(a protocol.SourceAccess) error {
+	if a.Version == "" {
+		a = protocol.SourceAccess{}
+	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	previous := *s.access.Load()
+	if a == previous {
+		return nil
+	}
+	if err := s.write(a); err != nil {
+		return fmt.Errorf("storing the source's credentials: %w", errors.Join(err, s.writeTLS(previous)))
+	}
+	s.access.Store(&a)
+	s.o.Log.Info("the source's connection settings changed", "source", a.Name, "host", a.Host, "version", a.Version)
+	s.o.Changed()
+	return nil
+}
+
+func (s *Store) write(a protocol.SourceAccess) error {
+	if a.Version == "" {
+		return os.RemoveAll(s.o.Dir)
+	}
+	content, err := json.Marshal(a)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(s.o.Dir, 0o700); err != nil {
+		return err
+	}
+	if err := s.writeTLS(a); err != nil {
+		return err
+	}
+	return s.replace(accessFile, string(content))
+}
+
+func (s *Store) writeTLS(a protocol.SourceAccess) error {
+	return errors.Join(s.replace(caFile, a.CA), s.replace(certFile, a.Cert), s.replace(keyFile, a.Key))
+}
+
+// replace writes a file, or removes it if content is empty.
+func (s *Store) replace(name, content string) error {
+	if content == "" {
+		return os.RemoveAll(s.path(name))
+	}
+	return file.Replace(s.path(name), []byte(content), 0o600)
+}
+
+func (s *Store) path(name string) string { return filepath.Join(s.o.Dir, name) }
+
+// Version returns the version that is stored, for the report. It may be of a source that the spec no longer names.
+func (s *Store) Version() protocol.SourceAccessVersion { return s.access.Load().Version }
+
+// Current returns the access to the source that the spec names now. It returns false if the spec names no connection,
+// or if the operator has not sent the access for it yet.
+func (s *Store) Current() (protocol.SourceAccess, bool) { return s.of(s.o.Cluster()) }
+
+func (s *Store) of(c *api.Cluster) (protocol.SourceAccess, bool) {
+	a := *s.access.Load()
+	if c == nil || a.Version == "" {
+		return protocol.SourceAccess{}, false
+	}
+	e := c.Spec.ReplicaSource()
+	if e == nil || e.ConnectionParameters == nil {
+		return protocol.SourceAccess{}, false
+	}
+	p := e.ConnectionParameters
+	if a.Name != e.Name || a.Host != p.Host || a.Port != p.PortNumber() || a.User != p.User || a.SSLMode != p.Mode() {
+		return protocol.SourceAccess{}, false
+	}
+	return a, true
+}
+
+// Await waits until Current has an access. It fails only when ctx is done.
+func (s *Store) Await(ctx context.Context) (protocol.SourceAccess, error) {
+	var a protocol.SourceAccess
+	_, err := kube.Await(ctx, s.o.Cluster, func(c *api.Cluster) (ok bool) {
+		a, ok = s.of(c)
+		return ok
+	})
+	return a, err
+}
+
+// Files returns the TLS files of Current.
+func (s *Store) Files() Files {
+	a, _ := s.Current()
+	path := func(name, content string) string {
+		if content == "" {
+			return ""
+		}
+		return s.path(name)
+	}
+	return Files{CA: path(caFile, a.CA), Cert: path(certFile, a.Cert), Key: path(keyFile, a.Key)}
+}
