@@ -23,6 +23,9 @@ type span struct {
 	intervals []interval
 	// ranged is set if the span's first number was given, and does not follow from its last GTID.
 	ranged bool
+	// mixed is set for what the source of a replica cluster wrote. As before the timeline, server is only known for the
+	// last number.
+	mixed bool
 }
 
 func compareSpans(a, b span) int {
@@ -101,7 +104,7 @@ func combineSpans(a, b []span, op func(a, b []interval) []interval) []span {
 			continue
 		}
 		next.ranged = x.ranged || y.ranged
-		if next.origin == beforeTimeline {
+		if next.origin == beforeTimeline || next.mixed {
 			next.server = authorOf(next.last(), x, y)
 		}
 		out = append(out, next)

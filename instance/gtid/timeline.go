@@ -33,6 +33,8 @@ type primaries struct {
 	entries []TimelineEntry
 	// inherited is the resolved handoff of each entry.
 	inherited [][]span
+	// local is the sorted server IDs of the cluster's own instances, if the newest entry is a source.
+	local []uint32
 }
 
 func (t Timeline) entries() []TimelineEntry {
@@ -62,12 +64,15 @@ func NewTimeline(entries ...TimelineEntry) Timeline {
 // IsZero reports whether this is the timeline of a MySQL cluster.
 func (t Timeline) IsZero() bool { return t.primaries == nil }
 
-// Entries returns the entries, oldest first.
-func (t Timeline) Entries() []TimelineEntry { return slices.Clone(t.entries()) }
+// Entries returns the entries, oldest first. The source of a replica cluster has none.
+func (t Timeline) Entries() []TimelineEntry { return slices.Clone(t.recorded()) }
 
 // Extends reports whether sets that an earlier timeline resolved are comparable with those of this one: entries were
 // only appended, and not to an empty timeline.
 func (t Timeline) Extends(earlier Timeline) bool {
+	if t.Follows() != earlier.Follows() || t.Follows() && !slices.Equal(t.primaries.local, earlier.primaries.local) {
+		return false
+	}
 	n := len(earlier.entries())
 	if n == 0 || n > len(t.entries()) {
 		return n == len(t.entries())
@@ -84,7 +89,7 @@ func (t Timeline) Append(e TimelineEntry) Timeline {
 	for n > 0 && t.entries()[n-1].Generation >= e.Generation {
 		n--
 	}
-	t = Timeline{&primaries{t.entries()[:n:n], t.inherited()[:n:n]}}
+	t = Timeline{&primaries{entries: t.entries()[:n:n], inherited: t.inherited()[:n:n]}}
 	inherited := t.Resolve(e.Handoff).spans
 	if n == 0 {
 		inherited = nil
@@ -92,7 +97,7 @@ func (t Timeline) Append(e TimelineEntry) Timeline {
 			inherited = unionSpans(inherited, span{domain: p.domain, origin: beforeTimeline, server: p.server}.only(1, min(p.number, maxNumber)))
 		}
 	}
-	return Timeline{&primaries{append(t.entries(), e), append(t.inherited(), inherited)}}
+	return Timeline{&primaries{entries: append(t.entries(), e), inherited: append(t.inherited(), inherited)}}
 }
 
 // Parse reads GTID text from a Cluster's status, a lease or an annotation, and resolves it.
@@ -147,12 +152,13 @@ func (t Timeline) history(p position) []span {
 	if p.number == 0 {
 		return nil
 	}
-	for i, e := range slices.Backward(t.entries()) {
+	for i := range slices.Backward(t.entries()) {
 		inherited := inDomain(t.inherited()[i], p.domain)
 		end := top(inherited)
 		switch {
-		case e.ServerID == p.server && end.last() < p.number:
-			return append(inherited, span{domain: p.domain, origin: i + 1, server: p.server}.only(end.last()+1, p.number)...)
+		case t.wrote(i, p.server) && end.last() < p.number:
+			own := span{domain: p.domain, origin: i + 1, server: p.server, mixed: t.isSource(i)}
+			return append(inherited, own.only(end.last()+1, p.number)...)
 		case end.tip() == p:
 			return inherited
 		case i == 0 && p.number < end.last():
@@ -237,7 +243,7 @@ func (t Timeline) BySource(s Set, server string) Set {
 
 // newestOf is the index of a server's newest entry; -1 if it has none.
 func (t Timeline) newestOf(server uint32) int {
-	for i, e := range slices.Backward(t.entries()) {
+	for i, e := range slices.Backward(t.recorded()) {
 		if e.ServerID == server {
 			return i
 		}

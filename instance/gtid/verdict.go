@@ -48,20 +48,24 @@ func (t Timeline) Inherited(s Set) bool {
 
 // CouldSend reports whether a resolved set fits the history that a server had when it was last the primary. A re-cloned
 // MariaDB server keeps its server_id, so a replica that names it as its source may hold what the discarded data had.
-// Transactions off the timeline fit: a primary logs them when a client replays a binary log.
+// Transactions off the timeline fit: a primary logs them when a client replays a binary log. In a replica cluster
+// any instance can have been the primary without an entry, so the current history fits.
 func (t Timeline) CouldSend(server string, s Set) bool {
 	id, ok := ParseServerID(server)
 	if !ok || t.newestOf(id) < 0 {
 		return true
 	}
-	return !slices.ContainsFunc(t.beyond(t.newestOf(id), s), func(sp span) bool { return sp.origin != offTimeline })
+	fits := func(entry int) bool {
+		return !slices.ContainsFunc(t.beyond(entry, s), func(sp span) bool { return sp.origin != offTimeline })
+	}
+	return fits(t.newestOf(id)) || t.Follows() && fits(len(t.entries())-1)
 }
 
 // Prune drops the oldest entries that are not needed to judge these sets: each of them is part of the current history
 // and has passed the next entry's handoff. Beyond MaxTimelineEntries it drops needed entries too, and reports that as
 // truncated. The sets may be unresolved, or resolved by t.
 func (t Timeline) Prune(keep ...Set) (pruned Timeline, truncated bool) {
-	if len(t.entries()) < 2 {
+	if len(t.entries()) < 2 || t.Follows() {
 		return t, false
 	}
 	first, resolved := len(t.entries())-1, make([]Set, len(keep))

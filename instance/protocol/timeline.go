@@ -9,6 +9,7 @@ import (
 
 // TimelineOf returns the timeline in a Cluster's status. It includes the current primary, also before the operator has
 // recorded its entry. An unreadable entry is dropped with all earlier ones, so that their history gets no verdict.
+// While the Cluster follows a source, see gtid.Timeline.Following.
 func TimelineOf(s *api.ClusterStatus) gtid.Timeline {
 	if _, positional := gtid.ParseServerID(s.CurrentPrimaryServerUUID); !positional && s.CurrentPrimaryServerUUID != "" {
 		return gtid.Timeline{}
@@ -22,14 +23,19 @@ func TimelineOf(s *api.ClusterStatus) gtid.Timeline {
 		}
 		t = t.Append(gtid.TimelineEntry{Generation: e.Generation, ServerID: uint32(e.ServerID), Handoff: handoff, Lossless: e.Lossless})
 	}
+	if s.FollowsSource() && s.CurrentPrimaryServerUUID != "" {
+		// An unreadable final position is empty, which makes all earlier history a fork.
+		final, _ := gtid.ParseAny(s.Replica.FinalGTIDSet)
+		return t.Following(final.Position(), localServerIDs(s)...)
+	}
 	return t
 }
 
 // TimelineEntries returns status.mariadbTimeline as it should be: its last entry is the current primary's promotion. The
-// result may share memory with the status.
+// result may share memory with the status. A replica cluster adds no entries, and its promotion starts a new list.
 func TimelineEntries(s *api.ClusterStatus) []api.TimelineEntry {
 	id, ok := gtid.ParseServerID(s.CurrentPrimaryServerUUID)
-	if !ok || s.CurrentPrimary == "" {
+	if !ok || s.CurrentPrimary == "" || s.FollowsSource() {
 		return s.MariaDBTimeline
 	}
 	claim := api.TimelineEntry{
@@ -38,14 +44,22 @@ func TimelineEntries(s *api.ClusterStatus) []api.TimelineEntry {
 	if t := s.PrimaryTransition; t != nil && t.Generation == claim.Generation && t.To == claim.Instance {
 		claim.Lossless = t.Lossless
 	}
-	n := len(s.MariaDBTimeline)
-	for ; n > 0 && s.MariaDBTimeline[n-1].Generation >= claim.Generation; n-- {
-		recorded := s.MariaDBTimeline[n-1]
+	entries := s.MariaDBTimeline
+	if r := s.Replica; r != nil && r.PromotedGeneration > 0 {
+		start := promotedPosition(r)
+		if r.PromotedGeneration == claim.Generation {
+			claim.Handoff, claim.Lossless = start, false
+		}
+		entries = sincePromotion(entries, r.PromotedGeneration, start)
+	}
+	n := len(entries)
+	for ; n > 0 && entries[n-1].Generation >= claim.Generation; n-- {
+		recorded := entries[n-1]
 		if recorded.Lossless = claim.Lossless; recorded == claim {
-			return s.MariaDBTimeline[:n:n]
+			return entries[:n:n]
 		}
 	}
-	return append(s.MariaDBTimeline[:n:n], claim)
+	return append(entries[:n:n], claim)
 }
 
 // Resolved returns a copy whose GTID sets are resolved by the Cluster's timeline, so that they can be compared with

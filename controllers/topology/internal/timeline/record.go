@@ -12,9 +12,10 @@ import (
 
 // Record appends the current primary's entry and drops those that are no longer needed. It must run before a completed
 // transition is removed. Every later transition is written together with this entry, so no primary goes unrecorded.
+// A replica cluster keeps the entries from before its demotion, and adds none.
 func Record(p *plan.Plan) {
 	recordPromotions(p)
-	if p.Snapshot.Timeline.IsZero() {
+	if p.Snapshot.Timeline.IsZero() || p.Status.FollowsSource() {
 		return
 	}
 	entries := protocol.TimelineEntries(p.Status)
