@@ -1,0 +1,103 @@
+package source
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// privileges are those of the account on the source.
+type privileges struct {
+	// account is its quoted name.
+	account string
+	global  []string
+	// revoked has, by privilege, the schemas that a partial revoke excludes, apart from system schemas.
+	revoked map[string][]string
+	// hasRoles: roles are granted to it, active or not.
+	hasRoles bool
+}
+
+var (
+	globalGrant   = regexp.MustCompile(`^GRANT ([A-Z_, ]+) ON \*\.\* TO `)
+	partialRevoke = regexp.MustCompile("^REVOKE ([A-Z_, ]+) ON [`\"](.*)[`\"]\\.\\* FROM ")
+	roleGrant     = regexp.MustCompile("^GRANT [`\"']")
+)
+
+// parseGrants reads the results of CURRENT_USER() and SHOW GRANTS.
+func parseGrants(user string, grants []string) privileges {
+	at := max(strings.LastIndex(user, "@"), 0)
+	p := privileges{account: flavor.Account(user[:at], strings.TrimPrefix(user[at:], "@")), revoked: map[string][]string{}}
+	for _, line := range grants {
+		p.hasRoles = p.hasRoles || roleGrant.MatchString(line)
+		if m := globalGrant.FindStringSubmatch(line); m != nil {
+			p.global = append(p.global, privilegeList(m[1])...)
+		}
+		if m := partialRevoke.FindStringSubmatch(line); m != nil && !slices.Contains(systemSchemas, m[2]) {
+			for _, name := range privilegeList(m[1]) {
+				p.revoked[name] = append(p.revoked[name], m[2])
+			}
+		}
+	}
+	return p
+}
+
+// privilegeList splits a list, and gives MariaDB's privileges the names that this package uses.
+func privilegeList(text string) []string {
+	list := strings.Split(strings.NewReplacer("BINLOG MONITOR", "REPLICATION CLIENT", "REPLICA MONITOR", "SLAVE MONITOR").Replace(text), ",")
+	for i := range list {
+		list[i] = strings.TrimSpace(list[i])
+	}
+	return list
+}
+
+func followPrivileges(d *flavor.Dialect, v flavor.Version) []string {
+	list := []string{"REPLICATION SLAVE", "REPLICATION CLIENT"}
+	if positions(d) && v.AtLeast(10, 5, 9) {
+		list = append(list, "SLAVE MONITOR")
+	}
+	return list
+}
+
+func seedPrivileges(f facts, method api.SeedMethod) []string {
+	switch {
+	case method == api.SeedDump:
+		return []string{"SELECT", "SHOW VIEW", "TRIGGER", "EVENT", "LOCK TABLES"}
+	case method != api.SeedClone || positions(f.dialect) || !f.version.AtLeast(8, 0, 0):
+		return nil
+	case managed(f.variables):
+		return []string{"BACKUP_ADMIN"}
+	}
+	// Without SELECT, the tables that a clone would leave empty are invisible.
+	return []string{"BACKUP_ADMIN", "SELECT"}
+}
+
+// lacking returns a problem with the statements that grant what is missing, or nil.
+func (p privileges) lacking(needed []string) []protocol.SourceProblem {
+	var missing, statements []string
+	for _, name := range needed {
+		if !slices.Contains(p.global, name) && !slices.Contains(p.global, "ALL PRIVILEGES") {
+			missing = append(missing, name)
+		}
+		for _, schema := range p.revoked[name] {
+			statements = append(statements, "GRANT "+name+" ON `"+schema+"`.* TO "+p.account+";")
+		}
+	}
+	if len(missing) > 0 {
+		statements = slices.Insert(statements, 0, "GRANT "+strings.Join(missing, ", ")+" ON *.* TO "+p.account+";")
+	}
+	if len(statements) == 0 {
+		return nil
+	}
+	text := "The account lacks privileges on the source. Run there: " + strings.Join(statements, " ")
+	if p.hasRoles {
+		text += " A role counts only if it is a default role of the account (SET DEFAULT ROLE)."
+	}
+	if slices.Contains(missing, "BACKUP_ADMIN") {
+		text += " If the provider does not grant BACKUP_ADMIN, set spec.replica.seed to dump."
+	}
+	return []protocol.SourceProblem{{Reason: api.ReasonSourcePrivileges, Message: text}}
+}

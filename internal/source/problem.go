@@ -1,0 +1,109 @@
+package source
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+
+	mysql "github.com/go-sql-driver/mysql"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Error numbers of the source.
+const (
+	errnoHostBlocked       = 1129
+	errnoHostNotAllowed    = 1130
+	errnoInsecureTransport = 3159
+)
+
+var (
+	// loginErrors: a wrong password or plugin, an expired password, or a locked account.
+	loginErrors = []uint16{flavor.ErrnoAccessDenied, flavor.ErrnoPluginNotLoaded, 1698, 1820, 1862, 3118, 3955, 4150, 4151}
+	// privilegeErrors: a privilege on a schema, a table, a column or the server is missing.
+	privilegeErrors = []uint16{1044, 1142, 1143, 1227}
+)
+
+// Error is an error that consists of problems with their remedies. It has at least one.
+type Error struct{ Problems []protocol.SourceProblem }
+
+func (e *Error) Error() string {
+	messages := make([]string, len(e.Problems))
+	for i, p := range e.Problems {
+		messages[i] = p.Message
+	}
+	return strings.Join(messages, " ")
+}
+
+func problem(reason protocol.SourceReason, format string, args ...any) protocol.SourceProblem {
+	return protocol.SourceProblem{Reason: reason, Message: fmt.Sprintf(format, args...)}
+}
+
+func failure(reason protocol.SourceReason, format string, args ...any) error {
+	return &Error{[]protocol.SourceProblem{problem(reason, format, args...)}}
+}
+
+func errno(err error) uint16 {
+	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
+		return e.Number
+	}
+	return 0
+}
+
+func denied(err error) bool { return slices.Contains(privilegeErrors, errno(err)) }
+
+// Problem classifies an error of [Open], of [Read] or of a statement on the source, and adds the remedy.
+func Problem(a protocol.SourceAccess, err error) protocol.SourceProblem {
+	if e, ok := errors.AsType[*Error](err); ok && len(e.Problems) > 0 {
+		return e.Problems[0]
+	}
+	at := address(a)
+	if remedy := tlsRemedy(err); remedy != "" {
+		return problem(api.ReasonSourceTLS, "TLS with the source %s failed: %v. %s", at, err, remedy)
+	}
+	switch n := errno(err); {
+	case n == errnoHostNotAllowed:
+		return problem(api.ReasonSourceAccessDenied, "The source %s has no account for this client's address: %v. Create the account as %s.",
+			at, err, flavor.Account(a.User, "%"))
+	case n == errnoHostBlocked:
+		return problem(api.ReasonSourceAccessDenied, "The source %s blocks this client: %v. Flush its host cache.", at, err)
+	case slices.Contains(loginErrors, n):
+		return problem(api.ReasonSourceAccessDenied, "The source %s rejects the user %s: %v. Check connectionParameters.user and the password's Secret. "+
+			"If the account requires TLS or a client certificate, check sslMode, sslCert and sslKey.", at, flavor.Quote(a.User), err)
+	case errors.Is(err, mysql.ErrUnknownPlugin), errors.Is(err, mysql.ErrCleartextPassword), errors.Is(err, mysql.ErrOldPassword):
+		return problem(api.ReasonSourceAccessDenied, "The user %s has an unsupported authentication plugin on the source %s. "+
+			"Use an account with the server's default plugin.", flavor.Quote(a.User), at)
+	case denied(err):
+		return problem(api.ReasonSourcePrivileges, "The user %s lacks a privilege on the source %s: %v. Run kubectl cnmsql replica check for the GRANT statement.",
+			flavor.Quote(a.User), at, err)
+	}
+	return problem(api.ReasonSourceUnreachable, "The source %s is unreachable: %v. "+
+		"Check connectionParameters.host and port, that the server runs, and that firewalls and NetworkPolicies allow the connection.", at, err)
+}
+
+// tlsRemedy is empty unless err is a failure of TLS.
+func tlsRemedy(err error) string {
+	_, name := errors.AsType[x509.HostnameError](err)
+	_, chain := errors.AsType[*tls.CertificateVerificationError](err)
+	_, record := errors.AsType[tls.RecordHeaderError](err)
+	op, _ := errors.AsType[*net.OpError](err)
+	switch {
+	case name:
+		return "Set connectionParameters.host to a name in the source's certificate, or set sslMode to VERIFY_CA."
+	case chain:
+		return "Set sslRootCert to the CA that signed the source's certificate, and check that the certificate has not expired."
+	case errors.Is(err, mysql.ErrNoTLS):
+		return "Enable TLS on the source, or set connectionParameters.sslMode to DISABLED."
+	case errno(err) == errnoInsecureTransport:
+		return "The source requires TLS: set connectionParameters.sslMode to VERIFY_IDENTITY."
+	case record, op != nil && op.Op == "remote error": // an alert of the server
+		return "Check that the source supports TLS 1.2 or later, and that it trusts the CA of sslCert."
+	}
+	return ""
+}

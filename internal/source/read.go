@@ -1,0 +1,157 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/podlayout"
+)
+
+// stateVariables are the variables that Read needs. Each flavor has only some of them.
+var stateVariables = []string{
+	"read_only", "server_uuid", "server_id", "socket", "ssl_ca", "log_bin", "gtid_mode", "enforce_gtid_consistency",
+	"wsrep_on", "group_replication_group_name", "group_replication_single_primary_mode",
+}
+
+// Read returns the state of the source, which must be of dialect d. The executed set is read last, so it is final if
+// the rest shows that the source can get no more transactions. Read needs only the privileges to follow the source. It
+// fails for a source whose executed set does not cover its writes. [Problem] classifies its errors.
+func Read(ctx context.Context, db *sql.DB, d *flavor.Dialect) (protocol.SourceState, error) {
+	s, err := connect(ctx, db)
+	if err != nil {
+		return protocol.SourceState{}, err
+	}
+	defer s.close()
+	if problems := otherFlavor(s.dialect, d.OrDefault()); problems != nil {
+		return protocol.SourceState{}, &Error{problems}
+	}
+	v, err := s.variables(ctx, stateVariables...)
+	if err != nil {
+		return protocol.SourceState{}, err
+	}
+	if problems := slices.Concat(binaryLogOff(v), gtidsOff(s.dialect, v)); problems != nil {
+		return protocol.SourceState{}, &Error{problems}
+	}
+	return s.state(ctx, v)
+}
+
+func (s *session) state(ctx context.Context, v variables) (protocol.SourceState, error) {
+	state := protocol.SourceState{ServerUUID: cmp.Or(v["server_uuid"], v["server_id"]), ReadOnly: v.on("read_only")}
+	err := s.conn.QueryRowContext(ctx, "SELECT IS_USED_LOCK("+flavor.Quote(protocol.HandoverLock)+") IS NOT NULL").Scan(&state.HandsOver)
+	if err != nil {
+		return protocol.SourceState{}, fmt.Errorf("reading the handover lock: %w", err)
+	}
+	state.Managed = state.HandsOver || managed(v)
+	channels, err := s.channels(ctx)
+	if denied(err) {
+		return protocol.SourceState{}, s.cannotMonitor(ctx, err)
+	}
+	if err != nil {
+		return protocol.SourceState{}, fmt.Errorf("reading the replica status: %w", err)
+	}
+	member, err := s.receivesFromGroup(ctx, v)
+	if err != nil {
+		return protocol.SourceState{}, fmt.Errorf("reading the group's members: %w", err)
+	}
+	var text string
+	if err := s.conn.QueryRowContext(ctx, s.dialect.Facts.Executed).Scan(&text); err != nil {
+		return protocol.SourceState{}, fmt.Errorf("reading the executed GTIDs: %w", err)
+	}
+	executed, err := s.dialect.ParseGTIDs(text)
+	if err != nil {
+		return protocol.SourceState{}, err
+	}
+	state.Replicating = member || slices.ContainsFunc(channels, func(c channel) bool { return c.active(executed) })
+	state.Executed = executed
+	if s.dialect.Stamps {
+		state.Executed = executed.WithoutSource(flavor.HeartbeatSource)
+	}
+	return state, nil
+}
+
+// managed reports whether a server is an instance of a Cluster. Every release has had this socket path. An instance
+// manager with another run directory still keeps its CA bundles in a folder beside the socket.
+func managed(v variables) bool {
+	run := path.Dir(v["socket"])
+	return run == podlayout.PathRun || strings.HasPrefix(v["ssl_ca"], path.Join(run, "trusted")+"/")
+}
+
+// channel is a replication channel of the source.
+type channel struct {
+	receiving bool
+	// backlog: the applier runs and has not reached the end of what was received.
+	backlog bool
+	// received is empty on MariaDB, which discards the relay log of a stopped channel.
+	received gtid.Set
+}
+
+func (c channel) active(executed gtid.Set) bool {
+	return c.receiving || c.backlog || !executed.Contains(c.received)
+}
+
+func (s *session) channels(ctx context.Context) ([]channel, error) {
+	query := "SHOW SLAVE STATUS"
+	switch {
+	case positions(s.dialect):
+		query = "SHOW ALL SLAVES STATUS"
+	case s.version.AtLeast(8, 0, 22):
+		query = flavor.ShowReplicaStatus
+	}
+	rows, err := s.rows(ctx, query)
+	if err != nil {
+		return nil, err
+	}
+	channels := make([]channel, len(rows))
+	for i, row := range rows {
+		if channels[i], err = channelOf(row); err != nil {
+			return nil, err
+		}
+	}
+	return channels, nil
+}
+
+var currentTerms = strings.NewReplacer("Master", "Source", "Slave", "Replica")
+
+func channelOf(status map[string]string) (channel, error) {
+	row := map[string]string{}
+	for name, value := range status {
+		row[currentTerms.Replace(name)] = value
+	}
+	applied := row["Relay_Source_Log_File"] == row["Source_Log_File"] && row["Exec_Source_Log_Pos"] == row["Read_Source_Log_Pos"]
+	received, err := gtid.Parse(row["Retrieved_Gtid_Set"])
+	return channel{receiving: row["Replica_IO_Running"] != "No", backlog: row["Replica_SQL_Running"] != "No" && !applied, received: received}, err
+}
+
+// receivesFromGroup reports whether other members of a Galera cluster or a replication group can write to the source.
+// That is assumed if the account may not read the members.
+func (s *session) receivesFromGroup(ctx context.Context, v variables) (bool, error) {
+	if v["group_replication_group_name"] == "" {
+		return v.on("wsrep_on"), nil
+	}
+	roles, err := s.column(ctx, "SELECT MEMBER_ROLE FROM performance_schema.replication_group_members"+
+		" WHERE MEMBER_ID = @@global.server_uuid AND MEMBER_STATE <> 'OFFLINE'")
+	if denied(err) || errno(err) == flavor.ErrnoUnknownColumn {
+		return true, nil
+	}
+	return len(roles) > 0 && (roles[0] != "PRIMARY" || !v.on("group_replication_single_primary_mode")), err
+}
+
+// cannotMonitor adds the GRANT statement to the error of a denied SHOW statement.
+func (s *session) cannotMonitor(ctx context.Context, cause error) error {
+	held, err := s.privileges(ctx)
+	if err != nil {
+		return cause
+	}
+	if problems := held.lacking(followPrivileges(s.dialect, s.version)); problems != nil {
+		return &Error{problems}
+	}
+	return cause
+}

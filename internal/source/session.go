@@ -1,0 +1,109 @@
+package source
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// session is one connection. An address may route each connection to another server, so a reading uses only one.
+type session struct {
+	conn    *sql.Conn
+	dialect *flavor.Dialect
+	version flavor.Version
+}
+
+// connect opens a session and identifies the server. The caller closes it.
+func connect(ctx context.Context, db *sql.DB) (*session, error) {
+	conn, err := db.Conn(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s := &session{conn: conn}
+	if err := s.identify(ctx); err != nil {
+		s.close()
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *session) close() { _ = s.conn.Close() }
+
+func (s *session) identify(ctx context.Context) error {
+	var text string
+	if err := s.conn.QueryRowContext(ctx, "SELECT VERSION()").Scan(&text); err != nil {
+		return err
+	}
+	kind, version, err := flavor.Parse(text)
+	if err == nil {
+		s.version = version
+		s.dialect, err = flavor.DialectOf(kind)
+	}
+	if err != nil {
+		return &Error{unknownServer(err)}
+	}
+	return nil
+}
+
+// positions reports whether the dialect's GTIDs are MariaDB's positions.
+func positions(d *flavor.Dialect) bool { return d.Facts.Positions != nil }
+
+// rows returns a result by column name. NULL is empty.
+func (s *session) rows(ctx context.Context, query string) ([]map[string]string, error) {
+	rows, err := s.conn.QueryContext(ctx, query)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	names, err := rows.Columns()
+	if err != nil {
+		return nil, err
+	}
+	values, into := make([]sql.NullString, len(names)), make([]any, len(names))
+	for i := range values {
+		into[i] = &values[i]
+	}
+	var all []map[string]string
+	for rows.Next() {
+		if err := rows.Scan(into...); err != nil {
+			return nil, err
+		}
+		row := map[string]string{}
+		for i, name := range names {
+			row[name] = values[i].String
+		}
+		all = append(all, row)
+	}
+	return all, rows.Err()
+}
+
+// column returns a result of one column.
+func (s *session) column(ctx context.Context, query string) ([]string, error) {
+	rows, err := s.rows(ctx, query)
+	var values []string
+	for _, row := range rows {
+		for _, v := range row {
+			values = append(values, v)
+		}
+	}
+	return values, err
+}
+
+// variables are global variables by name. One that the server lacks is empty.
+type variables map[string]string
+
+func (v variables) on(name string) bool { return v[name] != "" && v[name] != "OFF" && v[name] != "0" }
+
+func (s *session) variables(ctx context.Context, names ...string) (variables, error) {
+	rows, err := s.rows(ctx, s.dialect.Variables.Show(names...))
+	if err != nil {
+		return nil, fmt.Errorf("reading the global variables: %w", err)
+	}
+	v := variables{}
+	for _, row := range rows {
+		v[row["Variable_name"]] = row["Value"]
+	}
+	return v, nil
+}
