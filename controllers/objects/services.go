@@ -59,6 +59,8 @@ func roleService(c *api.Cluster, name string, role api.ServiceSelector, user api
 		s.Spec.Selector[api.LabelRole] = api.RolePrimary
 	case api.ServiceRO:
 		s.Spec.Selector[api.LabelRole] = api.RoleReplica
+	case api.ServiceNeverPromote:
+		s.Spec.Selector[api.LabelRole], s.Spec.Selector[api.LabelNeverPromote] = api.RoleReplica, "true"
 	case api.ServiceR:
 	}
 	return s

@@ -132,7 +132,7 @@ func (f Facts) ignoreBackgroundFlush(ackers []string) []string {
 func (f Facts) lostRelayLogs() []string {
 	var names []string
 	for name, report := range f.Reports {
-		if name != f.Cluster.Status.CurrentPrimary && report.MySQL.RelayLogLost {
+		if name != f.Cluster.Status.CurrentPrimary && report.MySQL.RelayLogLost && !f.Cluster.Status.Excluded(name) {
 			names = append(names, name)
 		}
 	}
@@ -160,7 +160,7 @@ func listOrNone(names []string) string {
 func (f Facts) nonAckers() []string {
 	var names []string
 	for name, report := range f.Reports {
-		if f.attached(name) && !report.MySQL.SemiSync.ReplicaEnabled {
+		if f.attached(name) && !report.MySQL.SemiSync.ReplicaEnabled && !f.Cluster.Spec.NeverPromotes(name) {
 			names = append(names, name)
 		}
 	}

@@ -253,6 +253,9 @@ func labels(pod *corev1.Pod, a core.Action) (client.Patch, error) {
 	} else if _, there := pod.Labels[api.LabelRole]; there {
 		patch = append(patch, operation{Op: "remove", Path: path("labels", api.LabelRole)})
 	}
+	if _, there := pod.Labels[api.LabelNeverPromote]; there || a.NeverPromote {
+		patch = append(patch, operation{"add", path("labels", api.LabelNeverPromote), strconv.FormatBool(a.NeverPromote)})
+	}
 	return jsonPatch(patch...)
 }
 

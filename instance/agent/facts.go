@@ -30,6 +30,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 		Fenced:         slices.Contains(s.FencedInstances, instance),
 		FenceAsked:     slices.Contains(api.ParseFencing(c.Annotations[api.AnnotationFencing]), instance),
 		AckCount:       c.AckCount(),
+		NonAcker:       s.NonAcker(instance).Generation,
 		RelayLogChosen: !relaylog.PolicyOf(c).EveryEvent,
 	}
 	i.Rewound = slices.ContainsFunc(s.Rewinds, func(r api.RewindStatus) bool { return r.Instance == instance })

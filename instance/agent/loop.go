@@ -215,6 +215,9 @@ func (l *Loop) decide(ctx context.Context, m *moment, ahead <-chan live) (role.D
 func (l *Loop) ask(ctx context.Context, m *moment) *role.Peers {
 	names := peersToQuery(m.cluster, m.intent, l.o.Name)
 	p := &role.Peers{Answers: peersOf(l.o.Peers.Ask(ctx, names), m.cluster.Status.Divergence, m.intent.Timeline)}
+	for n := range p.Answers {
+		p.Answers[n].Excluded = m.cluster.Status.Excluded(p.Answers[n].Instance)
+	}
 	p.Silent = unresponsive(names, p.Answers)
 	return p
 }

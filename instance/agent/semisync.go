@@ -26,8 +26,10 @@ func (l *Loop) semiSync(ctx context.Context, m *moment, step role.StepKind) erro
 		return s.SetSemiSync(ctx, false, now.ReplicaEnabled, 0)
 	case role.Acknowledge:
 		return s.SetSemiSync(ctx, now.SourceEnabled, true, 0)
+	case role.StopAcks:
+		return s.SetSemiSync(ctx, now.SourceEnabled, false, 0)
 	default:
-		return s.SetSemiSync(ctx, false, now.ReplicaEnabled || m.facts.SemiSync && !now.ReplicaMissing, 0)
+		return s.SetSemiSync(ctx, false, role.AcksAsReplica(m.facts, m.intent), 0)
 	}
 }
 

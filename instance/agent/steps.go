@@ -80,7 +80,7 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 		return s.ResetReplicaAll(ctx)
 	case role.Follow:
 		return l.follow(ctx, d)
-	case role.TuneSemiSync, role.SourceSemiSync, role.EndWait, role.Acknowledge, role.ReplicaSemiSync:
+	case role.TuneSemiSync, role.SourceSemiSync, role.EndWait, role.Acknowledge, role.StopAcks, role.ReplicaSemiSync:
 		return l.semiSync(ctx, m, d.Step.Kind)
 	case role.Claim:
 		// The peers must be queried before the server is made writable. In a switchover that has not happened yet.

@@ -56,6 +56,12 @@ func (d *data) maxStart() time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
+// nonAcker reports whether this instance must not acknowledge commits.
+func (d *data) nonAcker() bool {
+	c := d.cluster()
+	return c != nil && c.Status.NonAcker(d.Instance).Instance != ""
+}
+
 func (d *data) foreignPrimary(c *api.Cluster) bool {
 	return c != nil && c.Status.CurrentPrimary != "" && c.Status.CurrentPrimary != d.Instance
 }

@@ -137,6 +137,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		RowsOnly:  c.usesGroup(),
 		Kill:      func() { m.supervisor.Kill() },
 		MayOpen:   func() error { return m.mode.mayOpen() },
+		NonAcker:  m.data.nonAcker,
 		Interrupt: func(thread int) error { return m.supervisor.Interrupt(thread) },
 		PinSource: func() func() { return m.resolver.PinPeers() },
 		Log:       log.WithName("mysql"),

@@ -38,8 +38,11 @@ func reposition(ctx context.Context, s *Server) error {
 	if p == nil {
 		return nil
 	}
-	if err := s.ordered.send(ctx, s.db, p.AcceptOwn, nil); err != nil {
-		return fmt.Errorf("enabling the semi-sync replica: %w", err)
+	// A replica stops acknowledging only once it has all of its own transactions back.
+	if s.o.NonAcker == nil || !s.o.NonAcker() {
+		if err := s.ordered.send(ctx, s.db, p.AcceptOwn, nil); err != nil {
+			return fmt.Errorf("enabling the semi-sync replica: %w", err)
+		}
 	}
 	var loggedText, appliedText string
 	if err := s.db.QueryRowContext(ctx, p.Read).Scan(&loggedText, &appliedText); err != nil {

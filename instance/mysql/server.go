@@ -48,6 +48,8 @@ type Options struct {
 	// MayOpen is called immediately before the server is made writable, and an error prevents that. Once it returns
 	// errors, a switch to read-only is never overtaken by an OpenWrites that was already in flight.
 	MayOpen func() error
+	// NonAcker reports whether the server must not acknowledge commits as a replica. It may be nil.
+	NonAcker func() bool
 	// Interrupt interrupts the system call in which a server thread is blocked, given its kernel thread ID. Without it,
 	// a receiver whose source is unreachable takes 2 s to stop.
 	Interrupt func(thread int) error

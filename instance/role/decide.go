@@ -9,7 +9,7 @@ import (
 // Decide returns the next step.
 func Decide(f Facts, i Intent) Decision {
 	d := decide(f, i)
-	d.SpecGeneration = i.SpecGeneration
+	d.SpecGeneration, d.NonAcker = i.SpecGeneration, confirmedNonAcker(f, i)
 	return d
 }
 
@@ -29,6 +29,9 @@ func decide(f Facts, i Intent) Decision {
 		return do(None, StartServer, "no longer fenced; starting mysqld")
 	case !f.ServerRunning || f.MySQL == nil:
 		return wait(None, "mysqld is not running")
+	}
+	if d, due := stopAcknowledging(f, i); due {
+		return d
 	}
 	t := i.pending()
 	switch {

@@ -152,6 +152,8 @@ type Peer struct {
 	// Errant is the peer's transactions that the operator has marked: no primary had them, or the user accepted their
 	// loss. They do not block a promotion. Any other transaction that the peer holds can.
 	Errant gtid.Set
+	// Excluded is true if the peer is never promoted and no acknowledged commit depends on it. It blocks no promotion.
+	Excluded bool
 }
 
 // PeerOf converts an instance's report and its marked errant transactions to a Peer. It returns false if the instance's
@@ -237,6 +239,9 @@ type Intent struct {
 	AcksBeginWith int
 	// Timeline interprets the GTID sets of this Cluster. The sets in Facts and Intent are resolved by it.
 	Timeline gtid.Timeline `json:"-"`
+	// NonAcker is the generation of this instance's entry in status.neverPromote, or 0. With one, it must not
+	// acknowledge commits.
+	NonAcker int64
 	// RelayLogChosen is true if the user has chosen a background flush, by relayLogFlush or a sync_relay_log other than 1.
 	RelayLogChosen bool
 	// SpecGeneration is the Cluster's metadata.generation if it is fenced by acknowledgements, and otherwise 0.

@@ -139,7 +139,7 @@ func enableAcks(f Facts, i Intent) (Decision, bool) {
 	if d, due := tuneSemiSync(f, i, Replica); due {
 		return d, true
 	}
-	if s := f.MySQL.SemiSync; f.SemiSync && !s.ReplicaEnabled && !s.ReplicaMissing {
+	if s := f.MySQL.SemiSync; f.SemiSync && !s.ReplicaEnabled && !s.ReplicaMissing && i.NonAcker == 0 {
 		return do(Replica, Acknowledge, "enabling semi-sync acknowledgements"), true
 	}
 	return Decision{}, false

@@ -80,7 +80,7 @@ func compare(f Facts, t *Transition) (Decision, bool) {
 	}
 	for _, p := range f.Peers.Answers {
 		// An ineligible peer may have the only copy of the last acknowledged commits.
-		if missing := p.Held.Minus(p.Errant).Minus(f.MySQL.Executed); !missing.IsEmpty() {
+		if missing := p.Held.Minus(p.Errant).Minus(f.MySQL.Executed); !missing.IsEmpty() && !p.Excluded {
 			return refuse(f, t, fmt.Sprintf("%s has %s that this instance lacks: %s", p.Instance, transactions(missing), missing)), true
 		}
 	}

@@ -47,6 +47,8 @@ const (
 	EndWait StepKind = "end the wait for acknowledgements"
 	// Acknowledge enables the replica side of semi-sync.
 	Acknowledge StepKind = "acknowledge"
+	// StopAcks disables the replica side of semi-sync.
+	StopAcks StepKind = "stop acknowledging"
 	// ReplicaSemiSync disables the source side and sets the replica side as configured.
 	ReplicaSemiSync StepKind = "semi-sync as replica"
 	// Claim writes currentPrimary, the generation and Step.Executed to the Cluster.
@@ -100,6 +102,8 @@ type Decision struct {
 	// Revoked is the revocation that this replica confirms, and SpecGeneration that of the Intent.
 	Revoked        api.RevocationID
 	SpecGeneration int64
+	// NonAcker is Intent.NonAcker once the server no longer acknowledges.
+	NonAcker int64
 }
 
 // Values of Decision.Role.

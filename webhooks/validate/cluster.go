@@ -48,6 +48,7 @@ var otherChecks = []func(*api.Cluster) field.ErrorList{
 	monitoring,
 	delays,
 	failoverPolicy,
+	neverPromote,
 	fencingMethod,
 	failureTimeout,
 	autoReinit,

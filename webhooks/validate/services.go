@@ -49,7 +49,7 @@ func managedServices(c *api.Cluster) field.ErrorList {
 		if slices.ContainsFunc(s.Additional[:n], func(before api.ManagedService) bool { return before.Name == more.Name }) {
 			errs = append(errs, field.Duplicate(at.Child("name"), more.Name))
 		}
-		if roles := []api.ServiceSelector{api.ServiceRW, api.ServiceRO, api.ServiceR}; !slices.Contains(roles, more.SelectorType) {
+		if roles := []api.ServiceSelector{api.ServiceRW, api.ServiceRO, api.ServiceR, api.ServiceNeverPromote}; !slices.Contains(roles, more.SelectorType) {
 			errs = append(errs, field.NotSupported(at.Child("selectorType"), more.SelectorType, roles))
 		}
 		if ways := []api.ServiceUpdateStrategy{api.ServicePatch, api.ServiceReplace}; !slices.Contains(ways, more.UpdateStrategy) {

@@ -43,6 +43,7 @@ var Fields = map[string]string{
 	"mariadbTimeline":            `[{generation: 4, instance: c1-1, serverID: 1}]`,
 	"promotions":                 `[{generation: 4, instance: c1-1, lossless: true}]`,
 	"rewinds":                    `[{instance: c1-1, generation: 4}]`,
+	"neverPromote":               `[{instance: c1-3, generation: 1, state: Excluded}]`,
 	"rollout":                    `{state: Halted, instances: [c1-1]}`,
 	"failback":                   `{instance: c1-2, reason: none, attempts: 1, endedAt: "2026-01-02T03:30:00Z"}`,
 	"autoReinit":                 `{generation: 4, checkedVolumes: {c1-2: u2}}`,

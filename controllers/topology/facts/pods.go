@@ -16,11 +16,12 @@ import (
 // podFacts extracts the relevant state of a Pod. template is the hash of the Pod that would be created now.
 func podFacts(pod *corev1.Pod, template string, w *timeouts) *snapshot.Pod {
 	p := &snapshot.Pod{
-		UID:         string(pod.UID),
-		Terminating: pod.DeletionTimestamp != nil,
-		Ready:       objects.PodReady(pod),
-		Role:        pod.Labels[api.LabelRole],
-		Routable:    pod.Labels[api.LabelRoutable] == "true",
+		UID:          string(pod.UID),
+		Terminating:  pod.DeletionTimestamp != nil,
+		Ready:        objects.PodReady(pod),
+		Role:         pod.Labels[api.LabelRole],
+		Routable:     pod.Labels[api.LabelRoutable] == "true",
+		NeverPromote: pod.Labels[api.LabelNeverPromote] == "true",
 
 		RoleGeneration: objects.RoleGeneration(pod),
 		RestartOrder:   pod.Annotations[api.AnnotationRestart],

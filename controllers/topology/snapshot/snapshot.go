@@ -101,6 +101,8 @@ type Pod struct {
 	// Role and Routable are its labels.
 	Role     string `json:"role,omitempty"`
 	Routable bool   `json:"routable,omitempty"`
+	// NeverPromote is true if it has the label of an instance in failoverPolicy.neverPromote.
+	NeverPromote bool `json:"neverPromote,omitempty"`
 	// RoleGeneration is the generation in which the labels were last written; -1 when the Pod does not record it.
 	RoleGeneration int64 `json:"roleGeneration,omitempty"`
 	// RestartOrder is the restart request that was current when the Pod was created.

@@ -91,7 +91,7 @@ func (s standing) Replica() plan.Replica {
 		Following:     health.Following(view, i),
 		Disconnected:  health.Disconnected(view, i),
 		Lagging:       health.Lagging(view, i),
-		Acknowledging: !view.Cluster.SemiSyncEnabled() || i.Running() && i.Report.MySQL.SemiSync.ReplicaActive,
+		Acknowledging: !view.Cluster.SemiSyncEnabled() || view.Cluster.Spec.NeverPromotes(s.name) || i.Running() && i.Report.MySQL.SemiSync.ReplicaActive,
 		NeedsPurged:   s.needsPurged(),
 		NeedsRestart:  health.CannotAcknowledge(view, i),
 	}

@@ -24,6 +24,8 @@ func othersReady(p *plan.Plan, name string, stay []string, need int, told bool) 
 	var cannot []string
 	for _, other := range stay {
 		switch {
+		case p.Cluster.Spec.NeverPromotes(other):
+			cannot = append(cannot, other+" is listed in failoverPolicy.neverPromote")
 		case p.Fenced(other):
 			cannot = append(cannot, fmt.Sprintf("%s is fenced (kubectl cnmsql fence off %s %s)", other, p.Cluster.Name, other))
 		case election.SwitchoverBlocker(p.View, other) != "":

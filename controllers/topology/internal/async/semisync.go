@@ -32,12 +32,12 @@ func blockedWrites(p *plan.Plan) (reason, text string) {
 
 // neededToAcknowledge returns why commits would block without an instance; empty if they would not.
 func neededToAcknowledge(p *plan.Plan, name string) string {
-	if !health.Following(p.View, p.Instance(name)) {
+	if !health.Following(p.View, p.Instance(name)) || p.Cluster.Spec.NeverPromotes(name) {
 		return ""
 	}
 	others := 0
 	for n := range p.Snapshot.Instances {
-		if i := &p.Snapshot.Instances[n]; i.Name != name && health.Following(p.View, i) {
+		if i := &p.Snapshot.Instances[n]; i.Name != name && health.Following(p.View, i) && !p.Cluster.Spec.NeverPromotes(i.Name) {
 			others++
 		}
 	}

@@ -22,12 +22,13 @@ func updateLabels(p *plan.Plan) {
 		role, routable := p.Standing(i.Name).Route()
 		a := plan.Action{
 			Kind: plan.LabelPod, Instance: i.Name, PodUID: i.Pod.UID, Role: role, Routable: routable,
-			Generation: p.Status.CurrentPrimaryGeneration, Seen: i.Pod.RoleGeneration,
+			NeverPromote: p.Cluster.Spec.NeverPromotes(i.Name),
+			Generation:   p.Status.CurrentPrimaryGeneration, Seen: i.Pod.RoleGeneration,
 		}
 		switch changed := role != i.Pod.Role || routable != i.Pod.Routable; {
 		case changed && role == api.RolePrimary:
 			give = append(give, a)
-		case changed:
+		case changed || a.NeverPromote != i.Pod.NeverPromote && role != api.RolePrimary:
 			take = append(take, a)
 		case a.Seen < a.Generation && i.Name != p.Status.CurrentPrimary:
 			bar = append(bar, a)

@@ -355,6 +355,9 @@ func atLeast(n int) string {
 func unreadAckers(view *plan.View, e *Result) []string {
 	var names []string
 	for _, c := range e.candidates {
+		if view.Status.Excluded(c.name) {
+			continue
+		}
 		if _, joined := view.Status.GTIDExecutedByInstance[c.name]; c.unread && joined || lostRelayLog(view, c.name) {
 			names = append(names, c.name)
 		}

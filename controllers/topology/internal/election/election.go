@@ -69,7 +69,7 @@ type Result struct {
 }
 
 // Elect chooses the instance that holds every transaction of every other instance, eligible or not, since the last
-// acknowledged commit may exist only on an ineligible one. The snapshot must be fresh: the GTID sets were read after
+// acknowledged commit may exist only on an ineligible one, unless it is excluded by neverPromote. The snapshot must be fresh: the GTID sets were read after
 // the old primary could no longer write.
 func Elect(view *plan.View) Result {
 	e := Result{Reason: api.ReasonNoSafeCandidate}
@@ -80,6 +80,7 @@ func Elect(view *plan.View) Result {
 	}
 	e.Errant = health.UnknownToPrimary(view, known)
 	view = view.WithErrant(e.Errant)
+	known = known.Union(confirmedOnExcluded(view))
 	for n := range view.Snapshot.Instances {
 		i := &view.Snapshot.Instances[n]
 		if !view.IsMember(i.Name) || i.Name == view.Status.CurrentPrimary && !(i.Running() && i.Joined()) {
@@ -101,7 +102,7 @@ func Elect(view *plan.View) Result {
 	for n := range e.candidates {
 		c := &e.candidates[n]
 		more := c.held.Minus(e.candidates[best].held)
-		if n == best || c.unread {
+		if n == best || c.unread || view.Status.Excluded(c.name) {
 			continue
 		}
 		if c.ineligible != "" {

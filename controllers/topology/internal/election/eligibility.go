@@ -57,6 +57,9 @@ var roleChecks = []Bar{
 	{"is fenced", "[it is unfenced](fencing-and-reinit.md)", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(view.Fenced(i.Name), "is fenced")
 	}},
+	{neverPromoted, "it is removed from that list", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(listed(view, i), neverPromoted)
+	}},
 	{"is being re-cloned", "it is [re-cloned](fencing-and-reinit.md), which requires a primary, or the request is withdrawn", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(view.Discarding(i.Name), "is being re-cloned")
 	}},

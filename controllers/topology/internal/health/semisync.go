@@ -71,7 +71,7 @@ func without(names, removed []string) []string {
 
 // CannotAcknowledge reports whether a server lacks the semi-sync plugin that the spec needs. A restart loads it.
 func CannotAcknowledge(view *plan.View, i *snapshot.Instance) bool {
-	return view.Cluster.SemiSyncEnabled() && i.Running() && i.Report.MySQL.SemiSync.ReplicaMissing
+	return view.Cluster.SemiSyncEnabled() && i.Running() && i.Report.MySQL.SemiSync.ReplicaMissing && !view.Cluster.Spec.NeverPromotes(i.Name)
 }
 
 // Lapsed reports whether the primary committed without acknowledgements, and the replicas have not been seen to catch

@@ -94,8 +94,10 @@ type Action struct {
 	// Role and Routable are the labels that LabelPod sets for the primary's Generation. An empty role removes the
 	// label. Seen is the generation that the Pod's labels had when they were read. LabelPod does nothing if that has
 	// changed.
-	Role             string
-	Routable         bool
+	Role     string
+	Routable bool
+	// NeverPromote is the label for an instance in failoverPolicy.neverPromote.
+	NeverPromote     bool
 	Generation, Seen int64
 	// Record is what RecordFailover writes into the Cluster's annotations; nil removes it.
 	Record *FailoverRecord

@@ -42,7 +42,7 @@ func failBack(p *plan.Plan) bool {
 }
 
 // preferredEligible returns the most preferred instance that could be promoted now, or "" if that is the primary or
-// there is none.
+// there is none. Every eligible replica is preferred to a primary that failoverPolicy.neverPromote lists.
 func preferredEligible(p *plan.Plan) string {
 	for _, name := range election.Preferred(p.View) {
 		if name == p.Status.CurrentPrimary {
@@ -50,6 +50,14 @@ func preferredEligible(p *plan.Plan) string {
 		}
 		if election.SwitchoverBlocker(p.View, name) == "" && MayStay(p, p.Instance(name)) {
 			return name
+		}
+	}
+	if p.Cluster.Spec.NeverPromotes(p.Status.CurrentPrimary) {
+		// The first by ordinal, so that a wait for its backlog keeps its target.
+		for _, name := range p.Status.InstanceNames {
+			if name != p.Status.CurrentPrimary && election.SwitchoverBlocker(p.View, name) == "" && MayStay(p, p.Instance(name)) {
+				return name
+			}
 		}
 	}
 	return ""

@@ -25,6 +25,7 @@ func Replicas(p *plan.Plan) {
 	recordDivergence(p)
 	recordKnown(p)
 	recordRewinds(p)
+	recordNonAckers(p)
 	p.Status.ReplicationBrokenInstances = p.Names(func(i *snapshot.Instance) bool { return health.Broken(p.View, i) })
 	recordErrors(p)
 	for _, name := range added(p.Cluster.Status.ReplicationBrokenInstances, p.Status.ReplicationBrokenInstances) {

@@ -121,6 +121,7 @@ func (w *World) Apply(d core.Decision) *World {
 			i.Volumes, i.MissingVolumes = nil, []string{a.Volume}
 		case core.LabelPod:
 			i.Pod.Role, i.Pod.Routable, i.Pod.RoleGeneration = a.Role, a.Routable, a.Generation
+			i.Pod.NeverPromote = a.NeverPromote
 		default:
 		}
 	}

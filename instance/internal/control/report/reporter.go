@@ -305,7 +305,7 @@ func (r *Reporter) Report() protocol.Report {
 		Role: protocol.Role{
 			Name: d.Role, Doing: d.Why, ResumeRefused: d.ResumeRefused,
 			PromotionRefused: d.PromotionRefused, PromotionRefusedAttempt: d.PromotionRefusedAttempt,
-			Errant: d.Errant, Revoked: d.Revoked, SpecGeneration: d.SpecGeneration, IntentAgeMillis: r.o.Watcher.Age().Milliseconds(),
+			Errant: d.Errant, Revoked: d.Revoked, NonAcker: d.NonAcker, SpecGeneration: d.SpecGeneration, IntentAgeMillis: r.o.Watcher.Age().Milliseconds(),
 		},
 		Lease: lease,
 	}

@@ -1,0 +1,78 @@
+package record
+
+import (
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// recordNonAckers keeps an entry for each replica in failoverPolicy.neverPromote, and advances it until no acknowledged
+// commit depends on that replica. An entry goes at once when the spec no longer lists it, because the replica
+// acknowledges only after it has seen that.
+func recordNonAckers(p *plan.Plan) {
+	var entries []api.NonAcker
+	for _, name := range p.Status.InstanceNames {
+		if !p.Cluster.Spec.NeverPromotes(name) || name == p.Status.CurrentPrimary {
+			continue
+		}
+		switch entry := p.Status.NonAcker(name); {
+		case entry.Instance != "":
+			entries = append(entries, advance(p, entry))
+		case mayStopAcknowledging(p, name):
+			entries = append(entries, api.NonAcker{Instance: name, Generation: max(p.Cluster.Generation, 1), State: api.NonAckerStopping})
+		}
+	}
+	p.Status.NeverPromote = entries
+}
+
+// mayStopAcknowledging reports whether a replica has everything from before the current primary, or will clone it.
+// MariaDB accepts a former primary's own transactions back only on a semi-sync connection.
+func mayStopAcknowledging(p *plan.Plan, name string) bool {
+	if p.Pending() != nil || p.Status.CurrentPrimary == "" {
+		return false
+	}
+	if _, hadData := p.Status.GTIDExecutedByInstance[name]; !hadData || p.Snapshot.Timeline.IsZero() {
+		return true
+	}
+	i := p.Instance(name)
+	promoted, err := p.Snapshot.Timeline.Parse(p.Status.PromotionGTIDExecuted)
+	p.Recheck(time.Second) // progress alone sends no report
+	return err == nil && i.Running() && i.Report.MySQL.Executed.Contains(promoted)
+}
+
+func advance(p *plan.Plan, entry api.NonAcker) api.NonAcker {
+	if p.Pending() != nil {
+		return entry
+	}
+	if i := p.Instance(entry.Instance); entry.State == api.NonAckerStopping && confirms(i, entry) {
+		entry.State, entry.GTIDSet = api.NonAckerStopped, i.Report.MySQL.Held().Minus(p.Errant(i.Name)).String()
+	}
+	if entry.State != api.NonAckerStopped {
+		return entry
+	}
+	if held, err := p.Snapshot.Timeline.Parse(entry.GTIDSet); err != nil {
+		entry.State, entry.GTIDSet = api.NonAckerStopping, ""
+	} else if ackersHolding(p, held) >= health.AckCount(p.View) {
+		entry.State, entry.GTIDSet = api.NonAckerExcluded, ""
+	} else {
+		p.Recheck(time.Second)
+	}
+	return entry
+}
+
+// confirms reports whether a replica has stopped acknowledging for this entry, and still holds all that it acknowledged.
+func confirms(i *snapshot.Instance, entry api.NonAcker) bool {
+	return i.Running() && i.Joined() && i.Report.Role.NonAcker == entry.Generation && !i.Report.MySQL.RelayLogLost
+}
+
+// ackersHolding counts the replicas that hold a set and that later elections will rely on.
+func ackersHolding(p *plan.Plan, set gtid.Set) int {
+	return len(p.Names(func(i *snapshot.Instance) bool {
+		relied := p.IsMember(i.Name) && i.Name != p.Status.CurrentPrimary && !p.Cluster.Spec.NeverPromotes(i.Name)
+		return relied && health.Receiving(p.View, i) && i.Report.MySQL.Held().Contains(set)
+	}))
+}

@@ -1,0 +1,48 @@
+package validate
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+// neverPromote checks that failoverPolicy.neverPromote names instances of this Cluster, and leaves a failover candidate
+// and enough semi-sync ackers.
+func neverPromote(c *api.Cluster) field.ErrorList {
+	f, path := c.Spec.FailoverPolicy, spec.Child("failoverPolicy", "neverPromote")
+	if len(f.NeverPromote) == 0 {
+		return nil
+	}
+	if c.UsesGroup() {
+		return field.ErrorList{field.Forbidden(path, "a group elects its own primary from all members: remove it")}
+	}
+	var errs field.ErrorList
+	others := c.Spec.Instances
+	for n, name := range f.NeverPromote {
+		switch ordinal, ok := c.InstanceOrdinal(name); {
+		case !ok:
+			errs = append(errs, field.Invalid(path.Index(n), name, "is not an instance name of this Cluster: use a name such as "+c.InstanceName(3)))
+		case slices.Contains(f.NeverPromote[:n], name):
+			errs = append(errs, field.Duplicate(path.Index(n), name))
+		case slices.Contains(f.PreferredPrimary, name):
+			errs = append(errs, field.Invalid(path.Index(n), name, "is also in failoverPolicy.preferredPrimary: remove it from one of them"))
+		case ordinal == 1 && c.Status.CurrentPrimary == "":
+			errs = append(errs, field.Invalid(path.Index(n), name, "is the first primary of a new Cluster: list another instance"))
+		case ordinal <= c.Spec.Instances || slices.Contains(c.Status.InstanceNames, name) && len(c.Status.InstanceNames) <= int(c.Spec.Instances):
+			others--
+		}
+	}
+	const remedy = "remove an entry, or raise spec.instances"
+	switch {
+	case others == c.Spec.Instances:
+	case others < 2:
+		errs = append(errs, field.Invalid(path, f.NeverPromote, "leaves no replica that can take over from the primary: "+remedy))
+	case c.SemiSyncEnabled() && others-1 < c.Spec.MinSyncReplicas:
+		errs = append(errs, field.Invalid(path, f.NeverPromote,
+			fmt.Sprintf("leaves %d replicas to acknowledge commits, fewer than minSyncReplicas: %s", others-1, remedy)))
+	}
+	return errs
+}

@@ -1,0 +1,40 @@
+package validate
+
+import (
+	"slices"
+	"testing"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+func TestNeverPromoteLeavesACandidateAndAckers(t *testing.T) {
+	const list = "spec.failoverPolicy.neverPromote"
+	for name, tc := range map[string]struct {
+		instances, ackers int32
+		listed            []string
+		primary           string
+		refused           []string
+	}{
+		"one of three":                {3, 1, []string{"c1-3"}, "", nil},
+		"one that does not exist":     {2, 1, []string{"c1-3"}, "", nil},
+		"the present primary":         {3, 1, []string{"c1-1"}, "c1-1", nil},
+		"the first primary":           {3, 1, []string{"c1-1"}, "", []string{list + "[0]"}},
+		"no candidate":                {3, 0, []string{"c1-2", "c1-3"}, "", []string{list}},
+		"too few ackers":              {3, 2, []string{"c1-3"}, "", []string{list}},
+		"another Cluster's instance":  {3, 1, []string{"c2-3"}, "", []string{list + "[0]"}},
+		"an instance that is favored": {5, 1, []string{"c1-5"}, "", []string{list + "[0]"}},
+	} {
+		c := &api.Cluster{}
+		c.Name, c.Status.CurrentPrimary = "c1", tc.primary
+		c.Spec.Instances, c.Spec.MinSyncReplicas = tc.instances, tc.ackers
+		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: tc.ackers > 0}
+		c.Spec.FailoverPolicy = &api.FailoverPolicy{NeverPromote: tc.listed, PreferredPrimary: []string{"c1-5"}}
+		var fields []string
+		for _, err := range neverPromote(c) {
+			fields = append(fields, err.Field)
+		}
+		if !slices.Equal(fields, tc.refused) {
+			t.Errorf("%s: refused %v, want %v", name, fields, tc.refused)
+		}
+	}
+}
