@@ -96,7 +96,8 @@ func New(o Options) *cobra.Command {
 	addGroup(root, "Read-only commands:",
 		statusCommand(o), explainCommand(o), logsCommand(o), certificatesCommand(o), metricsCommand(o), debugCommand(o), clusterCommand(o), versionCommand(o))
 	addGroup(root, "Commands that change a Cluster:",
-		promoteCommand(o), restartCommand(o), fenceCommand(o), reinitCommand(o), acceptLossCommand(o), destroyCommand(o), mysqlCommand(o), groupCommand(o))
+		promoteCommand(o), restartCommand(o), fenceCommand(o), reinitCommand(o), acceptLossCommand(o), destroyCommand(o), mysqlCommand(o), groupCommand(o),
+		replicaCommand(o))
 	addGroup(root, "Update commands:", rolloutCommand(o), reloadCommand(o), upgradeCommand(o), resizeCommand(o), maintenanceCommand(o))
 	addGroup(root, "Database and account commands:", databaseCommand(o), databaseUserCommand(o), userCommand(o), passwordCommand(o))
 	addGroup(root, "Backup and recovery commands:", backupCommand(o), recoverCommand(o))

@@ -1,0 +1,12 @@
+package cmd
+
+import "github.com/spf13/cobra"
+
+func replicaCommand(o Options) *cobra.Command {
+	return group(&cobra.Command{Use: "replica", Short: "Check, promote or demote a Cluster that follows another server"},
+		replicaVerbs(o)...)
+}
+
+func replicaVerbs(o Options) []*cobra.Command {
+	return []*cobra.Command{}
+}
