@@ -64,8 +64,8 @@ type ExternalCluster struct {
 	Name string `json:"name"`
 
 	Store `json:",inline"`
-
-	// ConnectionParameters is the server that a replica cluster replicates from.
+	// ConnectionParameters is the server that a replica cluster replicates from. Admission refuses unknown keys.
+	// +kubebuilder:pruning:PreserveUnknownFields
 	// +optional
 	ConnectionParameters *ConnectionParameters `json:"connectionParameters,omitempty"`
 	// Password is the password of connectionParameters.user.

@@ -23,8 +23,9 @@ root && indent > root + 2 && $1 == "description:" { skipping = indent; next }
 
 { print }
 
-# A probe's port is an integer or a string. Without bounds, an integer beyond 32 bits could be stored but not decoded.
-root && NF == 1 && $1 == "port:" { port = indent }
+# The port of a probe or of an external cluster is an integer or a string.
+# Without bounds, an integer beyond 32 bits could be stored but not decoded.
+NF == 1 && $1 == "port:" { port = indent }
 port && $1 == "anyOf:" && indent == port + 2 { bounded = 1 }
 bounded && $1 == "x-kubernetes-int-or-string:" { pad = substr($0, 1, indent); print pad "maximum: 65535"; print pad "minimum: 1"; bounded = 0 }
 port && indent <= port && $1 != "port:" { port = 0 }

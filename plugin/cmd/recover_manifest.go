@@ -28,11 +28,12 @@ func recoveredCluster(source *api.Cluster, name string, recovery api.RecoveryCon
 	s.Bootstrap = &api.BootstrapConfiguration{Recovery: &recovery}
 	s.ExternalClusters = []api.ExternalCluster{{Name: source.Name, Store: c.BackupStore()}}
 	s.Description, s.Managed, s.NodeMaintenanceWindow = "", nil, nil
+	s.Replica, s.Replication.ServerIDBase = nil, 0
 	if s.Certificates != nil {
 		s.Certificates.ServerTLSSecret, s.Certificates.ServerAltDNSNames = nil, nil
 	}
 	if s.FailoverPolicy != nil {
-		s.FailoverPolicy.PreferredPrimary = nil
+		s.FailoverPolicy.PreferredPrimary, s.FailoverPolicy.NeverPromote = nil, nil
 	}
 	if g := s.Replication.GroupReplication; g != nil {
 		g.GroupName = "" // two groups with one name would give different transactions the same GTIDs

@@ -39,7 +39,7 @@ func register(server webhook.Server, scheme *runtime.Scheme, clusters client.Rea
 
 func validation(scheme *runtime.Scheme) *admission.Webhook {
 	w := admission.WithValidator[*api.Cluster](scheme, validator{})
-	w.Handler = readable[api.Cluster]{Handler: w.Handler}
+	w.Handler = readable[api.Cluster]{Handler: knownConnectionKeys{Handler: w.Handler}}
 	return w.WithRecoverPanic(true)
 }
 

@@ -50,6 +50,7 @@ func addDefaults(raw []byte, c, stored *api.Cluster) ([]byte, error) {
 		return nil, fmt.Errorf("encoding the Cluster: %w", err)
 	}
 	c.DefaultStored(stored)
+	defaultServerIDBase(c, stored)
 	after, err := json.Marshal(c)
 	if err != nil {
 		return nil, fmt.Errorf("encoding the defaults: %w", err)

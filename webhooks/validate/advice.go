@@ -43,6 +43,7 @@ var advice = []func(*api.Cluster) string{
 	backupWithoutStore,
 	ignoredXtrabackupOptions,
 	insecureBackupStore,
+	insecureSource,
 }
 
 // Advice returns warnings about the surprising settings of a valid Cluster. They are shown when the Cluster is written,
@@ -63,7 +64,7 @@ func Advice(c *api.Cluster) []string {
 func NewAdvice(before, after *api.Cluster) []string {
 	known := Advice(before)
 	all := slices.DeleteFunc(Advice(after), func(text string) bool { return slices.Contains(known, text) })
-	return append(all, keptRelayLogFlush(before, after)...)
+	return slices.Concat(all, keptRelayLogFlush(before, after), demotion(before, after))
 }
 
 func unacknowledged(c *api.Cluster) string {

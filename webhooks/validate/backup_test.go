@@ -87,7 +87,7 @@ func TestABackupConfigurationIsRefusedWithFieldAndRemedy(t *testing.T) {
 		{`$ARCHIVE, mysql: {binlogFormat: MIXED}`, "needs ROW"},
 		{`$ARCHIVE, mysql: {parameters: {sync-binlog: "0"}}`, "spec.mysql.parameters[sync-binlog]"},
 		{`$ARCHIVE, mysql: {additionalConfigFiles: {a.cnf: "[mysqld]\ninnodb_flush_log_at_trx_commit=2"}}`, "spec.mysql.additionalConfigFiles"},
-		{`externalClusters: [{name: old}]`, "spec.externalClusters[0].objectStore: Required"},
+		{`externalClusters: [{name: old}]`, "spec.externalClusters[0]: Required"},
 		{`externalClusters: [{name: old, $S3}, {name: old, $PVC}]`, "Duplicate"},
 	} {
 		refusedWith(t, tc[0], validate.Cluster(withSpec(t, valid(), tc[0])), tc[1])

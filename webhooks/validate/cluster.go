@@ -58,6 +58,7 @@ var otherChecks = []func(*api.Cluster) field.ErrorList{
 	backupConfiguration,
 	archiving,
 	externalClusters,
+	replica,
 }
 
 // Cluster returns what is wrong with a Cluster by itself; nothing if it is valid.
@@ -85,6 +86,7 @@ var changes = []func(before, after *api.Cluster) field.ErrorList{
 	imageChange,
 	parametersChange,
 	servicesChange,
+	replicaChange,
 }
 
 // Update returns what is wrong with after, by itself and as a change of before.

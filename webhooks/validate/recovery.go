@@ -17,7 +17,7 @@ func externalClusters(c *api.Cluster) field.ErrorList {
 	var errs field.ErrorList
 	for i, e := range c.Spec.ExternalClusters {
 		path := spec.Child("externalClusters").Index(i)
-		errs = slices.Concat(errs, named(path.Child("name"), e.Name), store(c, path, e.Store))
+		errs = slices.Concat(errs, named(path.Child("name"), e.Name), externalAccess(c, path, &e))
 		if slices.ContainsFunc(c.Spec.ExternalClusters[:i], func(other api.ExternalCluster) bool { return other.Name == e.Name }) {
 			errs = append(errs, field.Duplicate(path.Child("name"), e.Name))
 		}
@@ -67,6 +67,11 @@ func recoverySource(c *api.Cluster, r *api.RecoveryConfiguration) field.ErrorLis
 	case !slices.ContainsFunc(c.Spec.ExternalClusters, func(e api.ExternalCluster) bool { return e.Name == r.Source }):
 		return field.ErrorList{field.Invalid(recoveryPath.Child("source"), r.Source,
 			fmt.Sprintf("is not in spec.externalClusters: add an entry named %q with the store of that Cluster", r.Source))}
+	case slices.ContainsFunc(c.Spec.ExternalClusters, func(e api.ExternalCluster) bool {
+		return e.Name == r.Source && e.ConnectionParameters != nil && !hasStore(&e)
+	}):
+		return field.ErrorList{field.Invalid(recoveryPath.Child("source"), r.Source,
+			"has no store to recover from: add objectStore or volumeStore to that entry of spec.externalClusters")}
 	}
 	return nil
 }

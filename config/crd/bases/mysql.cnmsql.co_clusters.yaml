@@ -2211,7 +2211,7 @@ spec:
                   properties:
                     connectionParameters:
                       description: ConnectionParameters is the server that a replica
-                        cluster replicates from.
+                        cluster replicates from. Admission refuses unknown keys.
                       properties:
                         host:
                           description: Host is a DNS name or an IP address. For another
@@ -2226,6 +2226,8 @@ spec:
                           description: 'Port is a number, which may be quoted. Default:
                             3306.'
                           x-kubernetes-int-or-string: true
+                          maximum: 65535
+                          minimum: 1
                         sslMode:
                           description: |-
                             SSLMode is VERIFY_IDENTITY, which checks the server's certificate and host name; VERIFY_CA, which checks only the
@@ -2245,6 +2247,7 @@ spec:
                       - host
                       - user
                       type: object
+                      x-kubernetes-preserve-unknown-fields: true
                     name:
                       description: Name identifies the entry. With a store, it is
                         the name of the Cluster that wrote to it.
