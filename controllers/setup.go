@@ -22,6 +22,7 @@ import (
 	"cnmsql.co/operator/controllers/fencing"
 	"cnmsql.co/operator/controllers/internal/accounts/declared"
 	"cnmsql.co/operator/controllers/internal/accounts/passwords"
+	"cnmsql.co/operator/controllers/internal/accounts/sourcesecrets"
 	"cnmsql.co/operator/controllers/internal/backup"
 	"cnmsql.co/operator/controllers/internal/backup/archive"
 	"cnmsql.co/operator/controllers/internal/backup/schedule"
@@ -118,11 +119,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 		func() error {
 			return credentials.SetupWithManager(ctx, mgr, credentials.Options{Secrets: secrets, MaxConcurrentReconciles: n})
 		},
-		func() error {
-			return passwords.SetupWithManager(ctx, mgr, passwords.Options{
-				Instances: instances, Changes: instances.Changes(), Secrets: secrets, MaxConcurrentReconciles: n,
-			})
-		},
+		func() error { return setupSecrets(ctx, mgr, n, instances, secrets) },
 		func() error {
 			return semisync.SetupWithManager(mgr, semisync.Options{
 				Instances: instances, Events: instances.Changes(), MaxConcurrentReconciles: n,
@@ -175,6 +172,19 @@ func newObserver(mgr manager.Manager) *observer.Observer {
 		o.BeforeWrite = gate.Confirm
 	}
 	return observer.New(o)
+}
+
+// setupSecrets registers the controllers that send the values of Secrets to the instances.
+func setupSecrets(ctx context.Context, mgr manager.Manager, n int, instances *observer.Observer, secrets cache.Cache) error {
+	err := passwords.SetupWithManager(ctx, mgr, passwords.Options{
+		Instances: instances, Changes: instances.Changes(), Secrets: secrets, MaxConcurrentReconciles: n,
+	})
+	if err != nil {
+		return err
+	}
+	return sourcesecrets.SetupWithManager(ctx, mgr, sourcesecrets.Options{
+		Instances: instances, Changes: instances.Changes(), Secrets: secrets, MaxConcurrentReconciles: n,
+	})
 }
 
 // setupBackups registers the controllers of backups. Without their CRDs or permissions the others run alone.

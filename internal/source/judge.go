@@ -44,18 +44,10 @@ func judge(f facts, want Requirements) problems {
 	)
 }
 
-// judgeAccess finds what a client accepts, but a replication channel does not.
+// judgeAccess checks an access that may not have come from [Access].
 func judgeAccess(a protocol.SourceAccess, d *flavor.Dialect) problems {
-	limit := flavor.MaxReplicationPassword
-	if positions(d) {
-		limit = maxMariaDBPassword
-	}
-	switch {
-	case strings.ContainsAny(a.Password, "\r\n"):
-		return one(api.ReasonSourceSecretInvalid, "The source's password contains a line break. Look for a newline at the end of the Secret's value.")
-	case len(a.Password) > limit:
-		return one(api.ReasonSourceSecretInvalid, "The source's password has more than the %d bytes that replication accepts. "+
-			"Set a shorter one with ALTER USER, and update the Secret.", limit)
+	if fault := passwordFault(a.Password, d); fault != "" {
+		return one(api.ReasonSourceSecretInvalid, "The source's password %s", fault)
 	}
 	return nil
 }

@@ -25,6 +25,12 @@ func (o *Observer) SetPasswords(ctx context.Context, cluster types.NamespacedNam
 	return err
 }
 
+// SetSourceAccess sends an instance the credentials of its Cluster's source. An empty access withdraws them.
+func (o *Observer) SetSourceAccess(ctx context.Context, cluster types.NamespacedName, instance string, a protocol.SourceAccess) error {
+	_, err := put(ctx, o, cluster, instance, protocol.PathSource, a)
+	return err
+}
+
 // SetQueries replaces an instance's custom queries.
 func (o *Observer) SetQueries(ctx context.Context, cluster types.NamespacedName, instance string, set protocol.QuerySet) error {
 	_, err := put(ctx, o, cluster, instance, protocol.PathQueries, set)
@@ -47,7 +53,7 @@ func (o *Observer) Declare(ctx context.Context, cluster types.NamespacedName, in
 
 // desired is a state that the operator sends to instances.
 type desired interface {
-	protocol.SemiSyncSettings | protocol.Passwords | protocol.QuerySet | protocol.Declaration
+	protocol.SemiSyncSettings | protocol.Passwords | protocol.QuerySet | protocol.Declaration | protocol.SourceAccess
 }
 
 // put sends desired state to an instance, and returns the body of the response.
