@@ -69,7 +69,7 @@ func enforcesAcks(s protocol.SemiSync) bool {
 
 // Rewindable reports whether the primary of this MySQL Cluster can be replaced and then rewound. cluster may be nil.
 func Rewindable(cluster *api.Cluster) bool {
-	if cluster == nil || !cluster.Spec.RewindEnabled() || !cluster.SemiSyncEnabled() {
+	if cluster == nil || !cluster.Spec.RewindEnabled() || !cluster.SemiSyncEnabled() || cluster.Status.FollowsSource() {
 		return false
 	}
 	if dialect, err := flavor.DialectOf(flavor.Flavor(cluster.Spec.Flavor)); err != nil || dialect.RelayLog.TruncateOption != "" {

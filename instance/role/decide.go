@@ -8,7 +8,7 @@ import (
 
 // Decide returns the next step.
 func Decide(f Facts, i Intent) Decision {
-	d := decide(f, i)
+	d := leadUntilWritable(f, i, decide(f, i))
 	d.SpecGeneration, d.NonAcker = i.SpecGeneration, confirmedNonAcker(f, i)
 	return d
 }
@@ -37,6 +37,8 @@ func decide(f Facts, i Intent) Decision {
 	switch {
 	case t != nil:
 		return changePrimary(f, i, t)
+	case leads(f, i) && i.Replica.ReadOnly():
+		return lead(f, i)
 	case i.CurrentPrimary == f.Instance:
 		return resume(f, i)
 	case i.CurrentPrimary == "":
@@ -72,8 +74,13 @@ func guard(f Facts, i Intent) (Decision, bool) {
 			return d, true
 		case f.Lease.Unwatched:
 			return do(Replica, Demote, "writable without a watchdog process"), true
+		case i.Replica.ReadOnly():
+			return stopWrites(i), true
 		}
 		return Decision{}, false
+	}
+	if d, due := withdraw(f, i); due {
+		return d, true
 	}
 	if !f.Lease.Mine {
 		return Decision{}, false
@@ -82,7 +89,7 @@ func guard(f Facts, i Intent) (Decision, bool) {
 	case f.ServerGone, f.ServerStarting, f.ServerKilled:
 		// Crash recovery may take long, and mysqld starts read-only.
 		return do(None, ReleaseLease, "releasing the primary lease because mysqld does not accept connections"), true
-	case !f.MySQL.Closed():
+	case !f.MySQL.Closed(), f.source().Locked, f.source().Channel.Runs():
 		return Decision{}, false
 	case f.StepDownDue:
 		return handOver(f, i, "the Pod is being stopped"), true

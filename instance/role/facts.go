@@ -68,6 +68,8 @@ type Facts struct {
 	// is true once the operator's time for a switchover has passed, and the instance steps down by itself.
 	ShuttingDown bool
 	StepDownDue  bool
+	// Source is about the source of a replica cluster. It is nil unless ServerRunning, and may be nil in other Clusters.
+	Source *SourceFacts
 }
 
 // Closed describes a primary that was made read-only outside the operator.
@@ -154,6 +156,8 @@ type Peer struct {
 	Errant gtid.Set
 	// Excluded is true if the peer is never promoted and no acknowledged commit depends on it. It blocks no promotion.
 	Excluded bool
+	// Source is what the primary of a replica cluster last read of its source, or nil.
+	Source *protocol.SourceState
 }
 
 // PeerOf converts an instance's report and its marked errant transactions to a Peer. It returns false if the instance's
@@ -169,6 +173,9 @@ func PeerOf(r *protocol.Report, errant gtid.Set) (p Peer, ok bool) {
 	}
 	if m.Replication != nil {
 		p.Received, p.SourceUUID = m.Replication.Received, m.Replication.SourceUUID
+	}
+	if r.Following != nil {
+		p.Source = r.Following.Source
 	}
 	return p, true
 }
@@ -246,6 +253,8 @@ type Intent struct {
 	RelayLogChosen bool
 	// SpecGeneration is the Cluster's metadata.generation if it is fenced by acknowledgements, and otherwise 0.
 	SpecGeneration int64
+	// Replica is nil unless the Cluster is or was a replica cluster.
+	Replica *ReplicaIntent
 }
 
 // Kind is the reason for a change of primary.

@@ -70,7 +70,7 @@ func HandingOver(f Facts, i Intent) bool {
 	return i.Fenced && i.CurrentPrimary == f.Instance && f.ServerRunning && f.MySQL.Closed() && !f.Lease.Mine
 }
 
-// Unclosed reports whether a fenced server is not yet known to be read-only.
+// Unclosed reports whether a fenced server is not yet known to be read-only, with its source channel stopped.
 func Unclosed(f Facts, i Intent) bool {
-	return i.Fenced && !f.ServerGone && !f.ServerStarting && !f.ServerHeld && !f.MySQL.Closed()
+	return i.Fenced && !f.ServerGone && !f.ServerStarting && !f.ServerHeld && (!f.MySQL.Closed() || f.source().Channel.Runs())
 }

@@ -69,10 +69,11 @@ func renewsLogin(f Facts, i Intent) bool {
 }
 
 // awaitRetry keeps broken replication stopped until a retry is due. A replica that the primary refused as forked is not
-// retried: the primary would accept it once it has reused the same GTID for another transaction.
+// retried: the primary would accept it once it has reused the same GTID for another transaction. The primary
+// of a replica cluster assigns no GTIDs.
 func awaitRetry(f Facts, i Intent) (Decision, bool) {
 	switch r := f.MySQL.Replication; {
-	case r.Forked() && !i.Timeline.Inherited(f.MySQL.Held()):
+	case r.Forked() && !i.Timeline.Inherited(f.MySQL.Held()) && !i.Replica.FollowsSource():
 		return wait(Replica, "diverged: "+i.CurrentPrimary+" does not have the last transaction of this replica; re-clone it with kubectl cnmsql reinit"), true
 	case r.Broken() && !f.RetryDue:
 		return wait(Replica, "replication stopped with an error and is retried periodically"), true
@@ -223,7 +224,9 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	case p.Generation != i.Generation:
 		return wait(Replica, i.CurrentPrimary+" reports a different generation")
 	}
-	if errant := m.ErrantIn(i.Timeline, p.Executed, p.ServerUUID); !errant.IsEmpty() {
+	if errant, ahead := errantOf(f, i, p); ahead {
+		return awaitPrimary(f, i)
+	} else if !errant.IsEmpty() {
 		d := wait(Replica, fmt.Sprintf("diverged: has %s that %s does not (%s); re-clone this replica with kubectl cnmsql reinit", transactions(errant), i.CurrentPrimary, errant))
 		d.Errant = errant
 		return d
@@ -252,7 +255,7 @@ func detachDiverged(f Facts, i Intent) Decision {
 	p, answered := f.Peers.find(i.CurrentPrimary)
 	d := wait(Replica, "diverged from the primary; re-clone this replica with kubectl cnmsql reinit")
 	if answered {
-		d.Errant = f.MySQL.ErrantIn(i.Timeline, p.Executed, p.ServerUUID)
+		d.Errant, _ = errantOf(f, i, p)
 	}
 	return d
 }

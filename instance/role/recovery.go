@@ -77,7 +77,7 @@ func (c Crash) WithCluster(cluster *api.Cluster) Crash {
 	}
 	s := &cluster.Status
 	c.CurrentPrimary, c.Generation, c.Target = s.CurrentPrimary, s.CurrentPrimaryGeneration, ""
-	c.SemiSync, c.Alone, c.FailoverDelayed = cluster.SemiSyncEnabled(), len(s.InstanceNames) < 2, cluster.Spec.FailoverDelay > 0
+	c.SemiSync, c.Alone, c.FailoverDelayed = cluster.SemiSyncEnabled() && !s.FollowsSource(), len(s.InstanceNames) < 2, cluster.Spec.FailoverDelay > 0
 	c.RewindOff, c.Failover = !cluster.Spec.RewindEnabled(), progressOf(cluster)
 	if t := s.PendingTransition(); t != nil {
 		c.Target = t.To

@@ -1,6 +1,7 @@
 package role
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -10,7 +11,7 @@ import (
 )
 
 // resume makes the Cluster's current primary writable: after its promotion, a restart of mysqld or the container,
-// self-fencing, or an aborted switchover.
+// self-fencing, or an aborted switchover. The primary of a replica cluster passes the same checks, and stays read-only.
 func resume(f Facts, i Intent) Decision {
 	m := f.MySQL
 	if m.Writable() {
@@ -39,12 +40,21 @@ func resume(f Facts, i Intent) Decision {
 			return refuseResume(f, fmt.Sprintf("%s has %s that this server has lost: %s", p.Instance, transactions(lost), lost))
 		}
 	}
-	if d, due := reassert(f); due {
+	if d, due := reassert(f); due && !i.Replica.ReadOnly() {
 		return d
 	}
 	if d, due := stopReplicating(f); due {
 		return d
 	}
+	if i.Replica.ReadOnly() {
+		return beginLeading(i)
+	}
+	return openWrites(f, i)
+}
+
+// openWrites ends resume in a Cluster that accepts writes.
+func openWrites(f Facts, i Intent) Decision {
+	m := f.MySQL
 	if d, due := tuneSemiSync(f, i, Replica); due {
 		return d
 	}
@@ -85,7 +95,7 @@ func unresumable(f Facts, i Intent) string {
 	case f.Lease.Unwatched:
 		return "its watchdog process is not running"
 	}
-	if why := lostHistory(f.MySQL.Executed, i); why != "" {
+	if why := cmp.Or(lostHistory(f.MySQL.Executed, i), belowFloor(f, i.Replica)); why != "" {
 		return why
 	}
 	if f.SemiSync && f.MySQL.SemiSync.SourceMissing {
@@ -151,6 +161,9 @@ func keepPrimary(f Facts, i Intent) Decision {
 	if replicationLeftOver(f) && s.CanAcknowledge() {
 		// A large rollback can take long, during which the operator could not lower the acknowledgement count.
 		return do(Primary, ResetReplica, "removing the old replication configuration")
+	}
+	if f.source().Channel != nil {
+		return do(Primary, RemoveSource, "removing the source channel")
 	}
 	if f.SemiSync && s.SourceMissing {
 		return rest(Primary, fmt.Sprintf("primary in generation %d; commits do not wait for semi-sync acknowledgements: %s", i.Generation, notLoaded("source")))

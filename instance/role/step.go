@@ -67,6 +67,24 @@ const (
 	EndMisled StepKind = "end misled sessions"
 )
 
+// The steps of a replica cluster.
+const (
+	// Lead begins the role of a read-only primary. It changes nothing on the server.
+	Lead StepKind = "lead"
+	// SemiSyncOff disables both sides of semi-sync.
+	SemiSyncOff StepKind = "semi-sync off"
+	// TakeHandover takes protocol.HandoverLock if the lease is still valid. DropHandover releases it.
+	TakeHandover StepKind = "take handover lock"
+	DropHandover StepKind = "drop handover lock"
+	// StartSource configures the source channel with the present SourceAccess and delay, and connects it anew.
+	StartSource StepKind = "start source channel"
+	// DrainSource stops the channel's receiver, and runs its applier on the relay log with the present delay.
+	DrainSource StepKind = "drain source channel"
+	// StopSource stops the channel. RemoveSource also deletes it, with its relay log.
+	StopSource   StepKind = "stop source channel"
+	RemoveSource StepKind = "remove source channel"
+)
+
 // Step is an action with its arguments.
 type Step struct {
 	Kind StepKind
@@ -81,6 +99,8 @@ type Step struct {
 	Reads bool
 	// LeaseVersion makes AcquireLease take over this version of a lease that has not expired.
 	LeaseVersion string
+	// Discard makes StartSource delete the relay log, because the source lacks some of its transactions.
+	Discard bool
 }
 
 // Decision is a step and what to report about it.
@@ -104,6 +124,10 @@ type Decision struct {
 	SpecGeneration int64
 	// NonAcker is Intent.NonAcker once the server no longer acknowledges.
 	NonAcker int64
+	// ReadOnlyPrimary and Following are for the report, as of the facts. Following is nil unless this instance leads a
+	// replica cluster.
+	ReadOnlyPrimary bool
+	Following       *protocol.Following
 }
 
 // Values of Decision.Role.

@@ -1,0 +1,11 @@
+// Package follower connects the primary of a replica cluster to its source.
+//
+// Package role makes the decisions. A Follower supplies their facts and runs their steps: it polls the source, holds the
+// handover lock and controls a Feed. The poll runs beside the role loop, so a source that hangs delays no decision.
+//
+// # Invariants
+//
+//   - The lock is taken and a feed is started only while the lease is valid. Withdraw undoes both.
+//   - At most one feed has a channel. That of another feed is removed first.
+//   - No error, problem or log line contains the source's password.
+package follower
