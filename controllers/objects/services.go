@@ -37,6 +37,9 @@ func additionalService(c *api.Cluster, more api.ManagedService) *corev1.Service 
 	return roleService(c, more.Name, more.SelectorType, c.SpecOf(more), c.ServiceTemplate().Metadata, own)
 }
 
+// noRole is a role that no Pod has. The rw Services of a replica cluster select it, and so have no endpoints.
+const noRole = "none"
+
 // roleService builds the Service for a role from the user's template. Later metadata overrides earlier metadata.
 func roleService(c *api.Cluster, name string, role api.ServiceSelector, user api.ServiceTemplateSpec, metadata ...api.EmbeddedMetadata) *corev1.Service {
 	s := &corev1.Service{ObjectMeta: meta(c, c.ServiceName(name))}
@@ -57,6 +60,9 @@ func roleService(c *api.Cluster, name string, role api.ServiceSelector, user api
 	switch role {
 	case api.ServiceRW:
 		s.Spec.Selector[api.LabelRole] = api.RolePrimary
+		if !c.Status.RoutesWrites() {
+			s.Spec.Selector[api.LabelRole] = noRole
+		}
 	case api.ServiceRO:
 		s.Spec.Selector[api.LabelRole] = api.RoleReplica
 	case api.ServiceNeverPromote:

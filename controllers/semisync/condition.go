@@ -35,6 +35,9 @@ func (f Facts) condition(primary *protocol.Report, ackers []string, want int) me
 	if c.Hibernated() {
 		return newCondition(metav1.ConditionTrue, api.ReasonHibernated, "the Cluster is hibernated; there are no commits to acknowledge")
 	}
+	if f.stoppedWrites() {
+		return readOnlyCondition(api.ReasonDemoting)
+	}
 	if primary == nil && hibernationReason(&c.Status) == api.ReasonWaking {
 		return newCondition(metav1.ConditionUnknown, api.ReasonWaking, "the Cluster is waking; %s has not started yet", c.Status.CurrentPrimary)
 	}

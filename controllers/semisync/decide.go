@@ -49,6 +49,9 @@ func Decide(f Facts) Decision {
 		d.Condition = offCondition(primary)
 		return d
 	}
+	if f.suspended() {
+		return f.whileSuspended()
+	}
 	ackers := f.ackers()
 	want := f.configured()
 	if f.prefersAvailability() {

@@ -71,7 +71,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 func watchedStatus(s *api.ClusterStatus) any {
 	return []any{
 		s.CurrentPrimary, s.CurrentPrimaryGeneration, s.InstanceNames, s.DivergedInstances, s.FencedInstances,
-		s.Acknowledgements(), s.AcksRaise(), hibernationReason(s),
+		s.Acknowledgements(), s.AcksRaise(), hibernationReason(s), s.ReadOnly(), s.FollowsSource(),
 	}
 }
 

@@ -34,11 +34,14 @@ type Reconciler struct {
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Events: mgr.GetEventRecorder(Manager)}
 	return register.Controller(mgr, "services", o.MaxConcurrentReconciles).
-		For(&api.Cluster{}, scope.Changed(scope.Members)).
+		For(&api.Cluster{}, scope.Changed(watchedStatus)).
 		Owns(&corev1.Service{}).
 		Owns(&corev1.Pod{}, scope.Deleted).
 		Complete(r)
 }
+
+// watchedStatus returns the status fields that the Services depend on.
+func watchedStatus(s *api.ClusterStatus) any { return []any{scope.Members(s), s.RoutesWrites()} }
 
 // Reconcile creates, updates and deletes the Services of one Cluster.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {

@@ -77,6 +77,8 @@ func (r *Reconciler) do(ctx context.Context, c *api.Cluster, a core.Action) erro
 		return r.replaceAnnotation(ctx, c, api.AnnotationAcceptLoss, a)
 	case core.ClearGroupRecover:
 		return r.replaceAnnotation(ctx, c, api.AnnotationGroupRecover, a)
+	case core.ClearForcePromotion:
+		return r.replaceAnnotation(ctx, c, api.AnnotationForcePromotion, a)
 	case core.RewriteReinit:
 		return r.replaceAnnotation(ctx, c, api.AnnotationReinit, a)
 	}

@@ -106,6 +106,9 @@ func onlyRecords(before, after *api.ClusterStatus) bool {
 	for _, s := range []*api.ClusterStatus{a, b} {
 		s.GTIDExecutedByInstance, s.GTIDExecutedUpdatedAt = nil, nil
 		s.ReplicationLagByInstance, s.ReplicationLagUpdatedAt = nil, nil
+		if r := s.Replica; r != nil {
+			r.SourceGTIDSet, r.SourceCheckedAt, r.MissingGTIDSet, r.MissingTransactions, r.LagSeconds = "", nil, "", nil, nil
+		}
 	}
 	return equality.Semantic.DeepEqual(a, b)
 }

@@ -127,7 +127,7 @@ func request(a core.Action) string {
 		return "release its primary Lease"
 	case core.DeleteVolume, core.DeleteUnbound:
 		return "delete its PVC " + a.Volume
-	case core.RecordFailover, core.ClearAcceptLoss, core.ClearGroupRecover, core.RewriteReinit:
+	case core.RecordFailover, core.ClearAcceptLoss, core.ClearGroupRecover, core.ClearForcePromotion, core.RewriteReinit:
 		return "annotate the Cluster"
 	}
 	return string(a.Kind)

@@ -92,13 +92,17 @@ func othersStatus(s *api.ClusterStatus) any {
 		s.CurrentPrimary, s.CurrentPrimaryGeneration, s.PromotionGTIDExecuted, s.CurrentPrimaryServerUUID,
 		s.TargetPrimary, s.FencedInstances, s.Catalog, s.Rollout,
 	}
+	if r := s.Replica; r != nil {
+		// The rules act on a new state in the pass after the one that wrote it.
+		looked = append(looked, r.State, r.Attempt, r.Forced)
+	}
 	if s.SemiSync != nil {
 		looked = append(looked, s.Acknowledgements(), s.SemiSync.Lapse != nil)
 	}
 	if c := meta.FindStatusCondition(s.Conditions, api.ConditionSemiSyncReady); c != nil && c.Reason == api.ReasonSemiSyncStalled {
 		looked = append(looked, c.Reason)
 	}
-	for _, kind := range []string{api.ConditionCredentialsReady, api.ConditionCertificatesReady} {
+	for _, kind := range []string{api.ConditionCredentialsReady, api.ConditionCertificatesReady, api.ConditionSourceSecretsReady} {
 		if c := meta.FindStatusCondition(s.Conditions, kind); c != nil {
 			looked = append(looked, kind, c.Status, c.Reason, c.Message)
 		}

@@ -80,7 +80,9 @@ func (p *pass) whyNotServing(i *Instance) string {
 		return "the server of " + i.Name + " is not running yet"
 	case i.Report.Group() != nil && !i.Report.Group().Serves():
 		return i.whyNotOnline()
-	case p.isPrimary(i) && !i.Writable(status.CurrentPrimaryGeneration):
+	case p.isPrimary(i) && !i.Leads(status) && status.ReadOnly():
+		return i.Name + " is not serving as the primary yet"
+	case p.isPrimary(i) && !i.Leads(status):
 		return i.Name + " is not writable yet"
 	case p.isPrimary(i) || i.Report.Group() != nil:
 		return ""

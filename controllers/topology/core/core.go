@@ -67,7 +67,8 @@ const (
 	RewriteReinit   = plan.RewriteReinit
 	ClearAcceptLoss = plan.ClearAcceptLoss
 
-	ClearGroupRecover = plan.ClearGroupRecover
+	ClearGroupRecover   = plan.ClearGroupRecover
+	ClearForcePromotion = plan.ClearForcePromotion
 )
 
 // Soon is how long to wait before retrying after a stale read.

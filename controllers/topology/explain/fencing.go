@@ -13,6 +13,10 @@ func describeLease(p *plan.Plan, e *Explanation) {
 	if !p.Cluster.Spec.FencesByAcknowledgements() || p.Status.CurrentPrimary == "" {
 		return
 	}
+	if !p.MayRevoke() {
+		e.Fencing = "by the lease, because the primary of a replica cluster needs no acknowledgements"
+		return
+	}
 	if f := primary.Fallback(p.View); f.Applies() {
 		e.Fencing, e.Fallback = fmt.Sprintf("by the lease (%s): %s", f.Cause, f.Why), f.Cause
 		return
@@ -22,7 +26,7 @@ func describeLease(p *plan.Plan, e *Explanation) {
 
 // fencedWhen describes what a failover of the primary waits for.
 func fencedWhen(p *plan.Plan) string {
-	if p.Cluster.Spec.FencesByAcknowledgements() && !primary.Fallback(p.View).Applies() {
+	if p.MayRevoke() && !primary.Fallback(p.View).Applies() {
 		return "its replicas have stopped acknowledging"
 	}
 	return "its lease has expired"

@@ -87,6 +87,13 @@ func (i *Instance) Writable(generation int64) bool {
 	return i.Running() && i.Report.Role.Generation == generation && i.Report.MySQL.Writable()
 }
 
+// Leads reports whether the instance serves as the primary that the status describes: it is writable in this generation,
+// or it is the read-only primary of a Cluster that is not promoted.
+func (i *Instance) Leads(s *api.ClusterStatus) bool {
+	return i.Writable(s.CurrentPrimaryGeneration) ||
+		s.ReadOnly() && i.Running() && i.Report.Role.Generation == s.CurrentPrimaryGeneration && i.Report.Leads()
+}
+
 // StorageProblem returns why the server cannot write to its volumes; empty when it can, or that is unknown.
 func (i *Instance) StorageProblem() string {
 	if i == nil {

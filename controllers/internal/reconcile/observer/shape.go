@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -30,6 +31,7 @@ func shapeOf(r *protocol.Report) shape {
 	s.Volumes = protocol.CoarseVolumes(s.Volumes)
 	s.Heartbeat = s.Heartbeat.Coarse()
 	s.PrimaryContact = s.PrimaryContact.Coarse()
+	s.Following = coarseFollowing(s.Following)
 	raw, err := json.Marshal(struct {
 		protocol.Report
 		CommitsWait, AcksMissing bool
@@ -39,4 +41,21 @@ func shapeOf(r *protocol.Report) shape {
 		return shape{}
 	}
 	return sha256.Sum256(raw)
+}
+
+// coarseFollowing leaves out positions, ages and messages, which change with the source's transactions.
+func coarseFollowing(f *protocol.Following) *protocol.Following {
+	if f == nil {
+		return nil
+	}
+	out := &protocol.Following{Streaming: f.Streaming, Completed: f.Completed}
+	if f.Source != nil {
+		source := *f.Source
+		source.Executed = gtid.Set{}
+		out.Source = &source
+	}
+	for _, problem := range f.Problems {
+		out.Problems = append(out.Problems, protocol.SourceProblem{Reason: problem.Reason})
+	}
+	return out
 }

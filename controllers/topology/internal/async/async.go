@@ -8,22 +8,26 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/internal/primary"
 	"cnmsql.co/operator/controllers/topology/internal/record"
+	"cnmsql.co/operator/controllers/topology/internal/replica"
 	"cnmsql.co/operator/controllers/topology/internal/timeline"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // Judge records the state of the primary and the replicas in the status, and returns the judgment of them.
 func Judge(p *plan.Plan) plan.Judge {
+	replica.Recover(p)
 	timeline.Record(p)
 	primary.Observe(p)
 	record.Replicas(p)
 	return judge{p}
 }
 
-// Finish classifies a new transition, and releases the lease of a holder whose container has exited, before the status
-// is written. If the lease has not expired yet, that is all the decision does: the next one starts from the free lease.
+// Finish classifies a new transition and advances status.replica. It releases the lease of a holder whose container has
+// exited, before the status is written. If the lease has not expired yet, that is all the decision does: the next one
+// starts from the free lease.
 func Finish(p *plan.Plan) {
 	timeline.Classify(p)
+	replica.Advance(p)
 	switch a := primary.FreeLease(p); {
 	case a == nil:
 	case p.Snapshot.Lease.Free():
@@ -91,7 +95,7 @@ func (s standing) Replica() plan.Replica {
 		Following:     health.Following(view, i),
 		Disconnected:  health.Disconnected(view, i),
 		Lagging:       health.Lagging(view, i),
-		Acknowledging: !view.Cluster.SemiSyncEnabled() || view.Cluster.Spec.NeverPromotes(s.name) || i.Running() && i.Report.MySQL.SemiSync.ReplicaActive,
+		Acknowledging: !view.SemiSync() || view.Cluster.Spec.NeverPromotes(s.name) || i.Running() && i.Report.MySQL.SemiSync.ReplicaActive,
 		NeedsPurged:   s.needsPurged(),
 		NeedsRestart:  health.CannotAcknowledge(view, i),
 	}

@@ -26,7 +26,7 @@ func (j judge) KeptCommits(earlier *api.AutoReinitStatus) bool {
 // WithinPrimary needs an instance that can get nothing more from a former primary.
 func (j judge) WithinPrimary(name string) bool {
 	view, i, st := j.p.View, j.p.Instance(name), j.p.Status
-	if !i.Running() || !i.Joined() || view.Pending() != nil || !view.PrimaryWritable() || view.Diverged(name) || slices.Contains(view.Suspects, name) {
+	if !i.Running() || !i.Joined() || view.Pending() != nil || !view.PrimaryLeads() || view.Diverged(name) || slices.Contains(view.Suspects, name) {
 		return false
 	}
 	own, primary, t := i.Report.MySQL, view.Primary().Report.MySQL, view.Snapshot.Timeline

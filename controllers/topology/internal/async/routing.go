@@ -48,8 +48,12 @@ func routePrimary(p *plan.Plan, i *snapshot.Instance) (role string, routable boo
 		return i.Pod.Role, i.Pod.Routable
 	case i.Pod.Role != api.RolePrimary && awaitsFirstReplicas(p, i):
 		return "", false
-	case i.Writable(p.Status.CurrentPrimaryGeneration) && !i.Report.MySQL.Offline:
+	case i.Leads(p.Status) && !i.Report.MySQL.Offline:
 		return api.RolePrimary, true
+	case i.Pod.Role == api.RolePrimary && primary.ChangesAccess(p):
+		// Removing the label and adding it again would delay the cutover by a kube-proxy period.
+		p.Recheck(primary.OpeningQuietPeriod)
+		return i.Pod.Role, i.Pod.Routable
 	case i.Pod.Role == api.RoleReplica && !p.Diverged(i.Name) && !i.Stopping():
 		// Keep its labels until it can be labeled primary. Removing it from the read Services first would make every
 		// node apply two changes instead of one.
@@ -77,7 +81,7 @@ func staysRoutable(p *plan.Plan, i *snapshot.Instance, began *metav1.MicroTime) 
 // awaitsFirstReplicas reports whether the first primary has no acknowledging replica yet. A commit would deadlock with
 // the clone: a server cannot be cloned while a transaction is in its binary log but not committed.
 func awaitsFirstReplicas(p *plan.Plan, i *snapshot.Instance) bool {
-	if p.Status.EstablishedAt != nil || p.Status.AcksBegan() || !p.Cluster.SemiSyncEnabled() || i.Report == nil || i.Report.MySQL == nil {
+	if p.Status.EstablishedAt != nil || p.Status.AcksBegan() || !p.SemiSync() || i.Report == nil || i.Report.MySQL == nil {
 		return false
 	}
 	return !i.Report.MySQL.SemiSync.CanAcknowledge()

@@ -11,6 +11,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/primary"
 	"cnmsql.co/operator/controllers/topology/internal/quorum"
 	"cnmsql.co/operator/controllers/topology/internal/record"
+	"cnmsql.co/operator/controllers/topology/internal/replica"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -56,6 +57,7 @@ func (m mode) run(s *snapshot.Snapshot) plan.Decision {
 	quorum.RefuseRequests(p)
 	lifecycle.Reconcile(p)
 	updateLabels(p)
+	replica.HandleForce(p)
 	m.finish(p)
 	for _, a := range []*plan.Action{p.RecordFailover, p.ClearAcceptLoss, p.ClearGroupRecover} {
 		if a != nil {

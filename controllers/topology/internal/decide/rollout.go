@@ -28,7 +28,7 @@ func explainRollout(p *plan.Plan) {
 
 func onlyStepIsAway(p *plan.Plan, step *api.RolloutStep) bool {
 	away := p.Outcome.Reason == api.ReasonInstancesNotReady || p.Outcome.Reason == api.ReasonMemberNotOnline
-	if step == nil || p.Outcome.Phase != api.PhaseDegraded || !away || !p.PrimaryWritable() {
+	if step == nil || p.Outcome.Phase != api.PhaseDegraded || !away || !p.PrimaryLeads() {
 		return false
 	}
 	return !slices.ContainsFunc(p.Status.InstanceNames, func(name string) bool {

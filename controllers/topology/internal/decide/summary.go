@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/replica"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -51,6 +52,7 @@ func summarize(p *plan.Plan) {
 	if p.Snapshot.SpecProblem != "" && p.Outcome.Message == "" {
 		p.Outcome.Message = "the spec is invalid: " + p.Snapshot.SpecProblem
 	}
+	replica.Report(p)
 	if p.Cluster.MaintenanceInProgress() {
 		p.AddNote("node maintenance is in progress (nodeMaintenanceWindow): evictions are not blocked")
 	}
@@ -100,7 +102,7 @@ func explainUnreachable(p *plan.Plan) {
 
 // recordVersion records the MySQL version of the data.
 func recordVersion(p *plan.Plan) {
-	if i := p.Primary(); i.Writable(p.Status.CurrentPrimaryGeneration) && i.Report.Server.Version != "" {
+	if i := p.Primary(); i.Leads(p.Status) && i.Report.Server.Version != "" {
 		p.Status.ServerVersion = i.Report.Server.Version
 	}
 }
@@ -180,6 +182,8 @@ func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) stri
 		return name + " " + p.Standing(name).Replica().NotOnline
 	case i.Ready():
 		return ""
+	case slices.Contains(p.Ahead, name):
+		return name + " is ahead of the primary, and waits until the primary has got the same transactions from the source"
 	case p.Standing(name).Replica().Lagging && p.Judge.Primary().AcksMissing:
 		return "behind maxReadyLag: " + name + ", because heartbeat writes stop while commits wait for acknowledgements"
 	case p.Standing(name).Replica().Lagging:

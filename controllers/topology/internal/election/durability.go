@@ -112,7 +112,9 @@ func explainWinner(view *plan.View, e *Result, c *candidate) string {
 func describeHoldings(view *plan.View, e *Result, c *candidate) string {
 	text, warning := "it holds all known transactions of the primary", ""
 	read := isIntactPrimary(view, c) || intactPrimaryRead(view, e, c)
-	if doubt := health.AckDoubt(view); doubt != "" && (!read || e.Risk.Unacknowledged) {
+	if view.Status.FollowsSource() {
+		text, warning = "no reachable instance holds more", "; it gets later transactions from the source"
+	} else if doubt := health.AckDoubt(view); doubt != "" && (!read || e.Risk.Unacknowledged) {
 		text, warning = "no reachable instance holds more", "; "+doubt+", so commits confirmed to clients may be lost"
 	}
 	if c.missing > 0 {

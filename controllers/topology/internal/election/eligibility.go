@@ -69,6 +69,7 @@ var roleChecks = []Bar{
 	{"has a missing or terminating Pod", "its Pod is recreated", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(i.Pod == nil || i.Stopping(), "has a missing or terminating Pod")
 	}},
+	{oldForReplicaCluster, "its Pod is recreated", wouldWrite},
 }
 
 // noHandoffChecks apply when there is no handoff: after a failure, an accepted loss, or the loss of the status.
@@ -92,6 +93,7 @@ var noHandoffChecks = []Bar{
 
 // lossChecks enforce the limits on what a failover may lose.
 var lossChecks = []Bar{
+	{"is missing … transactions from before the Cluster was demoted or promoted", "an instance comes back that has them, or you [accept a loss](failover.md#accept-a-loss)", belowFloor},
 	{"is missing … transactions, more than maxTransactionsBehind", "an instance comes back that has them, or `failoverPolicy.maxTransactionsBehind` is raised", func(view *plan.View, _ *snapshot.Instance, c *candidate) string {
 		return tooFarBehind(view, c.missing)
 	}},

@@ -17,7 +17,7 @@ import (
 func AckDoubt(view *plan.View) string {
 	primary := view.Status.CurrentPrimary
 	switch {
-	case !view.Cluster.SemiSyncEnabled():
+	case !view.SemiSync():
 		return "replication is asynchronous"
 	case Lapsed(view):
 		return DescribeLapse(view)

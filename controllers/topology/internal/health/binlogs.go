@@ -20,7 +20,7 @@ func NeedsPurged(view *plan.View, i *snapshot.Instance) (missing gtid.Set, is bo
 		return missing, false
 	}
 	r := i.Report.MySQL.Replication
-	if view.Pending() != nil || !view.PrimaryWritable() || r != nil && r.Connected {
+	if view.Pending() != nil || !view.PrimaryLeads() || r != nil && r.Connected {
 		return missing, false
 	}
 	missing = view.Primary().Report.MySQL.Purged.Minus(i.Report.MySQL.Held())

@@ -11,10 +11,11 @@ import (
 )
 
 // Disowned is the archive's dead branch: transactions that a failover left behind. The status may be stale, so it
-// excludes what the current primary is known to have, and what an instance promoted with an accepted loss holds.
+// excludes what the current primary is known to have, and what an instance promoted with an accepted loss holds. A
+// replica cluster disowns nothing, because its primary gets the same transactions from the source.
 func Disowned(view *plan.View) gtid.Set {
 	a := view.Status.ContinuousArchiving
-	if a == nil || a.DisownedGTIDs == "" {
+	if a == nil || a.DisownedGTIDs == "" || view.Status.FollowsSource() {
 		return gtid.Set{}
 	}
 	set, err := view.Snapshot.Timeline.Parse(a.DisownedGTIDs)
@@ -47,7 +48,7 @@ func PurgedUnarchived(view *plan.View, i *snapshot.Instance) bool {
 }
 
 // PrimaryHistory is everything that the failed primary is known to have executed: its set at promotion, its last
-// recorded set, and the handoff on its lease.
+// recorded set, the handoff on its lease, and the Cluster's set at its last demotion or promotion.
 func PrimaryHistory(view *plan.View) (known gtid.Set, problem string) {
 	promoted, err := view.Snapshot.Timeline.Parse(view.Status.PromotionGTIDExecuted)
 	if err != nil {
@@ -72,7 +73,11 @@ func PrimaryHistory(view *plan.View) (known gtid.Set, problem string) {
 		// Only its own commits count: an earlier primary's handoff stays on the Lease.
 		last = last.Union(view.Snapshot.Timeline.BySource(*handoff, view.Status.CurrentPrimaryServerUUID))
 	}
-	return promoted.Union(last), ""
+	floor, err := view.Floor()
+	if err != nil {
+		return known, "status.replica.finalGTIDSet or promotedGTIDSet cannot be read: " + err.Error()
+	}
+	return promoted.Union(last).Union(floor), ""
 }
 
 // SentByPrimary is what the reachable instances received from the primary. The primary had it, whatever the status
@@ -96,7 +101,11 @@ func UnknownToPrimary(view *plan.View, known gtid.Set) map[string]gtid.Set {
 		if !i.Running() || !i.Joined() || i.Name == view.Status.CurrentPrimary {
 			continue
 		}
-		if errant := i.Report.MySQL.ErrantIn(view.Snapshot.Timeline, known, view.Status.CurrentPrimaryServerUUID); !errant.IsEmpty() {
+		errant := i.Report.MySQL.ErrantIn(view.Snapshot.Timeline, known, view.Status.CurrentPrimaryServerUUID)
+		if view.Status.FollowsSource() {
+			errant = writtenLocally(view, i, errant)
+		}
+		if !errant.IsEmpty() {
 			found[i.Name] = errant
 		}
 	}

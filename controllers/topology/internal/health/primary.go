@@ -17,7 +17,7 @@ type State int
 const (
 	// Unknown is the verdict of a sign that does not apply.
 	Unknown State = iota
-	// Healthy means that it reports itself writable in this generation.
+	// Healthy means that it serves as the primary of this generation.
 	Healthy
 	// StorageFailed means that it reports itself writable, but cannot write to a volume.
 	StorageFailed
@@ -59,7 +59,7 @@ type Sign struct {
 // then signs of life, then unreachability.
 var PrimarySigns = []Sign{
 	{"the API server", "Its Pod is gone or has terminated.", "no `pod`, or `pod.ended`", "It has failed.", false, podGone},
-	{"its manager", "It is writable, and not fenced.", "`report.mysql.readOnly` is false; not in `status.fencedInstances`", "It is healthy. If a volume is full, read-only, failing or hung, or mysqld has not resumed after a full volume, it cannot write. It has failed once that lasts 15 s plus `failoverDelay` and a replica can take over.", true, reportsWritable},
+	{"its manager", "It is writable, or the read-only primary of a replica cluster, and not fenced.", "`report.mysql.readOnly` is false, or `report.role.readOnlyPrimary`; not in `status.fencedInstances`", "It is healthy. If a volume is full, read-only, failing or hung, or mysqld has not resumed after a full volume, it cannot write. It has failed once that lasts 15 s plus `failoverDelay` and a replica can take over.", true, reportsWritable},
 	{"its manager", "Its data is gone, or has not been checked yet.", "`missingVolumes`, or `report.provision`", "It has failed.", true, reportsNoData},
 	{"its manager", "It is fenced.", "`status.fencedInstances`", "Its server is about to stop. It has failed once the shutdown starts, or after 15 s plus `failoverDelay`.", true, reportsFenced},
 	{"its manager", "Its server is down, starting or stopping.", "`report.server.state`", "It has failed.", true, reportsDown},
@@ -96,7 +96,7 @@ func podGone(_ *plan.View, i *snapshot.Instance) Verdict {
 }
 
 func reportsWritable(view *plan.View, i *snapshot.Instance) Verdict {
-	if view.Fenced(i.Name) || !i.Writable(view.Status.CurrentPrimaryGeneration) {
+	if view.Fenced(i.Name) || !i.Leads(view.Status) {
 		return Verdict{}
 	}
 	return judgeStorage(view, i)
@@ -156,7 +156,7 @@ func reportsReadOnly(view *plan.View, i *snapshot.Instance) Verdict {
 		doing = plan.WithCause("it made itself read-only because it could not renew its lease", doing)
 	}
 	if left <= 0 {
-		return Verdict{Failed, plan.WithCause(fmt.Sprintf("it has not been writable for %d s", int(FailureTimeout(view).Seconds())), doing), 0}
+		return Verdict{Failed, plan.WithCause(fmt.Sprintf("it has not been %s for %d s", view.Serving(), int(FailureTimeout(view).Seconds())), doing), 0}
 	}
 	return Verdict{Opening, doing, left}
 }

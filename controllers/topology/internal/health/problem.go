@@ -30,6 +30,9 @@ func Problem(i *snapshot.Instance) (message, reason string) {
 	if i.Report == nil {
 		return "", ""
 	}
+	if pr := i.Report.Provision; pr != nil && pr.Source != nil && len(*pr.Source) > 0 {
+		return fmt.Sprintf("%s cannot copy the source: %s", i.Name, DescribeSourceProblems(*pr.Source)), string((*pr.Source)[0].Reason)
+	}
 	if pr := i.Report.Provision; pr != nil && pr.Cause != "" {
 		return fmt.Sprintf("%s: recovery failed (%s): %s", i.Name, pr.Cause, pr.LastError), string(pr.Cause)
 	}

@@ -42,8 +42,13 @@ func Progress(name string, i *snapshot.Instance) string {
 		return name + " is starting"
 	case i.Report.Provision != nil:
 		pr := i.Report.Provision
-		if pr.Step == "cloning" && pr.Percent > 0 {
+		switch {
+		case pr.Step == protocol.StepCloning && pr.Percent > 0:
 			return fmt.Sprintf("%s is being cloned (%d %%)", name, pr.Percent/10*10)
+		case pr.Step == protocol.StepCheckingSource:
+			return name + " is checking the source"
+		case pr.Step == protocol.StepDumping:
+			return fmt.Sprintf("%s is copying the source's tables (about %d %%)", name, Percent(pr))
 		}
 		return cmp.Or(recoveryProgress(name, pr), name+" is "+pr.Step)
 	case i.Report.MySQL == nil:

@@ -42,7 +42,7 @@ func Broken(view *plan.View, i *snapshot.Instance) bool {
 	if !i.Running() || i.Name == view.Status.CurrentPrimary {
 		return false
 	}
-	settled := view.Pending() == nil && i.Source() == view.Status.CurrentPrimary && view.PrimaryWritable()
+	settled := view.Pending() == nil && i.Source() == view.Status.CurrentPrimary && view.PrimaryLeads()
 	fault := i.Report.MySQL.Replication.Fault()
 	return fault != nil && (fault.Applier || settled) || settled && cannotConnect(view, i)
 }

@@ -26,7 +26,7 @@ func revocable(view *plan.View, _ *snapshot.Instance) Verdict {
 // It is false without fencing by acknowledgements.
 func Silent(view *plan.View) bool {
 	i, timeout := view.Primary(), view.Cluster.Spec.FailureTimeout()
-	if !view.Cluster.Spec.FencesByAcknowledgements() || !i.Unreachable() || i.Unread < timeout {
+	if !view.MayRevoke() || !i.Unreachable() || i.Unread < timeout {
 		return false
 	}
 	silence, probed := ShortestSilence(view)

@@ -15,7 +15,7 @@ import (
 // when enough replicas keep acknowledging, or when these instances acknowledge nothing anyway. The Cluster need not
 // have its defaults.
 func AckWarning(c *api.Cluster, removed ...string) string {
-	if !c.SemiSyncEnabled() || !c.Status.AcksBegan() {
+	if !c.SemiSyncEnabled() || !c.Status.AcksBegan() || c.Status.FollowsSource() {
 		return ""
 	}
 	// The status lags behind requests that were just made.
@@ -40,7 +40,7 @@ func AckWarning(c *api.Cluster, removed ...string) string {
 // MinAckers is the number of acknowledging replicas below which commits block.
 func MinAckers(c *api.Cluster) int {
 	switch {
-	case !c.SemiSyncEnabled():
+	case !c.SemiSyncEnabled() || c.Status.FollowsSource():
 		return 0
 	case c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired:
 		return max(int(c.SyncReplicas()), 1)
@@ -78,12 +78,15 @@ func CannotAcknowledge(view *plan.View, i *snapshot.Instance) bool {
 // up since.
 func Lapsed(view *plan.View) bool {
 	s := view.Status.SemiSync
-	return view.Cluster.SemiSyncEnabled() && s != nil && s.Lapse != nil && s.Lapse.Generation == view.Status.CurrentPrimaryGeneration
+	return view.SemiSync() && s != nil && s.Lapse != nil && s.Lapse.Generation == view.Status.CurrentPrimaryGeneration
 }
 
 // AckCount is how many replicas had a commit before it returned; 0 without semi-sync. If semi-sync is configured but
 // the primary's wait count has not been observed yet, it is 1, the lowest possible wait count.
 func AckCount(view *plan.View) int {
+	if view.Status.FollowsSource() {
+		return 0
+	}
 	effective := 0
 	if s := view.Status.SemiSync; s != nil {
 		effective = int(s.Effective)

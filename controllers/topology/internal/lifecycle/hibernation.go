@@ -67,7 +67,7 @@ func woken(p *plan.Plan, waking *metav1.Condition) bool {
 		waking.LastTransitionTime = metav1.NewTime(p.Snapshot.Now)
 	}
 	i, left := p.Primary(), WakeTimeout-p.Snapshot.Now.Sub(waking.LastTransitionTime.Time)
-	if left <= 0 || p.Pending() != nil || i.Writable(p.Status.CurrentPrimaryGeneration) && !i.Stopping() {
+	if left <= 0 || p.Pending() != nil || i.Leads(p.Status) && !i.Stopping() {
 		return true
 	}
 	p.Recheck(left)

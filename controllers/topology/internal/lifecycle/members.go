@@ -42,7 +42,7 @@ func Reconcile(p *plan.Plan) {
 // scaleUp names the next instance once all others have their data and the previous one is Ready, so that they are
 // cloned from the primary in turn. An ordinal is never reused.
 func scaleUp(p *plan.Plan) {
-	if len(p.Status.InstanceNames) >= int(p.Cluster.Spec.Instances) || p.Pending() != nil || !p.PrimaryWritable() {
+	if len(p.Status.InstanceNames) >= int(p.Cluster.Spec.Instances) || p.Pending() != nil || !p.PrimaryLeads() {
 		return
 	}
 	if p.Snapshot.SpecProblem != "" || p.Snapshot.NotReadyYet != "" || OtherSeries(p, "") != "" {

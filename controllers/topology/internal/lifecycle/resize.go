@@ -19,7 +19,7 @@ func awaitsExpansion(p *plan.Plan, i *snapshot.Instance) bool {
 		return false
 	}
 	for _, name := range p.Status.InstanceNames {
-		if other := p.Instance(name); name != i.Name && (other == nil || other.Pod == nil || !p.PrimaryWritable()) {
+		if other := p.Instance(name); name != i.Name && (other == nil || other.Pod == nil || !p.PrimaryLeads()) {
 			return false
 		}
 	}

@@ -28,6 +28,7 @@ const codePrimaryLostCommits = "PrimaryLostCommits"
 var AutoReinitRules = []AutoReinitRule{
 	{"VolumeUnchecked", "it may hold acknowledged commits that the primary lacks", "It was not compared with the primary since a promotion that may have lost commits, a group recovery or a reset. Save what you need, then run `kubectl cnmsql reinit`.", api.RepairRefused, volumeUnchecked},
 	{codePrimaryLostCommits, "the primary may have lost commits that it holds", "The primary was restored, or does not flush its commits. Save what you need, then run `kubectl cnmsql reinit`.", api.RepairRefused, primaryLostCommits},
+	{"AheadOfPrimary", "it is ahead of the primary of a replica cluster", "Continues once the primary has got the same transactions from the source.", api.RepairPending, aheadOfPrimary},
 	{"TooManyAttempts", "it was re-cloned automatically twice in 24 hours", "Find out why the fault returns, then run `kubectl cnmsql reinit`. Otherwise it continues once the first attempt is 24 hours old.", api.RepairGaveUp, tooManyAttempts},
 	{"Delay", "the fault has not lasted long enough", "Continues after the rule's `after`.", api.RepairDelayed, delayRuns},
 	{"Hibernation", "the Cluster is hibernated, about to be, or waking", "Continues once it is awake.", api.RepairPending, hibernating},
@@ -53,7 +54,7 @@ func volumeUnchecked(p *plan.Plan, r *api.Repair) string {
 // last verdict without one.
 func primaryLostCommits(p *plan.Plan, r *api.Repair) string {
 	primary, i := p.Primary(), p.Instance(r.Instance)
-	if !p.PrimaryWritable() {
+	if !p.PrimaryLeads() {
 		if r.Rule == codePrimaryLostCommits {
 			return r.Message
 		}
@@ -74,6 +75,13 @@ func primaryLostCommits(p *plan.Plan, r *api.Repair) string {
 		return fmt.Sprintf("it holds commits that the primary made and no longer has (%s)%s", lost, remedy)
 	}
 	return ""
+}
+
+func aheadOfPrimary(p *plan.Plan, r *api.Repair) string {
+	if !slices.Contains(p.Ahead, r.Instance) {
+		return ""
+	}
+	return "it holds transactions of the source that the primary does not have yet"
 }
 
 func tooManyAttempts(p *plan.Plan, r *api.Repair) string {

@@ -76,6 +76,8 @@ const (
 	ClearAcceptLoss ActionKind = "clear accept-loss"
 	// ClearGroupRecover removes the group-recover annotation, if it is unchanged since it was read.
 	ClearGroupRecover ActionKind = "clear group-recover"
+	// ClearForcePromotion removes the force-promotion annotation, if it is unchanged since it was read.
+	ClearForcePromotion ActionKind = "clear force-promotion"
 )
 
 // Action is one idempotent change.
@@ -160,7 +162,7 @@ func (a Action) String() string {
 		text += fmt.Sprintf(" %s: role %s, routable %t", a.Instance, orNone(a.Role), a.Routable)
 	case DeleteVolume, DeleteUnbound:
 		text += " " + a.Volume
-	case RecordFailover, ClearAcceptLoss, ClearGroupRecover, RewriteReinit:
+	case RecordFailover, ClearAcceptLoss, ClearGroupRecover, ClearForcePromotion, RewriteReinit:
 	default:
 		text += " " + a.Instance
 	}

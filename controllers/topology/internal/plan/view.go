@@ -23,6 +23,8 @@ type View struct {
 	HistoryProblem string
 	// Suspects may have errant transactions. They are not marked before the primary's next report.
 	Suspects []string
+	// Ahead hold transactions that the primary of a replica cluster lacks, and that its source may have.
+	Ahead []string
 }
 
 // Stored is the view of the same snapshot before anything was decided.
@@ -148,11 +150,7 @@ func (view *View) Names(is func(*snapshot.Instance) bool) []string {
 
 // LastRecorded is an instance's executed GTID set from the status; empty if there is none or it cannot be parsed.
 func (view *View) LastRecorded(name string) gtid.Set {
-	s, err := view.Snapshot.Timeline.Parse(view.Status.GTIDExecutedByInstance[name])
-	if err != nil {
-		return gtid.Set{}
-	}
-	return s
+	return view.ParseOrEmpty(view.Status.GTIDExecutedByInstance[name])
 }
 
 // PrimaryUnlabeled reports whether the promotion is recorded but the primary's Pod does not have the label yet.

@@ -84,7 +84,7 @@ func noLossReason(p *plan.Plan, v health.Verdict) string {
 	case p.Hibernated():
 		return "the Cluster is hibernated"
 	case v.State == health.Healthy && p.Pending() == nil:
-		return fmt.Sprintf("the primary is writable, so no data loss is necessary; request a switchover with kubectl cnmsql promote %s INSTANCE", p.Cluster.Name)
+		return fmt.Sprintf("the primary is %s, so no data loss is necessary; request a switchover with kubectl cnmsql promote %s INSTANCE", p.Serving(), p.Cluster.Name)
 	}
 	return ""
 }
@@ -108,6 +108,8 @@ func possibleWriter(p *plan.Plan) string {
 		switch i := p.Instance(name); {
 		case i.Running() && i.Report.MySQL.Writable():
 			return name + " is still writable; it becomes read-only within a minute; if it cannot reach the API server, fence it"
+		case i.Running() && i.Report.Leads():
+			return name + " still serves as the read-only primary; it steps down within a minute; if it cannot reach the API server, fence it"
 		case i.Running():
 		case i.Report == nil || i.Report.Server.State == protocol.ServerRunning || i.Report.Server.State == protocol.ServerStopping:
 			return name + " is unreachable and may still be a writable primary; bring it back or, if its node is permanently down, delete its PVCs and then the node"
@@ -176,6 +178,7 @@ func promoteWithLoss(p *plan.Plan, to string, accepted gtid.Set) {
 		p.MarkDiverged(h.Instance, to, h.More)
 	}
 	p.SetDivergence(p.Status.Divergence)
+	p.LowerFloor(p.Instance(to).Report.MySQL.Held())
 	p.StartTransition(api.TransitionFailover, api.CauseAcceptedLoss, to, "a loss was accepted")
 	p.Warn(api.EventLossAccepted, "%s is being promoted as requested; accepted loss: %s", to, cmp.Or(accepted.String(), "none"))
 	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted with an accepted loss", to)

@@ -128,7 +128,7 @@ func adoptedPrimary(p *plan.Plan, recorded string) (to, problem string) {
 		all = all.Union(adoptedHeld(p, name))
 	}
 	more := all.Minus(adoptedHeld(p, recorded)).Position()
-	if !p.Snapshot.Timeline.BySource(more, p.Instance(recorded).Report.MySQL.ServerUUID).Equal(more) {
+	if !fromPrimary(p, more, recorded, names) {
 		return "", fmt.Sprintf("other instances hold transactions that %s, the last primary, did not write", recorded)
 	}
 	problem = "no instance holds the transactions of all others"
@@ -143,6 +143,18 @@ func adoptedPrimary(p *plan.Plan, recorded string) (to, problem string) {
 		problem = name + " " + why
 	}
 	return "", problem
+}
+
+// fromPrimary reports whether all of these transactions came from the recorded primary. In a replica cluster, those are
+// also the ones that no other instance wrote.
+func fromPrimary(p *plan.Plan, set gtid.Set, recorded string, names []string) bool {
+	by := func(name string) gtid.Set {
+		return p.Snapshot.Timeline.BySource(set, p.Instance(name).Report.MySQL.ServerUUID)
+	}
+	if !p.Status.FollowsSource() {
+		return by(recorded).Equal(set)
+	}
+	return !slices.ContainsFunc(names, func(name string) bool { return name != recorded && !by(name).IsEmpty() })
 }
 
 // adoptedHeld returns an instance's transactions, in a form that is equal for equal positions. The timeline was lost

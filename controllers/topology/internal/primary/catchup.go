@@ -27,12 +27,12 @@ func MayStart(p *plan.Plan, cause api.TransitionCause, to string) bool {
 	return false
 }
 
-// RequestMayStart is MayStart for the requested switchover. A request to leave a primary that does not serve writes, or
+// RequestMayStart is MayStart for the requested switchover. A request to leave a primary that does not serve, or
 // is about to stop, has nothing to wait for. One that was made earlier keeps waiting: the rules for that fault choose
 // the best replica.
 func RequestMayStart(p *plan.Plan) bool {
 	i := p.Primary()
-	urgent := i.Stopping() || i.StorageProblem() != "" || p.Status.PrimaryUnroutedSince != nil || i.Running() && !i.Report.MySQL.Writable()
+	urgent := i.Stopping() || i.StorageProblem() != "" || p.Status.PrimaryUnroutedSince != nil || i.Running() && !i.Report.Leads()
 	return urgent && !catchup.Requested(p.View) || MayStart(p, api.CauseAsked, p.Status.TargetPrimary)
 }
 

@@ -45,5 +45,5 @@ func returning(p *plan.Plan, i *snapshot.Instance, oldPod string) bool {
 	if i.Report == nil {
 		return i.Unread < newPodTimeout
 	}
-	return !i.Writable(p.Status.CurrentPrimaryGeneration) && i.Report.Role.ResumeRefused == ""
+	return !i.Leads(p.Status) && i.Report.Role.ResumeRefused == ""
 }

@@ -51,7 +51,7 @@ func Handover(p *plan.Plan) string {
 // the primary's manager steps down by itself after smartShutdownTimeout, and the failover that follows may be blocked.
 func primaryStopping(p *plan.Plan) bool {
 	i := p.Primary()
-	if i == nil || !i.Stopping() || !p.SwitchoverOnDrain() || p.Pending() != nil || !i.Writable(p.Status.CurrentPrimaryGeneration) {
+	if i == nil || !i.Stopping() || !p.SwitchoverOnDrain() || p.Pending() != nil || !i.Leads(p.Status) {
 		return false
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonInstancesNotReady, "%s is being stopped, and no replica can take over", i.Name)

@@ -48,7 +48,7 @@ func revoke(p *plan.Plan, why string) bool {
 // explainWait adds to the outcome why an unreachable primary is not revoked.
 func explainWait(p *plan.Plan) {
 	i := p.Primary()
-	if !p.Cluster.Spec.FencesByAcknowledgements() || i != nil && i.Report != nil {
+	if !p.MayRevoke() || i != nil && i.Report != nil {
 		return
 	}
 	if i.Unreachable() && i.Unread < p.Cluster.Spec.FailureTimeout() {

@@ -53,7 +53,7 @@ func trackServerStarts(p *plan.Plan) {
 	i := p.Primary()
 	run := ""
 	switch {
-	case p.Status.CurrentPrimary == "" || i.Writable(p.Status.CurrentPrimaryGeneration) && i.StorageProblem() == "":
+	case p.Status.CurrentPrimary == "" || i.Leads(p.Status) && i.StorageProblem() == "":
 		p.Status.PrimaryOpening = nil
 		return
 	case p.Status.PrimaryFailingSince == nil:
@@ -135,10 +135,10 @@ func primaryNotWritable(p *plan.Plan) bool {
 	switch {
 	case p.Status.EstablishedAt == nil:
 		phase = api.PhaseProvisioning
-	case p.Cluster.Status.Phase == api.PhaseSwitchover:
+	case p.Cluster.Status.Phase == api.PhaseSwitchover, p.Cluster.Status.Phase != api.PhaseFailingOver && ChangesAccess(p):
 		phase = api.PhaseSwitchover
 	}
-	p.SetOutcome(phase, api.ReasonNoPrimary, "%s is about to be writable", p.Status.CurrentPrimary)
+	p.SetOutcome(phase, api.ReasonNoPrimary, "%s is about to be %s", p.Status.CurrentPrimary, p.Serving())
 	if left := OpeningQuietPeriod - (health.FailureTimeout(p.View) - health.TimeLeft(p.View)); left > 0 {
 		p.Recheck(left)
 	} else {
@@ -148,13 +148,23 @@ func primaryNotWritable(p *plan.Plan) bool {
 	return true
 }
 
+// ChangesAccess reports whether a running primary keeps its lease while a demotion or promotion of the Cluster makes it
+// read-only or writable. It may report no role for a moment.
+func ChangesAccess(p *plan.Plan) bool {
+	r, i := p.Status.Replica, p.Primary()
+	if r == nil || r.Since == nil || !i.Running() || i.Stopping() || !p.Snapshot.Lease.HeldBy(i.Name) {
+		return false
+	}
+	return r.State == api.ReplicaDemoting || p.Snapshot.Now.Sub(r.Since.Time).Abs() < OpeningQuietPeriod
+}
+
 // failureReasons are the reasons in the status while a failed primary is not yet replaced.
 var failureReasons = []string{api.ReasonPrimaryFailed, api.ReasonLeaseHeld, api.ReasonNoSafeCandidate, api.ReasonWitnessesMissing, api.ReasonWitnessesAwaited, api.ReasonFailoverBraked, api.ReasonHistoryUnreadable}
 
 // primaryHealthy is the steady state.
 func primaryHealthy(p *plan.Plan) bool {
 	if slices.ContainsFunc(failureReasons, p.HadReason) {
-		p.Event(api.EventPrimaryRecovered, "the primary %s is writable", p.Status.CurrentPrimary)
+		p.Event(api.EventPrimaryRecovered, "the primary %s is %s", p.Status.CurrentPrimary, p.Serving())
 	}
 	p.SetOutcome(api.PhaseReady, api.ReasonHealthy, "%s", p.Note)
 	return true

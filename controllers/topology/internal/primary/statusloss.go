@@ -146,7 +146,7 @@ func evidentPrimary(p *plan.Plan, names []string) (to, problem string) {
 
 // mayLackAcknowledged reports whether one of these running instances may have lost commits that it acknowledged.
 func mayLackAcknowledged(p *plan.Plan, names []string) bool {
-	return p.Cluster.SemiSyncEnabled() && slices.ContainsFunc(names, func(name string) bool { return p.Instance(name).Report.MySQL.RelayLogLost })
+	return p.SemiSync() && slices.ContainsFunc(names, func(name string) bool { return p.Instance(name).Report.MySQL.RelayLogLost })
 }
 
 // notComparable returns why an instance's transactions cannot be compared with those of the others yet, or "".
@@ -160,6 +160,8 @@ func notComparable(p *plan.Plan, name string) string {
 		return name + " is unreachable"
 	case i.Report.MySQL.Writable():
 		return name + " is still writable"
+	case i.Report.Leads():
+		return name + " still serves as the read-only primary"
 	case !i.Report.MySQL.Held().Intersect(health.Disowned(p.View)).IsEmpty():
 		return name + " holds transactions that the archive has disowned"
 	case i.Report.MySQL.Replication != nil && i.Report.MySQL.Replication.SQLErrno != 0:

@@ -29,6 +29,9 @@ func CorrectTimes(p *plan.Plan) {
 	if c := p.Status.CatchUp; c != nil && c.UpdatedAt.After(p.Snapshot.Now) {
 		c.Since, c.UpdatedAt = metav1.NewMicroTime(c.Since.Add(p.Snapshot.Now.Sub(c.UpdatedAt.Time))), now
 	}
+	if r := p.Status.Replica; r != nil && r.Since != nil && r.Since.After(p.Snapshot.Now) {
+		r.Since = &now
+	}
 	if t == nil {
 		return
 	}

@@ -36,7 +36,7 @@ func markDisowned(p *plan.Plan) {
 // transactions still must not be promoted until the primary has responded or failed.
 func recordDivergence(p *plan.Plan) {
 	primary := p.Primary()
-	live := primary.Writable(p.Status.CurrentPrimaryGeneration) && p.Pending() == nil
+	live := primary.Leads(p.Status) && p.Pending() == nil
 	var kept []api.Divergence
 	for n := range p.Snapshot.Instances {
 		i := &p.Snapshot.Instances[n]
@@ -77,8 +77,16 @@ func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) 
 	}
 	executed := primary.Report.MySQL.Executed
 	errant := i.Report.MySQL.ErrantIn(p.Snapshot.Timeline, executed, primary.Report.MySQL.ServerUUID)
+	ahead := false
+	if p.Status.FollowsSource() && !errant.IsEmpty() {
+		errant, ahead = health.SourceLacks(p.View, i, errant), true
+	}
 	errant = errant.Union(p.Errant(i.Name).Intersect(i.Report.MySQL.Held()).Minus(executed))
-	if errant.IsEmpty() {
+	switch {
+	case errant.IsEmpty() && ahead:
+		p.Ahead = append(p.Ahead, i.Name)
+		return nil
+	case errant.IsEmpty():
 		return compareByTimeline(p, i, primary, mark)
 	}
 	if mark == nil && !hadBefore(p, i, primary, errant) {

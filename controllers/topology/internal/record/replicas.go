@@ -88,7 +88,7 @@ func recordProvisioning(p *plan.Plan) {
 // recordKnown records which instances the primary knows, according to its own reports.
 func recordKnown(p *plan.Plan) {
 	i := p.Primary()
-	if !i.Writable(p.Status.CurrentPrimaryGeneration) || len(i.Report.Lease.Peers) == 0 {
+	if !i.Leads(p.Status) || len(i.Report.Lease.Peers) == 0 {
 		return
 	}
 	known := func(name string) bool {

@@ -10,7 +10,7 @@ import (
 func recordPromotions(p *plan.Plan) {
 	dialect, _ := flavor.DialectOf(flavor.Flavor(p.Cluster.Spec.Flavor))
 	truncatesItself := dialect.OrDefault().RelayLog.TruncateOption != "" // it has the timeline instead
-	if truncatesItself || !p.Cluster.Spec.RewindEnabled() || !p.Cluster.SemiSyncEnabled() {
+	if truncatesItself || !p.Cluster.Spec.RewindEnabled() || !p.SemiSync() {
 		p.Status.Promotions = nil
 		return
 	}

@@ -64,7 +64,7 @@ func needed(view *plan.View) []gtid.Set {
 // truncate its binary log only across lossless transitions, and the same goes for an automatic re-clone.
 func Classify(p *plan.Plan) {
 	t := p.Pending()
-	if !recorded(p.View) && p.Status.AutoReinit == nil || t == nil || t.Attempt != p.Snapshot.NewAttempt {
+	if !recorded(p.View) && p.Status.AutoReinit == nil || p.Status.FollowsSource() || t == nil || t.Attempt != p.Snapshot.NewAttempt {
 		return
 	}
 	elected := t.From != "" && t.To != "" && t.Cause != api.CauseAcceptedLoss

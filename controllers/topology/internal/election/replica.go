@@ -1,0 +1,28 @@
+package election
+
+import (
+	"fmt"
+
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const oldForReplicaCluster = "has an instance manager that is too old for a replica cluster"
+
+// wouldWrite rejects a manager that ignores status.replica, and so would make its server writable.
+func wouldWrite(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+	return when(view.Status.ReadOnly() && i.Report != nil && !i.Report.Can(protocol.CapabilityReplicaCluster), oldForReplicaCluster+" (delete its Pod to update it)")
+}
+
+// belowFloor rejects a candidate that lacks transactions from before the Cluster's last demotion or promotion. Clients
+// saw them succeed, and semi-sync does not protect them.
+func belowFloor(view *plan.View, i *snapshot.Instance, c *candidate) string {
+	floor, _ := view.Floor() // Elect has checked it, as part of the primary's history.
+	missing := floor.Minus(c.held)
+	if missing.IsEmpty() {
+		return ""
+	}
+	return fmt.Sprintf("is missing %d transactions from before the Cluster was demoted or promoted (bring back an instance that has them, or run %s)",
+		missing.Count(), view.AcceptLossCommand(i.Name))
+}

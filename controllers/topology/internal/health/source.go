@@ -1,0 +1,52 @@
+package health
+
+import (
+	"strings"
+
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// maxSourceProblem bounds the text of one problem, so that all of them fit into a condition's message.
+const maxSourceProblem = 2000
+
+// DescribeSourceProblems joins the messages of all problems with a replica cluster's source.
+func DescribeSourceProblems(problems []protocol.SourceProblem) string {
+	all := make([]string, 0, len(problems))
+	for _, problem := range problems {
+		text := problem.Message
+		if len(text) > maxSourceProblem {
+			text = strings.ToValidUTF8(text[:maxSourceProblem], "") + "…"
+		}
+		all = append(all, text)
+	}
+	return strings.Join(all, "; ")
+}
+
+// SourceLacks returns the part of an instance's extra transactions, which the live primary of a replica cluster lacks,
+// that the source is known to lack too. The instance is only ahead by the rest: the primary will get it from the source.
+// The source may send a transaction of its own before it has executed it.
+func SourceLacks(view *plan.View, i *snapshot.Instance, extra gtid.Set) gtid.Set {
+	t := view.Snapshot.Timeline
+	reused := i.Report.MySQL.ReusedIn(t)
+	f := view.Primary().Report.Following
+	if f == nil || f.Source == nil {
+		return reused
+	}
+	lacks := extra.Minus(t.Resolve(f.Source.Executed))
+	if f.Source.ServerUUID != "" {
+		lacks = lacks.Minus(t.BySource(i.Report.MySQL.Held(), f.Source.ServerUUID))
+	}
+	return lacks.Union(reused)
+}
+
+// writtenLocally returns the part of an instance's extra transactions that is errant although the source cannot be read,
+// because the primary has failed. Nothing is written in a replica cluster, so the instance's own transactions are errant
+// unless the source was seen with them. All others came from the source.
+func writtenLocally(view *plan.View, i *snapshot.Instance, extra gtid.Set) gtid.Set {
+	t, m := view.Snapshot.Timeline, i.Report.MySQL
+	own := t.BySource(m.Held(), m.ServerUUID).Intersect(extra)
+	return own.Minus(view.ParseOrEmpty(view.Status.Replica.SourceGTIDSet)).Union(m.ReusedIn(t))
+}
