@@ -37,8 +37,9 @@ func replica(c *api.Cluster) field.ErrorList {
 			"a Cluster with Group Replication can be a source, but cannot follow one: remove replica, or create a Cluster with replication.mode async")}
 	}
 	errs := slices.Concat(replicaSource(c), applyDelay(r))
-	// With enabled: false, a new Cluster starts from spec.bootstrap, unless its seeding has begun.
-	if !c.Established() && (c.Spec.WantsReplica() || c.Status.ReadOnly()) {
+	// With enabled: false, a new Cluster starts from spec.bootstrap, unless its seeding has begun. One that has lost its
+	// status already has its data.
+	if s := c.Status.Replica; !c.Established() && (s == nil && c.Spec.WantsReplica() || s != nil && s.State == api.ReplicaSeeding) {
 		errs = slices.Concat(errs, seedMethod(c), seedBootstrap(c))
 	}
 	return errs

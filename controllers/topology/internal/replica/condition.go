@@ -53,7 +53,7 @@ func Report(p *plan.Plan) {
 func judge(p *plan.Plan) verdict {
 	r, spec, primary := p.Status.Replica, &p.Cluster.Spec, p.Primary()
 	switch {
-	case p.Cluster.UsesGroup(), !p.Status.ReadOnly() && !spec.WantsReplica():
+	case !p.Status.ReadOnly() && !spec.WantsReplica():
 		return verdict{}
 	case !p.Status.ReadOnly() && p.Status.CurrentPrimary == "":
 		return verdict{reason: api.ReasonSourceNotChecked, message: "the Cluster has no primary yet"}

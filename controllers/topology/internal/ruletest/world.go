@@ -88,6 +88,10 @@ func (w *World) Apply(d core.Decision) *World {
 			w.annotate(map[string]*string{api.AnnotationAcceptLoss: nil})
 			continue
 		}
+		if a.Kind == core.ClearForcePromotion {
+			w.RemoveAnnotation(api.AnnotationForcePromotion)
+			continue
+		}
 		if a.Kind == core.FreeLease {
 			w.Lease.Holder = ""
 			continue
