@@ -1,0 +1,172 @@
+package dump
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// account is a user or a role.
+type account struct {
+	user, host string
+	// role is true for a role that has no host; see dialect.namedRoles.
+	role           bool
+	secondPassword bool
+	// create and grants are what SHOW CREATE USER and SHOW GRANTS return. They are empty for a reserved account.
+	create string
+	grants []string
+}
+
+func (a account) String() string {
+	if a.role {
+		return flavor.Identifier(a.user)
+	}
+	return flavor.Identifier(a.user) + "@" + flavor.Identifier(a.host)
+}
+
+// public reports whether a is the built-in role that every account has.
+func (a account) public() bool { return a.role && a.user == "PUBLIC" }
+
+func (a account) equal(b account) bool {
+	return a.String() == b.String() && a.create == b.create && slices.Equal(a.grants, b.grants)
+}
+
+// Reserved users are not copied. A trailing * matches any suffix.
+var (
+	// builtinUsers exist on the target in their own right.
+	builtinUsers = []string{"root", "mysql.*", "mariadb.sys", "cnmsql_*"}
+	// providerUsers belong to a hosted service or to a distribution's packages. The empty name is the anonymous user.
+	providerUsers = []string{
+		"", "mysql", "debian-sys-maint", "healthcheck", "mysql_innodb_*",
+		"rdsadmin", "rdsrepladmin*", "rdsproxyadmin", "rds_superuser_role", "rdswriteforwarduser", "AWS_*",
+		"cloudsql*", "azure_*", "aliyun_root", "ociadmin", "ocirpl", "oracle-cloud-agent",
+	}
+)
+
+func matchesUser(patterns []string, user string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		prefix, wildcard := strings.CutSuffix(pattern, "*")
+		return user == pattern || wildcard && strings.HasPrefix(user, prefix)
+	})
+}
+
+func (a account) reserved() bool {
+	return matchesUser(builtinUsers, a.user) || matchesUser(providerUsers, a.user)
+}
+
+func listAccounts(ctx context.Context, s *session, d dialect) ([]account, error) {
+	rows, err := s.rows(ctx, d.accounts)
+	if err != nil {
+		return nil, fmt.Errorf("listing the accounts: %w", err)
+	}
+	accounts := make([]account, len(rows))
+	for i, r := range rows {
+		accounts[i] = account{user: r[0], host: r[1], role: r[2] == "1", secondPassword: r[3] == "1"}
+	}
+	return accounts, nil
+}
+
+func readAccounts(ctx context.Context, s *session, d dialect) ([]account, error) {
+	accounts, err := listAccounts(ctx, s, d)
+	if err != nil {
+		return nil, err
+	}
+	for i := range accounts {
+		a := &accounts[i]
+		if a.reserved() {
+			continue
+		}
+		a.create = "CREATE ROLE " + a.String()
+		if !a.role {
+			if a.create, err = s.value(ctx, "SHOW CREATE USER "+a.String()); err != nil {
+				return nil, fmt.Errorf("reading account %s: %w", a, err)
+			}
+		}
+		rows, err := s.rows(ctx, "SHOW GRANTS FOR "+a.String())
+		if err != nil {
+			return nil, fmt.Errorf("reading the grants of %s: %w", a, err)
+		}
+		a.grants = slices.Concat(rows...)
+	}
+	return accounts, nil
+}
+
+// Patterns for the server's own output.
+const (
+	quotedName   = "(?:`[^`]*`)+"
+	quotedString = `(?:'(?:[^'\\]|\\.)*')+`
+	// unquoted matches as little text as possible, and never stops inside quotes.
+	unquoted   = "(?:`[^`]*`|'(?:[^'\\\\]|\\\\.)*'|[^`'])*?"
+	credential = `(?:` + quotedString + `|0x[0-9A-Fa-f]+)`
+	method     = `(?:BY PASSWORD ` + credential + `|(?:WITH|VIA) (?:` + quotedString + `|\w+)(?: (?:AS|USING) ` + credential + `)?)`
+)
+
+var (
+	identifiedClause = regexp.MustCompile(`(?s)^(` + unquoted + `) IDENTIFIED ` + method +
+		`(?: AND IDENTIFIED ` + method + `| OR \w+(?: USING ` + credential + `)?)*`)
+	defaultRoleClause = regexp.MustCompile(`(?s)^(` + unquoted + `) DEFAULT ROLE ((?:` + quotedName + `@` + quotedName + `,?)+)`)
+)
+
+// replaceIdentified replaces the authentication methods in CREATE USER or GRANT.
+func replaceIdentified(statement, with string) string {
+	m := identifiedClause.FindStringSubmatch(statement)
+	if m == nil {
+		return statement
+	}
+	return m[1] + with + statement[len(m[0]):]
+}
+
+// cutDefaultRoles removes the default roles from CREATE USER, because they may not exist yet.
+func cutDefaultRoles(create string) (rest string, roles []string) {
+	m := defaultRoleClause.FindStringSubmatch(create)
+	if m == nil {
+		return create, nil
+	}
+	return m[1] + create[len(m[0]):], splitList(m[2])
+}
+
+// createAccounts creates the accounts without their grants, and returns those that it created.
+func (c *copier) createAccounts(ctx context.Context) ([]account, error) {
+	existing, err := listAccounts(ctx, c.target, c.dialect)
+	if err != nil {
+		return nil, err
+	}
+	var created []account
+	for _, a := range c.catalog.accounts {
+		switch {
+		case a.public():
+		case matchesUser(builtinUsers, a.user):
+			continue
+		case a.reserved():
+			c.skip(Skipped{SkippedAccount, a.String(), "it belongs to the source's provider or installation"})
+			continue
+		case slices.ContainsFunc(existing, func(e account) bool { return e.String() == a.String() }):
+			c.skip(Skipped{SkippedAccount, a.String(), "the Cluster has its own account of this name"})
+			continue
+		default:
+			if err := c.createAccount(ctx, a); err != nil {
+				return nil, fmt.Errorf("creating account %s: %w", a, err)
+			}
+		}
+		created = append(created, a)
+	}
+	return created, nil
+}
+
+func (c *copier) createAccount(ctx context.Context, a account) error {
+	create, _ := cutDefaultRoles(a.create)
+	err := c.target.exec(ctx, create)
+	if hasErrno(err, flavor.ErrnoPluginNotLoaded) {
+		// The account must exist nevertheless: it may be a definer, and replicated statements may name it.
+		c.skip(Skipped{SkippedPassword, a.String(), "it cannot log in until you set a password with ALTER USER ... IDENTIFIED BY: " + err.Error()})
+		return c.target.exec(ctx, replaceIdentified(create, c.dialect.noPassword))
+	}
+	if err == nil && a.secondPassword {
+		c.skip(Skipped{SkippedPassword, a.String(), "only its primary password was copied, not the retained one"})
+	}
+	return err
+}

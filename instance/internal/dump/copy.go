@@ -1,0 +1,220 @@
+package dump
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/go-logr/logr"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// Options configures Copy. Neither pool may have a read timeout or parseTime.
+type Options struct {
+	// Source needs SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES and REPLICATION CLIENT on *.*. Copy opens up to
+	// Workers + 2 connections to it.
+	Source *sql.DB
+	// Target is an initialized, writable server without tables, and an account with all privileges. Copy opens up to
+	// Workers + 1 connections to it.
+	Target  *sql.DB
+	Dialect *flavor.Dialect
+	// Workers is the largest number of tables or key ranges that are copied at once. Default: 4.
+	Workers int
+	// Progress receives a rising estimate, and 100 at the end. Calls do not overlap. It may be nil.
+	Progress func(percent int32)
+	// Skipped receives each thing that was not copied, once. Calls do not overlap. It may be nil; Log has them too.
+	Skipped func(Skipped)
+	Log     logr.Logger
+}
+
+// Skipped is something on the source that the target does not have.
+type Skipped struct {
+	Kind SkippedKind
+	// Name is the account, object or GRANT statement. It has no password or hash.
+	Name   string
+	Reason string
+}
+
+// SkippedKind is what was skipped.
+type SkippedKind string
+
+// The kinds.
+const (
+	SkippedAccount  SkippedKind = "account"
+	SkippedPassword SkippedKind = "password"
+	SkippedGrant    SkippedKind = "grant"
+	SkippedView     SkippedKind = "view"
+	SkippedDefiner  SkippedKind = "definer"
+	SkippedJSONType SkippedKind = "JSON type"
+)
+
+// String returns one line for the user.
+func (s Skipped) String() string { return fmt.Sprintf("%s (%s): %s", s.Name, s.Kind, s.Reason) }
+
+// copier is the state of one Copy.
+type copier struct {
+	Options
+	dialect  dialect
+	snapshot *Snapshot
+	catalog  catalog
+	target   *session
+	// undo has the statements that restore the target's settings.
+	undo []string
+	// accounts are those that were created.
+	accounts []account
+
+	mu      sync.Mutex
+	skipped map[Skipped]bool
+}
+
+// Copy fills the target from a snapshot of the source, without writing to the target's binary log. It sets the target's
+// GTID position to that of the snapshot, and returns it. The data is durable then, and the target's settings are as
+// before.
+//
+// After an error or a crash the target's data directory must be discarded: it is incomplete, and may not even start.
+func Copy(ctx context.Context, o Options) (gtid.Set, error) {
+	c := &copier{Options: o, dialect: dialectOf(o.Dialect), skipped: map[Skipped]bool{}}
+	position, err := c.run(ctx)
+	if err != nil {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restoreTimeout)
+		defer cancel()
+		if restoreErr := c.restore(ctx); restoreErr != nil {
+			o.Log.Error(restoreErr, "Cleaning up after a failed copy")
+		}
+		return gtid.Set{}, err
+	}
+	if o.Progress != nil {
+		o.Progress(100)
+	}
+	return position, nil
+}
+
+func (c *copier) run(ctx context.Context) (gtid.Set, error) {
+	workers, err := workersFor(c.Target, c.Workers, 1)
+	if err == nil {
+		c.target, err = openSession(ctx, c.Target, writeVariables)
+	}
+	if err != nil {
+		return gtid.Set{}, fmt.Errorf("target: %w", err)
+	}
+	defer c.target.close()
+	if err := c.checkEmpty(ctx); err != nil {
+		return gtid.Set{}, err
+	}
+	c.snapshot, err = OpenSnapshot(ctx, c.Source, SnapshotOptions{Dialect: c.Dialect, Workers: workers, Log: c.Log, everything: true})
+	if err != nil {
+		return gtid.Set{}, fmt.Errorf("source: %w", err)
+	}
+	defer c.snapshot.Close()
+	c.catalog = c.snapshot.catalog
+	c.Log.Info("Copying the source", "position", c.snapshot.Position.String(), "tables", len(c.catalog.tables), "sessions", len(c.snapshot.readers))
+	// Whatever the target may refuse comes before the rows, which take the longest. Triggers must not see the rows.
+	for _, stage := range []func(context.Context) error{
+		c.relax, c.createSchemas, c.createTables, c.createDefinitions, c.copyRows, c.createTriggers, c.restoreReadOnlySchemas, c.restore,
+	} {
+		if err := stage(ctx); err != nil {
+			return gtid.Set{}, err
+		}
+	}
+	return c.snapshot.Position, c.setPosition(ctx, c.snapshot.Position)
+}
+
+// createDefinitions creates accounts, routines, events, views and grants.
+func (c *copier) createDefinitions(ctx context.Context) (err error) {
+	if c.accounts, err = c.createAccounts(ctx); err != nil {
+		return err
+	}
+	if err := c.createObjects(ctx, func(k objectKind) bool { return k != kindView && k != kindTrigger }); err != nil {
+		return err
+	}
+	if err := runInDependencyOrder(slices.Concat(c.grantSteps(ctx, c.accounts), c.viewSteps(ctx))); err != nil {
+		return err
+	}
+	for _, a := range c.accounts {
+		if err := c.finishAccount(ctx, a); err != nil {
+			return fmt.Errorf("account %s: %w", a, err)
+		}
+	}
+	return c.reportMissingDefiners(ctx)
+}
+
+func (c *copier) createTriggers(ctx context.Context) error {
+	return c.createObjects(ctx, func(k objectKind) bool { return k == kindTrigger })
+}
+
+// copyRows loads all tables, and closes the snapshot.
+func (c *copier) copyRows(ctx context.Context) error {
+	tables := slices.DeleteFunc(slices.Clone(c.catalog.tables), func(t *table) bool { return !t.transactional() })
+	parts, err := c.snapshot.plan(ctx, tables)
+	if err != nil {
+		return err
+	}
+	meter := newMeter(tables, c.Progress)
+	loaders := make([]*loader, len(c.snapshot.readers))
+	for i := range loaders {
+		if loaders[i], err = openLoader(ctx, c.Target, meter, c.skip); err != nil {
+			return fmt.Errorf("target: %w", err)
+		}
+		defer loaders[i].close()
+	}
+	sums := map[*table]*Checksum{}
+	for _, t := range tables {
+		sums[t] = &Checksum{}
+	}
+	err = c.snapshot.read(ctx, parts, func(ctx context.Context, worker int, p part) error {
+		sum, err := loaders[worker].load(ctx, c.snapshot.readers[worker], p, fieldsOf(p.table, c.dialect, true))
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		sums[p.table].add(sum)
+		return err
+	})
+	c.snapshot.Close()
+	for _, t := range tables {
+		if err == nil {
+			err = c.checkDerived(ctx, t, *sums[t])
+		}
+	}
+	return err
+}
+
+// checkDerived compares the values that the target computed or parsed with those that the source has.
+func (c *copier) checkDerived(ctx context.Context, t *table, want Checksum) error {
+	fields := checkedFields(fieldsOf(t, c.dialect, true))
+	if len(fields) == 0 {
+		return nil
+	}
+	got := newSummer()
+	if err := c.target.each(ctx, selectFrom(t, fields), got.addRow); err != nil {
+		return fmt.Errorf("checking table %s: %w", t, err)
+	}
+	if got.Checksum == want {
+		return nil
+	}
+	var columns []string
+	for _, f := range fields {
+		columns = append(columns, f.column.quoted())
+	}
+	return fmt.Errorf("table %s, column %s: %w", t, strings.Join(slices.Compact(columns), " or "), errNotReproducible)
+}
+
+var errNotReproducible = errors.New("SQL cannot reproduce the source's values, as with a stored generated column that depends on the time zone, " +
+	"or an ENUM or SET label with a four-byte character; change the column on the source, or seed by clone or from a backup")
+
+func (c *copier) skip(s Skipped) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.skipped[s] {
+		return
+	}
+	c.skipped[s] = true
+	c.Log.Info("Not copied", "kind", s.Kind, "name", s.Name, "reason", s.Reason)
+	if c.Skipped != nil {
+		c.Skipped(s)
+	}
+}

@@ -1,0 +1,145 @@
+package dump
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// grantParts matches the list of privileges or roles of a GRANT, and the rest.
+var grantParts = regexp.MustCompile(`(?s)^GRANT (` + unquoted + `)( (?:ON|TO) .*)$`)
+
+// successors are the privileges that an upgrade grants in place of a removed one.
+var successors = map[string][]string{"SET_USER_ID": {"SET_ANY_DEFINER", "ALLOW_NONEXISTENT_DEFINER"}}
+
+// splitList splits at the commas outside names and parentheses.
+func splitList(list string) []string {
+	var items []string
+	start, depth, quoted := 0, 0, false
+	for i := range len(list) {
+		switch b := list[i]; {
+		case b == '`':
+			quoted = !quoted
+		case quoted:
+		case b == '(':
+			depth++
+		case b == ')':
+			depth--
+		case b == ',' && depth == 0:
+			items, start = append(items, strings.TrimSpace(list[start:i])), i+1
+		}
+	}
+	return append(items, strings.TrimSpace(list[start:]))
+}
+
+// notGrantable reports whether a GRANT failed because the target lacks its privilege, role or object.
+func notGrantable(err error) bool {
+	return hasErrno(err, flavor.ErrnoSyntax, errnoGrantSyntax, errnoIllegalGrant, errnoIllegalPrivilege,
+		flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn, errnoNoSuchRoutine, errnoInvalidView, errnoNoSuchDefiner,
+		errnoUnknownAuthID, errnoInvalidRole, errnoRoleNotGranted, errnoNoSuchUser, errnoProxyDenied)
+}
+
+// grant runs an account statement.
+func (c *copier) grant(ctx context.Context, statement string) error {
+	if err := c.target.exec(ctx, "SET SESSION sql_mode = "+flavor.Quote(c.dialect.grantMode)); err != nil {
+		return err
+	}
+	return c.target.exec(ctx, statement)
+}
+
+// grantSteps grants the privileges and roles. They depend on views, and views on the privileges of their definers.
+func (c *copier) grantSteps(ctx context.Context, accounts []account) []step {
+	var steps []step
+	for _, a := range accounts {
+		for _, shown := range a.grants {
+			if strings.HasPrefix(shown, "REVOKE ") {
+				continue
+			}
+			statement := replaceIdentified(shown, "")
+			steps = append(steps, step{
+				run: func() error {
+					if err := c.grant(ctx, statement); err != nil {
+						return fmt.Errorf("granting privileges to %s: %w", a, err)
+					}
+					return nil
+				},
+				waits:  notGrantable,
+				giveUp: func(error) error { return c.grantEach(ctx, a, statement) },
+			})
+		}
+	}
+	return steps
+}
+
+// grantEach grants as much of a statement as the target accepts, and reports the rest.
+func (c *copier) grantEach(ctx context.Context, a account, statement string) error {
+	statements := []string{statement}
+	if m := grantParts.FindStringSubmatch(statement); m != nil {
+		statements = nil
+		for _, item := range splitList(m[1]) {
+			if next := successors[item]; next != nil && c.grant(ctx, "GRANT "+strings.Join(next, ", ")+m[2]) == nil {
+				continue
+			}
+			statements = append(statements, "GRANT "+item+m[2])
+		}
+	}
+	for _, s := range statements {
+		if err := c.grant(ctx, s); notGrantable(err) {
+			c.skip(Skipped{SkippedGrant, s, "this server lacks the privilege, role or object: " + err.Error()})
+		} else if err != nil {
+			return fmt.Errorf("granting privileges to %s: %w", a, err)
+		}
+	}
+	return nil
+}
+
+// finishAccount does what must follow all grants.
+func (c *copier) finishAccount(ctx context.Context, a account) error {
+	for _, statement := range a.grants {
+		if !strings.HasPrefix(statement, "REVOKE ") {
+			continue
+		}
+		// Skipping a partial revoke would leave the account with more privileges than it has on the source.
+		if err := c.grant(ctx, statement); hasErrno(err, errnoNoSuchGrant) {
+			return fmt.Errorf("it has partial revokes; set partial_revokes to ON in spec.mysql.parameters: %w", err)
+		} else if err != nil {
+			return err
+		}
+	}
+	if _, roles := cutDefaultRoles(a.create); len(roles) > 0 {
+		// A role that was not copied has been reported with its GRANT.
+		roles = slices.DeleteFunc(roles, func(role string) bool {
+			return !slices.ContainsFunc(c.accounts, func(r account) bool { return r.String() == role })
+		})
+		if len(roles) > 0 {
+			if err := c.grant(ctx, "ALTER USER "+a.String()+" DEFAULT ROLE "+strings.Join(roles, ", ")); err != nil {
+				return err
+			}
+		}
+	}
+	if a.role && !a.public() {
+		if err := c.grant(ctx, "REVOKE "+a.String()+" FROM CURRENT_USER"); err != nil {
+			return err
+		}
+	}
+	return c.revokeReadOnlyBypass(ctx, a)
+}
+
+// revokeReadOnlyBypass keeps an account from writing on replicas, as for root.
+func (c *copier) revokeReadOnlyBypass(ctx context.Context, a account) error {
+	privilege := c.dialect.readOnlyBypass
+	has := func(statement string) bool {
+		m := grantParts.FindStringSubmatch(statement)
+		return m != nil && strings.HasPrefix(m[2], " ON *.* ") &&
+			slices.ContainsFunc(splitList(m[1]), func(p string) bool { return p == privilege || p == "ALL PRIVILEGES" })
+	}
+	if privilege == "" || !slices.ContainsFunc(a.grants, has) {
+		return nil
+	}
+	c.skip(Skipped{SkippedGrant, "GRANT " + privilege + " ON *.* TO " + a.String(), "it would allow writes on read-only instances"})
+	return c.grant(ctx, "REVOKE "+privilege+" ON *.* FROM "+a.String())
+}

@@ -1,0 +1,229 @@
+package dump
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// objectKind is the keyword of SHOW CREATE. Routines have several: FUNCTION, PROCEDURE, PACKAGE and PACKAGE BODY.
+type objectKind string
+
+const (
+	kindView    objectKind = "VIEW"
+	kindTrigger objectKind = "TRIGGER"
+	kindEvent   objectKind = "EVENT"
+)
+
+// object is a view or a stored program, with the session that it was created in.
+type object struct {
+	Name
+	kind    objectKind
+	definer string
+	// create is in the character set client.
+	create                                                string
+	sqlMode, timeZone, client, collation, schemaCollation string
+}
+
+func (o object) String() string { return strings.ToLower(string(o.kind)) + " " + o.Name.String() }
+
+// objectLists return kind, schema, name and definer in the order of creation. Triggers fire in that order.
+var objectLists = []string{
+	"SELECT ROUTINE_TYPE, ROUTINE_SCHEMA, ROUTINE_NAME, DEFINER FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA NOT IN " + systemSchemas +
+		" ORDER BY CAST(ROUTINE_TYPE AS CHAR), 2, 3",
+	"SELECT 'VIEW', TABLE_SCHEMA, TABLE_NAME, DEFINER FROM information_schema.VIEWS WHERE TABLE_SCHEMA NOT IN " + systemSchemas + " ORDER BY 2, 3",
+	"SELECT 'TRIGGER', TRIGGER_SCHEMA, TRIGGER_NAME, DEFINER FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA NOT IN " + systemSchemas +
+		" ORDER BY ACTION_ORDER, 2, 3",
+	"SELECT 'EVENT', EVENT_SCHEMA, EVENT_NAME, DEFINER FROM information_schema.EVENTS WHERE EVENT_SCHEMA NOT IN " + systemSchemas + " ORDER BY 2, 3",
+}
+
+func readObjects(ctx context.Context, s *session) ([]object, error) {
+	var objects []object
+	for _, query := range objectLists {
+		rows, err := s.rows(ctx, query)
+		if err != nil {
+			return nil, fmt.Errorf("listing views and stored programs: %w", err)
+		}
+		for _, r := range rows {
+			o := object{kind: objectKind(r[0]), Name: Name{r[1], r[2]}, definer: r[3], timeZone: "+00:00"}
+			if err := o.read(ctx, s); err != nil {
+				return nil, fmt.Errorf("reading the definition of %s: %w", o, asSchemaChange(err))
+			}
+			objects = append(objects, o)
+		}
+	}
+	return objects, nil
+}
+
+func (o *object) read(ctx context.Context, s *session) error {
+	r, err := s.row(ctx, "SHOW CREATE "+string(o.kind)+" "+o.Name.String())
+	if err != nil {
+		return err
+	}
+	columns := []*string{&o.sqlMode, &o.create, &o.client, &o.collation, &o.schemaCollation}
+	switch o.kind {
+	case kindView:
+		columns = []*string{&o.create, &o.client, &o.collation}
+	case kindEvent:
+		columns = slices.Insert(columns, 1, &o.timeZone)
+	default:
+	}
+	for i := range min(len(columns), len(r)-1) {
+		*columns[i] = r[i+1]
+	}
+	if o.create == "" {
+		return errors.New("the account may not see it; grant SELECT ON *.* to the account")
+	}
+	return nil
+}
+
+// createObject creates an object as its original session did.
+func (c *copier) createObject(ctx context.Context, o object) (err error) {
+	s, database := c.target, flavor.Identifier(o.Schema)
+	if err := s.exec(ctx, "USE "+database); err != nil {
+		return err
+	}
+	// A stored program keeps the collation that its database had when it was created.
+	i := slices.IndexFunc(c.catalog.schemas, func(s schema) bool { return s.name == o.Schema })
+	restore := []string{flavor.ResetNames, "SET SESSION character_set_results = binary, time_zone = '+00:00', sql_mode = " + loadMode}
+	if i >= 0 && o.schemaCollation != "" && o.schemaCollation != c.catalog.schemas[i].collation {
+		if err := s.exec(ctx, "ALTER DATABASE "+database+" COLLATE "+flavor.Identifier(o.schemaCollation)); err != nil {
+			return err
+		}
+		restore = append(restore, "ALTER DATABASE "+database+" COLLATE "+flavor.Identifier(c.catalog.schemas[i].collation))
+	}
+	defer func() {
+		if restoreErr := s.exec(ctx, restore...); restoreErr != nil {
+			err = restoreErr
+		}
+	}()
+	if err := s.exec(ctx, flavor.EventSession(o.client, o.collation)+", time_zone = "+flavor.Quote(o.timeZone)+", sql_mode = "+flavor.Quote(o.sqlMode)); err != nil {
+		return err
+	}
+	if o.kind != kindEvent {
+		return s.exec(ctx, o.create)
+	}
+	for _, replica := range []string{"REPLICA", "SLAVE"} { // older series know only the second word
+		create, ok := disableOnReplica(o.create, replica)
+		if !ok {
+			return errors.New("its definition has no status")
+		}
+		if err = s.exec(ctx, create); !hasErrno(err, flavor.ErrnoSyntax) {
+			break
+		}
+	}
+	return err
+}
+
+// eventStatus matches the definition of an event up to its status. Quoted names are skipped as a whole.
+var eventStatus = regexp.MustCompile("^((?:`[^`]*`|\"[^\"]*\"|[^`\"])*? ON COMPLETION (?:NOT )?PRESERVE )(ENABLE|DISABLE ON \\w+|DISABLE)")
+
+// disableOnReplica gives an event the status of a replicated one, unless it is disabled.
+func disableOnReplica(create, replica string) (string, bool) {
+	m := eventStatus.FindStringSubmatch(create)
+	if m == nil || m[2] == "DISABLE" {
+		return create, m != nil
+	}
+	return m[1] + "DISABLE ON " + replica + create[len(m[0]):], true
+}
+
+// createObjects creates all objects of the kinds that want accepts.
+func (c *copier) createObjects(ctx context.Context, want func(objectKind) bool) error {
+	for _, o := range c.catalog.objects {
+		if !want(o.kind) {
+			continue
+		}
+		if err := c.createObject(ctx, o); err != nil {
+			return fmt.Errorf("creating %s: %w", o, err)
+		}
+	}
+	return nil
+}
+
+// step is a statement that may depend on other steps.
+type step struct {
+	run func() error
+	// waits reports whether an error may go away once other steps have run.
+	waits func(error) bool
+	// giveUp is called with such an error when no other step is left that could help.
+	giveUp func(error) error
+}
+
+// runInDependencyOrder repeats the steps that wait for as long as any step succeeds. The server knows the dependencies
+// of a view, but neither flavor reports all of them.
+func runInDependencyOrder(steps []step) error {
+	for len(steps) > 0 {
+		var waiting []step
+		var reasons []error
+		for _, s := range steps {
+			switch err := s.run(); {
+			case err == nil:
+			case s.waits(err):
+				waiting, reasons = append(waiting, s), append(reasons, err)
+			default:
+				return err
+			}
+		}
+		if len(waiting) == len(steps) {
+			for i, s := range waiting {
+				if err := s.giveUp(reasons[i]); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+		steps = waiting
+	}
+	return nil
+}
+
+// viewSteps creates the views. One that refers to something that is missing is invalid on the source too, or uses an
+// object of the provider.
+func (c *copier) viewSteps(ctx context.Context) []step {
+	var steps []step
+	for _, o := range c.catalog.objects {
+		if o.kind != kindView {
+			continue
+		}
+		steps = append(steps, step{
+			run: func() error {
+				if err := c.createObject(ctx, o); err != nil {
+					return fmt.Errorf("creating %s: %w", o, err)
+				}
+				return nil
+			},
+			waits: func(err error) bool {
+				return hasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn, flavor.ErrnoUnknownDatabase,
+					errnoNoSuchRoutine, errnoInvalidView, errnoNoSuchDefiner, errnoTableDenied, errnoColumnDenied, errnoRoutineDenied)
+			},
+			giveUp: func(err error) error {
+				c.skip(Skipped{SkippedView, o.Name.String(), err.Error()})
+				return nil
+			},
+		})
+	}
+	return steps
+}
+
+// reportMissingDefiners reports each definer that the target lacks.
+func (c *copier) reportMissingDefiners(ctx context.Context) error {
+	rows, err := c.target.rows(ctx, c.dialect.accounts)
+	if err != nil {
+		return fmt.Errorf("listing the accounts: %w", err)
+	}
+	exists := map[string]bool{}
+	for _, r := range rows {
+		exists[r[0]+"@"+r[1]] = true
+	}
+	for _, o := range c.catalog.objects {
+		if !exists[o.definer] && !exists[o.definer+"@"] {
+			c.skip(Skipped{SkippedDefiner, o.String(), "its definer " + o.definer + " was not copied; create that account after the promotion"})
+		}
+	}
+	return nil
+}

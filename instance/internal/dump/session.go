@@ -1,0 +1,159 @@
+package dump
+
+import (
+	"context"
+	"database/sql"
+	"database/sql/driver"
+	"errors"
+	"fmt"
+	"slices"
+
+	mysql "github.com/go-sql-driver/mysql"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// Error numbers that this package branches on, besides those in package flavor.
+const (
+	errnoTooManyConnections = 1040
+	errnoNoSuchUser         = 1133
+	errnoNoSuchGrant        = 1141
+	errnoTableDenied        = 1142
+	errnoColumnDenied       = 1143
+	errnoIllegalGrant       = 1144
+	errnoGrantSyntax        = 1149
+	errnoUserConnections    = 1203
+	errnoLockWaitTimeout    = 1205
+	errnoDeadlock           = 1213
+	errnoUserLimit          = 1226
+	errnoPrivilegeNeeded    = 1227
+	errnoNoSuchRoutine      = 1305
+	errnoInterrupted        = 1317
+	errnoInvalidView        = 1356
+	errnoNoSuchTrigger      = 1360
+	errnoRoutineDenied      = 1370
+	errnoXAFailed           = 1401
+	errnoDefinitionChanged  = 1412
+	errnoNoSuchDefiner      = 1449
+	errnoProxyDenied        = 1698
+	errnoInvalidRole        = 1959
+	errnoNoSuchTablespace   = 3510
+	errnoUnknownAuthID      = 3523
+	errnoRoleNotGranted     = 3530
+	errnoIllegalPrivilege   = 3619
+)
+
+// hasErrno reports whether err is a server error with one of the numbers.
+func hasErrno(err error, numbers ...uint16) bool {
+	e, ok := errors.AsType[*mysql.MySQLError](err)
+	return ok && slices.Contains(numbers, e.Number)
+}
+
+// session is one connection. It never returns to its pool, because its variables and locks would go with it.
+type session struct{ conn *sql.Conn }
+
+// openSession connects and sets session variables, each given as "name = value".
+func openSession(ctx context.Context, db *sql.DB, variables []string) (*session, error) {
+	conn, err := db.Conn(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("connecting: %w", err)
+	}
+	s := &session{conn}
+	if err := s.exec(ctx, flavor.ResetNames, "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"); err != nil {
+		s.close()
+		return nil, fmt.Errorf("preparing a session: %w", err)
+	}
+	for _, v := range variables {
+		// A server without the variable also lacks the behavior that it controls.
+		if err := s.exec(ctx, "SET SESSION "+v); err != nil && !hasErrno(err, flavor.ErrnoUnknownVariable) {
+			s.close()
+			return nil, fmt.Errorf("setting %s: %w", v, err)
+		}
+	}
+	return s, nil
+}
+
+// close disconnects. It may be called more than once.
+func (s *session) close() {
+	_ = s.conn.Raw(func(any) error { return driver.ErrBadConn })
+}
+
+func closeAll(sessions []*session) {
+	for _, s := range sessions {
+		s.close()
+	}
+}
+
+// exec runs statements until one fails. The error does not quote the statement, which may contain a password hash.
+func (s *session) exec(ctx context.Context, statements ...string) error {
+	for _, q := range statements {
+		if _, err := s.conn.ExecContext(ctx, q); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rows returns a small result, with NULL as the empty string.
+func (s *session) rows(ctx context.Context, query string) ([][]string, error) {
+	var all [][]string
+	err := s.each(ctx, query, func(values []sql.RawBytes) error {
+		row := make([]string, len(values))
+		for i, v := range values {
+			row[i] = string(v)
+		}
+		all = append(all, row)
+		return nil
+	})
+	return all, err
+}
+
+// row returns the first row of a result that must have one.
+func (s *session) row(ctx context.Context, query string) ([]string, error) {
+	all, err := s.rows(ctx, query)
+	if err != nil {
+		return nil, err
+	}
+	if len(all) == 0 {
+		return nil, sql.ErrNoRows
+	}
+	return all[0], nil
+}
+
+// value returns the first column of the first row.
+func (s *session) value(ctx context.Context, query string) (string, error) {
+	row, err := s.row(ctx, query)
+	if err != nil {
+		return "", err
+	}
+	return row[0], nil
+}
+
+// each streams a result. A value is nil for NULL, and is valid only during the call.
+func (s *session) each(ctx context.Context, query string, visit func([]sql.RawBytes) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	rows, err := s.conn.QueryContext(ctx, query)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	names, err := rows.Columns()
+	if err != nil {
+		return err
+	}
+	values, targets := make([]sql.RawBytes, len(names)), make([]any, len(names))
+	for i := range values {
+		targets[i] = &values[i]
+	}
+	for rows.Next() {
+		if err := rows.Scan(targets...); err != nil {
+			return err
+		}
+		if err := visit(values); err != nil {
+			cancel() // closes the connection; otherwise Close would read all remaining rows
+			return err
+		}
+	}
+	return rows.Err()
+}

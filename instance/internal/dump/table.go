@@ -1,0 +1,155 @@
+package dump
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// systemSchemas belong to the server, and are not copied.
+const systemSchemas = "('mysql', 'sys', 'information_schema', 'performance_schema', '#mysql50#lost+found')"
+
+// Name is the name of a table or another object in a schema.
+type Name struct{ Schema, Name string }
+
+// String returns the quoted name.
+func (n Name) String() string { return flavor.Identifier(n.Schema) + "." + flavor.Identifier(n.Name) }
+
+// tableKind is information_schema.TABLES.TABLE_TYPE.
+type tableKind string
+
+const (
+	kindTable    tableKind = "BASE TABLE"
+	kindSequence tableKind = "SEQUENCE"
+)
+
+type table struct {
+	Name
+	kind   tableKind
+	engine string
+	// rows and bytes are the server's estimates.
+	rows, bytes int64
+	create      string
+	columns     []column
+	// key has the columns of the primary key if the table can be read in chunks by it.
+	key []column
+}
+
+type column struct {
+	name, dataType, charset, collation string
+	virtual, stored                    bool
+	// lossyLabels: an ENUM or SET has a label that SHOW CREATE TABLE may have replaced with a question mark.
+	lossyLabels bool
+}
+
+func (c column) quoted() string { return flavor.Identifier(c.name) }
+
+func (c column) integer() bool {
+	return slices.Contains([]string{"tinyint", "smallint", "mediumint", "int", "bigint"}, c.dataType)
+}
+
+func (c column) text() bool { return c.dataType == "char" || c.dataType == "varchar" }
+
+// transactional reports whether a snapshot covers the table's rows.
+func (t *table) transactional() bool { return t.engine == "InnoDB" && t.kind != kindSequence }
+
+// readTables returns all tables and sequences, sorted by name.
+func readTables(ctx context.Context, s *session) ([]*table, error) {
+	rows, err := s.rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE, TABLE_ROWS, DATA_LENGTH FROM information_schema.TABLES"+
+		" WHERE TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND TABLE_SCHEMA NOT IN "+systemSchemas)
+	if err != nil {
+		return nil, fmt.Errorf("listing the tables: %w", err)
+	}
+	columns, err := readColumns(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := readKeys(ctx, s, columns)
+	if err != nil {
+		return nil, err
+	}
+	tables := make([]*table, len(rows))
+	for i, r := range rows {
+		t := &table{Name: Name{r[0], r[1]}, kind: tableKind(r[2]), engine: r[3]}
+		t.rows, _ = strconv.ParseInt(r[4], 10, 64)
+		t.bytes, _ = strconv.ParseInt(r[5], 10, 64)
+		t.columns = columns[t.Name]
+		if t.kind == kindTable {
+			t.key = keys[t.Name]
+		}
+		// The SELECT waits for DDL that is already queued for the table, and fails unless every column is readable.
+		if err = s.exec(ctx, "SELECT * FROM "+t.String()+" LIMIT 0"); err == nil {
+			t.create, err = t.showCreate(ctx, s)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("reading the definition of %s: %w", t, asSchemaChange(err))
+		}
+		tables[i] = t
+	}
+	slices.SortFunc(tables, func(a, b *table) int { return strings.Compare(a.String(), b.String()) })
+	return tables, nil
+}
+
+func (t *table) showCreate(ctx context.Context, s *session) (string, error) {
+	what := "TABLE "
+	if t.kind == kindSequence {
+		what = "SEQUENCE "
+	}
+	row, err := s.row(ctx, "SHOW CREATE "+what+t.String())
+	if err != nil {
+		return "", err
+	}
+	return row[1], nil
+}
+
+var autoIncrement = regexp.MustCompile(`(?m)^(\).*?) AUTO_INCREMENT=\d+`)
+
+// withoutCounter removes the only part of a table's definition that changes without DDL.
+func withoutCounter(create string) string { return autoIncrement.ReplaceAllString(create, "$1") }
+
+func readColumns(ctx context.Context, s *session) (map[Name][]column, error) {
+	rows, err := s.rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME, COLLATION_NAME, EXTRA,"+
+		" LOCATE('?', COLUMN_TYPE) > 0 FROM information_schema.COLUMNS WHERE TABLE_SCHEMA NOT IN "+systemSchemas+" ORDER BY ORDINAL_POSITION")
+	if err != nil {
+		return nil, fmt.Errorf("listing the columns: %w", err)
+	}
+	columns := map[Name][]column{}
+	for _, r := range rows {
+		name := Name{r[0], r[1]}
+		columns[name] = append(columns[name], column{
+			name: r[2], dataType: strings.ToLower(r[3]), charset: r[4], collation: strings.Replace(r[5], "utf8_", "utf8mb3_", 1),
+			virtual: strings.Contains(r[6], "VIRTUAL GENERATED"), stored: strings.Contains(r[6], "STORED GENERATED"), lossyLabels: r[7] == "1",
+		})
+	}
+	return columns, nil
+}
+
+// readKeys returns the primary keys that consist of whole integers and strings in ascending order.
+func readKeys(ctx context.Context, s *session, columns map[Name][]column) (map[Name][]column, error) {
+	rows, err := s.rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, SUB_PART IS NULL AND COLLATION = 'A' FROM information_schema.STATISTICS"+
+		" WHERE INDEX_NAME = 'PRIMARY' AND TABLE_SCHEMA NOT IN "+systemSchemas+" ORDER BY SEQ_IN_INDEX")
+	if err != nil {
+		return nil, fmt.Errorf("listing the primary keys: %w", err)
+	}
+	keys, unusable := map[Name][]column{}, map[Name]bool{}
+	for _, r := range rows {
+		name := Name{r[0], r[1]}
+		var c column
+		if i := slices.IndexFunc(columns[name], func(c column) bool { return c.name == r[2] }); i >= 0 {
+			c = columns[name][i]
+		}
+		if r[3] != "1" || !c.integer() && !c.text() && c.dataType != "binary" && c.dataType != "varbinary" {
+			unusable[name] = true
+		}
+		keys[name] = append(keys[name], c)
+	}
+	for name := range unusable {
+		delete(keys, name)
+	}
+	return keys, nil
+}

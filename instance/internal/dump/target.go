@@ -1,0 +1,179 @@
+package dump
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+)
+
+// restoreTimeout bounds restoring the target's settings after a failed or cancelled copy.
+const restoreTimeout = time.Minute
+
+// loadSettings are global variables of the target during the copy.
+var loadSettings = []flavor.Setting{
+	{Name: "local_infile", Value: "1"},
+	{Name: "innodb_flush_log_at_trx_commit", Value: "0"},
+	// The source has already accepted its functions and tables.
+	{Name: "log_bin_trust_function_creators", Value: "1"},
+	{Name: "innodb_force_primary_key", Value: "0"},
+}
+
+// checkEmpty refuses a target with data. Databases without tables, such as an image's default one, are replaced.
+func (c *copier) checkEmpty(ctx context.Context) error {
+	rows, err := c.target.rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA NOT IN "+systemSchemas+" LIMIT 1")
+	if err != nil {
+		return fmt.Errorf("listing the target's tables: %w", err)
+	}
+	if len(rows) > 0 {
+		return fmt.Errorf("the target is not empty: it has table %s", Name{rows[0][0], rows[0][1]})
+	}
+	return nil
+}
+
+// relax gives up durability for speed, and records how to restore it.
+func (c *copier) relax(ctx context.Context) error {
+	for _, v := range loadSettings {
+		old, err := c.target.value(ctx, "SELECT @@global."+v.Name+" + 0")
+		if hasErrno(err, flavor.ErrnoUnknownVariable) {
+			continue
+		}
+		if err == nil {
+			c.undo = append(c.undo, flavor.SetGlobal(v.Name, old))
+			err = c.target.exec(ctx, flavor.SetGlobal(v.Name, v.Value))
+		}
+		if err != nil {
+			return fmt.Errorf("setting %s: %w", v.Name, err)
+		}
+	}
+	if c.dialect.disableRedo == "" {
+		return nil
+	}
+	c.undo = append(c.undo, c.dialect.enableRedo)
+	if err := c.target.exec(ctx, c.dialect.disableRedo); err != nil {
+		return fmt.Errorf("disabling the redo log: %w", err)
+	}
+	return nil
+}
+
+// restore undoes relax, and makes everything durable. It uses a new session, because cancellation closes the others.
+func (c *copier) restore(ctx context.Context) error {
+	if len(c.undo) == 0 {
+		return nil
+	}
+	s, err := openSession(ctx, c.Target, writeVariables)
+	if err == nil {
+		defer s.close()
+		for _, statement := range append(c.undo, "FLUSH LOCAL ENGINE LOGS") {
+			err = errors.Join(err, s.exec(ctx, statement))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("restoring the target's settings: %w", err)
+	}
+	c.undo = nil
+	return nil
+}
+
+// readOnlyOption is how SHOW CREATE DATABASE marks a read-only database.
+const readOnlyOption = " /* READ ONLY = 1 */"
+
+func (c *copier) createSchemas(ctx context.Context) error {
+	for _, s := range c.catalog.schemas {
+		name := flavor.Identifier(s.name)
+		if err := c.target.exec(ctx, "DROP DATABASE IF EXISTS "+name, s.create, "ALTER DATABASE "+name+" COLLATE "+flavor.Identifier(s.collation)); err != nil {
+			return fmt.Errorf("creating database %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+func (c *copier) restoreReadOnlySchemas(ctx context.Context) error {
+	for _, s := range c.catalog.schemas {
+		if !strings.HasSuffix(s.create, readOnlyOption) {
+			continue
+		}
+		if err := c.target.exec(ctx, "ALTER DATABASE "+flavor.Identifier(s.name)+" READ ONLY = 1"); err != nil {
+			return fmt.Errorf("making database %s read-only: %w", flavor.Identifier(s.name), err)
+		}
+	}
+	return nil
+}
+
+// createTables creates the sequences, which a column's default may use, and then the tables.
+func (c *copier) createTables(ctx context.Context) error {
+	for _, kind := range []tableKind{kindSequence, kindTable} {
+		for _, t := range c.catalog.tables {
+			if t.kind != kind {
+				continue
+			}
+			if err := c.createTable(ctx, t); err != nil {
+				return fmt.Errorf("creating table %s: %w", t, err)
+			}
+		}
+	}
+	// Row events are applied by column position and without conversion, so a different default would corrupt them.
+	created, err := readColumns(ctx, c.target)
+	if err != nil {
+		return err
+	}
+	for _, t := range c.catalog.tables {
+		if want, got := describe(t.columns), describe(created[t.Name]); t.kind == kindTable && !slices.Equal(want, got) {
+			return fmt.Errorf("table %s has the columns %q on the source, but was created with %q; check that lower_case_table_names is the same", t, want, got)
+		}
+	}
+	return nil
+}
+
+var tablespaceOption = regexp.MustCompile(`(?m)^(?:\) /\*!50100|[ (]\(?(?:SUB)?PARTITION .*?) TABLESPACE (?:= )?(` + quotedName + `)`)
+
+func (c *copier) createTable(ctx context.Context, t *table) error {
+	err := c.target.exec(ctx, "USE "+flavor.Identifier(t.Schema), t.create)
+	if m := tablespaceOption.FindStringSubmatch(t.create); m != nil && hasErrno(err, errnoNoSuchTablespace) {
+		err = c.target.exec(ctx, "CREATE TABLESPACE "+m[1], t.create)
+	}
+	if err != nil || t.kind != kindSequence {
+		return err
+	}
+	// A sequence is not transactional, so this state may be newer than the snapshot. Its row events overwrite it.
+	state, err := c.snapshot.control.row(ctx, "SELECT * FROM "+t.String())
+	if err != nil {
+		return asSchemaChange(err)
+	}
+	for i := range state {
+		state[i] = flavor.Quote(state[i])
+	}
+	return c.target.exec(ctx, "INSERT INTO "+t.String()+" VALUES ("+strings.Join(state, ", ")+")")
+}
+
+// setPosition replaces the target's GTID position, and reads it back.
+func (c *copier) setPosition(ctx context.Context, position gtid.Set) error {
+	var err error
+	if tools := c.dialect.DataTools(); tools != nil {
+		err = c.target.exec(ctx, tools.SetPosition(position.String())...)
+	} else {
+		if err = c.target.exec(ctx, "RESET BINARY LOGS AND GTIDS"); hasErrno(err, flavor.ErrnoSyntax) {
+			err = c.target.exec(ctx, "RESET MASTER")
+		}
+		if err == nil {
+			err = c.target.exec(ctx, flavor.SetGlobal("gtid_purged", flavor.Quote(position.String())), "FLUSH LOCAL ENGINE LOGS")
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("setting the GTID position: %w", err)
+	}
+	text, err := c.target.value(ctx, c.dialect.executed)
+	if err != nil {
+		return fmt.Errorf("reading the GTID position: %w", err)
+	}
+	if got, err := c.dialect.ParseGTIDs(text); err != nil || !got.Equal(position) {
+		return errors.Join(fmt.Errorf("the target's GTID position is %q instead of %q", text, position), err)
+	}
+	return nil
+}
