@@ -44,18 +44,23 @@ func RequirementsOf(c *api.Cluster) Requirements {
 // Check returns every reason why the source cannot be copied and followed, the most important one first, each with its
 // remedy. If it cannot log in, it returns only what it knows without the source.
 func Check(ctx context.Context, a protocol.SourceAccess, want Requirements) []protocol.SourceProblem {
+	return CheckThrough(ctx, a, want, nil)
+}
+
+// CheckThrough is [Check] with connections from dial, unless that is nil. TLS still verifies the source's host name.
+func CheckThrough(ctx context.Context, a protocol.SourceAccess, want Requirements, dial Dialer) []protocol.SourceProblem {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	access := judgeAccess(a, want.Server.Dialect())
-	f, err := gather(ctx, a)
+	f, err := gather(ctx, a, dial)
 	if err != nil {
 		return slices.Insert(access, 0, Problem(a, err))
 	}
 	return append(access, judge(f, want)...)
 }
 
-func gather(ctx context.Context, a protocol.SourceAccess) (facts, error) {
-	db, err := Open(a)
+func gather(ctx context.Context, a protocol.SourceAccess, dial Dialer) (facts, error) {
+	db, err := OpenThrough(a, dial)
 	if err != nil {
 		return facts{}, err
 	}

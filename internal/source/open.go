@@ -24,7 +24,13 @@ const (
 )
 
 // Open returns a connection pool for the source. It does not connect yet. [Problem] classifies its errors.
-func Open(a protocol.SourceAccess) (*sql.DB, error) {
+func Open(a protocol.SourceAccess) (*sql.DB, error) { return OpenThrough(a, nil) }
+
+// Dialer opens a connection to the source by another way than its address, such as a port-forward.
+type Dialer func(ctx context.Context) (net.Conn, error)
+
+// OpenThrough is [Open] with connections from dial, unless that is nil.
+func OpenThrough(a protocol.SourceAccess, dial Dialer) (*sql.DB, error) {
 	config, err := TLSConfig(a)
 	if err != nil {
 		return nil, err
@@ -32,6 +38,9 @@ func Open(a protocol.SourceAccess) (*sql.DB, error) {
 	c := mysql.NewConfig()
 	c.Net, c.Addr, c.User, c.Passwd = "tcp", address(a), a.User, a.Password
 	c.TLS, c.Logger = config, &mysql.NopLogger{}
+	if dial != nil {
+		c.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }
+	}
 	connector, err := mysql.NewConnector(c)
 	if err != nil {
 		return nil, err

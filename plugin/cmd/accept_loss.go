@@ -187,7 +187,7 @@ func (a *acceptance) look(ctx context.Context) (done bool, how string, err error
 	case promoted && st.CurrentPrimary != a.instance:
 		return false, "", fmt.Errorf("%s did not become the primary: %s did", a.instance, st.CurrentPrimary)
 	case promoted && !a.serves(ctx, c):
-		return false, a.instance + " is promoted; waiting for it to accept writes", nil
+		return false, awaitingPrimary(c, a.instance), nil
 	case promoted:
 		return true, fmt.Sprintf("%s is the primary of %s (generation %d)", a.instance, c.Name, st.CurrentPrimaryGeneration), nil
 	case t != nil && t.To == a.instance:

@@ -29,6 +29,7 @@ func databaseCreateCommand(o Options) *cobra.Command {
 		Long:    "Create the Database object <cluster>-<name>. A schema that already exists is taken over.",
 		Example: "  kubectl cnmsql database create demo shop --wait",
 	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
+		r.noteDeferred(c)
 		object, err := objectName(c.Name, name)
 		if err != nil {
 			return err
@@ -51,6 +52,9 @@ func databaseDropCommand(o Options) *cobra.Command {
 			"To delete the object and keep the data, use kubectl delete with reclaimPolicy retain.",
 		Example: "  kubectl cnmsql database drop demo scratch --wait",
 	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
+		if err := refuseDeferredDrop(c); err != nil {
+			return err
+		}
 		all, err := databases(ctx, r, c)
 		if err != nil {
 			return err

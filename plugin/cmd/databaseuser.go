@@ -32,6 +32,7 @@ func databaseUserCreateCommand(o Options) *cobra.Command {
 			"<cluster>-<name>-password, which is yours to delete.",
 		Example: "  kubectl cnmsql databaseuser create demo ann --grant SELECT:app.* --wait",
 	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
+		r.noteDeferred(c)
 		u, err := newDatabaseUser(c, name, &flags)
 		if err != nil {
 			return err
@@ -86,6 +87,9 @@ func databaseUserDropCommand(o Options) *cobra.Command {
 		Long:    "Drop the account NAME and delete its DatabaseUser object. Its Secret is kept.",
 		Example: "  kubectl cnmsql databaseuser drop demo bob --wait",
 	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
+		if err := refuseDeferredDrop(c); err != nil {
+			return err
+		}
 		all, err := databaseUsers(ctx, r, c)
 		if err != nil {
 			return err

@@ -68,6 +68,8 @@ type fence struct {
 	on              bool
 	// primary is true if it was the primary when the fence was requested. alone is true if there was no other instance.
 	primary, alone bool
+	// work is what stops with the primary.
+	work string
 }
 
 // confirm asks before a new fence that would block commits or endanger a group.
@@ -108,6 +110,7 @@ func (f *fence) ask(ctx context.Context) error {
 			return "", err
 		}
 		f.instance, f.primary, f.alone = name, f.on && c.Status.CurrentPrimary == name, len(c.Status.InstanceNames) == 1
+		f.work = primaryWork(c)
 		switch changed = slices.Contains(before, name) != f.on; {
 		case !changed:
 			return text, nil
@@ -166,9 +169,9 @@ func (f *fence) tell(changed bool) {
 	case !changed:
 		f.say("%s is not fenced: nothing to do", f.instance)
 	case f.primary && f.alone:
-		f.say("fencing requested for %s, the only instance of %s: reads and writes stop until you run kubectl cnmsql fence off %s %s", f.instance, f.cluster.Name, f.cluster.Name, f.instance)
+		f.say("fencing requested for %s, the only instance of %s: reads and %s stop until you run kubectl cnmsql fence off %s %s", f.instance, f.cluster.Name, f.work, f.cluster.Name, f.instance)
 	case f.primary:
-		f.say("fencing requested for %s, the primary of %s: writes stop until a replica is promoted", f.instance, f.cluster.Name)
+		f.say("fencing requested for %s, the primary of %s: %s stop until a replica is promoted", f.instance, f.cluster.Name, f.work)
 	case f.on:
 		f.say("fencing requested for %s", f.instance)
 	default:

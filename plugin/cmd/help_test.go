@@ -94,7 +94,10 @@ func demo(t *testing.T, line []string) (string, error) {
 	if line[0] == "group" {
 		c = withoutQuorum("demo")
 	}
-	w := newWorld(t, append(withAccounts(c), c, aClaim(c, "demo-4", "demo-4"),
+	if line[0] == "replica" {
+		follow(c)
+	}
+	w := newWorld(t, append(withAccounts(c), c, sourceSecret(), aClaim(c, "demo-4", "demo-4"),
 		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: c.ClientTLSSecretName()}})...)
 	for _, name := range c.Status.InstanceNames {
 		pod := aPod(name, name)
@@ -111,7 +114,7 @@ func demo(t *testing.T, line []string) (string, error) {
 	o := w.options(&out)
 	o.In, o.Terminal, o.Err = strings.NewReader("y\n"), true, io.Discard
 	o.Exec = (&fakeInstance{}).exec
-	o.Dial = metricsDialer(t)
+	o.Dial, o.checkSource = metricsDialer(t), noProblems
 	o.Ask = func(_ context.Context, _ control.Dialer, _ pki.Identity, _ string, pod *corev1.Pod) (*protocol.Report, error) {
 		if line[0] == "accept-loss" && pod.Name == "demo-2" {
 			// It is the only instance left.

@@ -78,6 +78,9 @@ func mysqlCommand(o Options) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if o.Terminal && found.Status.ReadOnly() {
+				_, _ = fmt.Fprintf(o.Err, "note: %s is a replica cluster, so every instance is read-only\n", found.Name)
+			}
 			if account == accountApp {
 				database, err := appDatabase(found)
 				if err != nil {

@@ -69,6 +69,7 @@ type promotion struct {
 // ask writes the target, unless there is nothing to do. done reports whether there is nothing to wait for.
 func (p *promotion) ask(ctx context.Context) (done bool, err error) {
 	p.started = p.o.Now()
+	readOnly := false
 	err = retry.RetryOnConflict(conflictBackoff, func() error {
 		c, err := p.read(ctx)
 		if err != nil {
@@ -77,7 +78,7 @@ func (p *promotion) ask(ctx context.Context) (done bool, err error) {
 		if p.instance, err = resolve(c, p.asked); err != nil {
 			return err
 		}
-		p.before = c.Status.CurrentPrimary
+		p.before, readOnly = c.Status.CurrentPrimary, c.Status.ReadOnly()
 		if done = settled(c, p.instance); done {
 			return nil
 		}
@@ -100,6 +101,9 @@ func (p *promotion) ask(ctx context.Context) (done bool, err error) {
 		return true, nil
 	}
 	p.say("switchover of %s to %s requested", p.cluster.Name, p.instance)
+	if readOnly {
+		p.say("%s is a replica cluster and stays read-only; kubectl cnmsql replica promote makes it writable", p.cluster.Name)
+	}
 	return false, nil
 }
 
@@ -136,8 +140,8 @@ func settled(c *api.Cluster, instance string) bool {
 	return st.CurrentPrimary == instance && (st.TargetPrimary == "" || st.TargetPrimary == instance) && st.PendingTransition() == nil
 }
 
-// serves reports whether -rw routes to the instance, which happens only once it accepts writes. For a user who may not
-// read Pods, the status alone decides.
+// serves reports whether the instance has the role label, which it gets only once it accepts writes or leads a replica
+// cluster. For a user who may not read Pods, the status alone decides.
 func (p *promotion) serves(ctx context.Context, c *api.Cluster) bool {
 	pod := &corev1.Pod{}
 	err := p.c.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: p.instance}, pod)
@@ -152,7 +156,7 @@ func (p *promotion) look(ctx context.Context) (done bool, how string, err error)
 	}
 	switch st := &c.Status; {
 	case settled(c, p.instance) && !p.serves(ctx, c):
-		return false, p.instance + " is promoted; waiting for it to accept writes", nil
+		return false, awaitingPrimary(c, p.instance), nil
 	case settled(c, p.instance):
 		return true, fmt.Sprintf("%s is the primary of %s after %.1f s (generation %d)", p.instance, c.Name, p.o.Now().Sub(p.started).Seconds(), st.CurrentPrimaryGeneration), nil
 	case st.TargetPrimary != p.instance:
@@ -211,7 +215,7 @@ func ackerWarning(c *api.Cluster, primary string) string {
 	if c.SemiSyncEnabled() && c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired {
 		needed = int(c.SyncReplicas())
 	}
-	if !c.SemiSyncEnabled() || len(can)+len(cannot) == 0 || len(can) > needed {
+	if !c.SemiSyncEnabled() || c.Status.FollowsSource() || len(can)+len(cannot) == 0 || len(can) > needed {
 		return ""
 	}
 	text := fmt.Sprintf("commits will block if %s goes down: no other replica can acknowledge them", strings.Join(can, " or "))

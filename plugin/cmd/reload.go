@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -62,8 +63,8 @@ func (r *request) requestReload(ctx context.Context) (look, error) {
 	}, nil
 }
 
-// reports queries every instance that has a running Pod. One that does not answer has no entry.
-func (r *request) reports(ctx context.Context, c *api.Cluster) (map[string]*protocol.Report, error) {
+// reports queries the named instances, or all that have a running Pod. One that does not answer has no entry.
+func (r *request) reports(ctx context.Context, c *api.Cluster, names ...string) (map[string]*protocol.Report, error) {
 	dial, err := r.o.Dial()
 	if err != nil {
 		return nil, err
@@ -78,7 +79,7 @@ func (r *request) reports(ctx context.Context, c *api.Cluster) (map[string]*prot
 	}
 	reports := map[string]*protocol.Report{}
 	for n := range pods {
-		if pod := &pods[n]; serverRuns(pod) {
+		if pod := &pods[n]; serverRuns(pod) && (len(names) == 0 || slices.Contains(names, pod.Name)) {
 			report, err := r.o.Ask(ctx, dial, identity, string(c.UID), pod)
 			if queryForbidden(err) {
 				return nil, permitted(err, "forward ports")

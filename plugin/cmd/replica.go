@@ -8,5 +8,5 @@ func replicaCommand(o Options) *cobra.Command {
 }
 
 func replicaVerbs(o Options) []*cobra.Command {
-	return []*cobra.Command{}
+	return []*cobra.Command{replicaCheckCommand(o), replicaPromoteCommand(o), replicaDemoteCommand(o)}
 }

@@ -78,12 +78,12 @@ func (r *restart) ask(ctx context.Context, yes bool) error {
 		which = strings.Join(names, ", ")
 	}
 	if r.order.Means(c.Status.CurrentPrimary) {
-		how := "a switchover comes first, which briefly pauses writes"
+		how := "a switchover comes first, which briefly pauses " + primaryWork(c)
 		switch moves := c.Spec.EnableSwitchoverOnDrain; {
 		case len(c.Status.InstanceNames) == 1:
-			how = "it is the only instance, so reads and writes stop until it is back"
+			how = "it is the only instance, so reads and " + primaryWork(c) + " stop until it is back"
 		case moves != nil && !*moves:
-			how = "no switchover comes first (enableSwitchoverOnDrain is false), so writes stop until a replica is promoted or it is back"
+			how = "no switchover comes first (enableSwitchoverOnDrain is false), so " + primaryWork(c) + " stop until a replica is promoted or it is back"
 		}
 		r.say("%s is the primary: %s.", c.Status.CurrentPrimary, how)
 	}

@@ -13,6 +13,7 @@ import (
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -157,7 +158,7 @@ func TestRights(t *testing.T) {
 func everyVerb(t *testing.T, r rights) {
 	t.Helper()
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{api.AddToScheme, corev1.AddToScheme, coordinationv1.AddToScheme, storagev1.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{api.AddToScheme, corev1.AddToScheme, coordinationv1.AddToScheme, storagev1.AddToScheme, discoveryv1.AddToScheme} {
 		if err := add(scheme); err != nil {
 			t.Fatal(err)
 		}
@@ -176,11 +177,12 @@ func everyVerb(t *testing.T, r rights) {
 	g1 := withoutQuorum("g1")
 	secret := &corev1.Secret{}
 	secret.Namespace, secret.Name = "a", c.ClientTLSSecretName()
-	pods = append(pods, withAccounts(c)...)
+	c.Spec.ExternalClusters = west("west-rw")
+	pods = slices.Concat(pods, withAccounts(c), aService("a", "west-rw", "west-1"), []client.Object{sourceSecret()})
 	world := fake.NewClientBuilder().WithScheme(scheme).WithObjects(append(pods, c, secret, aClaim(c, "c1-9", "c1-9"))...).WithStatusSubresource(&api.Cluster{}).Build()
 	o := Options{Out: io.Discard, Err: io.Discard, Now: time.Now,
 		Connect: func() (client.WithWatch, string, error) { return interceptor.NewClient(world, r.funcs()), "a", nil },
-		Dial:    metricsDialer(t),
+		Dial:    metricsDialer(t), checkSource: noProblems,
 		Ask: func(context.Context, control.Dialer, pki.Identity, string, *corev1.Pod) (*protocol.Report, error) {
 			r.add("create", "", "pods", "portforward")
 			return nil, io.EOF
@@ -207,6 +209,7 @@ func everyVerb(t *testing.T, r rights) {
 		"upgrade c1 --image mysql:9.8 --yes", "resize c1 2Gi --wait --timeout 1ms", "maintenance set c1", "password rotate c1 app --yes",
 		"database create c1 shop", "database list c1", "database drop c1 scratch --yes", "user create c1 report", "user drop c1 legacy --yes",
 		"databaseuser create c1 ann", "databaseuser list c1", "databaseuser drop c1 bob --yes",
+		"replica check c1 --source west", "replica demote c1 --source west --yes", "replica promote c1 --wait --timeout 1ms",
 		"group status g1", "group recover g1 --yes --timeout 1ms",
 	} {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Second)

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
@@ -22,6 +23,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/pki"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/source"
 	"cnmsql.co/operator/plugin/control"
 )
 
@@ -50,6 +52,9 @@ type Options struct {
 	Kubectl func(ctx context.Context, in io.Reader, args ...string) error
 	// Exec runs kubectl without a terminal and returns its standard output; nil runs the one in the PATH.
 	Exec func(ctx context.Context, in io.Reader, args ...string) ([]byte, error)
+
+	// checkSource checks the source of a replica cluster; nil is source.CheckThrough.
+	checkSource func(context.Context, protocol.SourceAccess, source.Requirements, source.Dialer) []protocol.SourceProblem
 }
 
 // New returns the root command.
@@ -74,6 +79,9 @@ func New(o Options) *cobra.Command {
 	}
 	if o.Exec == nil {
 		o.Exec = kubectlOutput
+	}
+	if o.checkSource == nil {
+		o.checkSource = source.CheckThrough
 	}
 	root := &cobra.Command{
 		Use:   "kubectl-cnmsql",
@@ -138,7 +146,8 @@ func connect(flags *genericclioptions.ConfigFlags) (client.WithWatch, string, er
 		return nil, "", fmt.Errorf("reading the kubeconfig: %w", err)
 	}
 	scheme := runtime.NewScheme()
-	err = errors.Join(api.AddToScheme(scheme), corev1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme), storagev1.AddToScheme(scheme))
+	err = errors.Join(api.AddToScheme(scheme), corev1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme), storagev1.AddToScheme(scheme),
+		discoveryv1.AddToScheme(scheme))
 	if err != nil {
 		return nil, "", fmt.Errorf("registering kinds: %w", err)
 	}

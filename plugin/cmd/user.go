@@ -23,13 +23,14 @@ func userCreateCommand(o Options) *cobra.Command {
 		Short:   "Add an account to spec.managed.roles",
 		Long:    "Add an account to the Cluster. Without --password-secret, the operator generates the password into the Secret <cluster>-<name>.",
 		Example: "  kubectl cnmsql user create demo report --grant SELECT:app.* --wait",
-	}, func(ctx context.Context, r *request, _ *api.Cluster, name string) error {
+	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
+		r.noteDeferred(c)
 		options, grants, err := flags.parse()
 		if err != nil {
 			return err
 		}
 		role := api.ManagedRole{Name: name, AccountOptions: options, Privileges: grants}
-		c, err := r.edit(ctx, func(c *api.Cluster) error { return addRole(c, role) })
+		c, err = r.edit(ctx, func(c *api.Cluster) error { return addRole(c, role) })
 		if err != nil {
 			return err
 		}
@@ -49,6 +50,9 @@ func userDropCommand(o Options) *cobra.Command {
 		Long:    "Set ensure: absent on the account's entry, which drops the account. You can remove the entry afterwards.",
 		Example: "  kubectl cnmsql user drop demo legacy --wait",
 	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
+		if err := refuseDeferredDrop(c); err != nil {
+			return err
+		}
 		role.Name = name
 		if err := dropRole(c.DeepCopy(), role); err != nil {
 			return err

@@ -43,7 +43,7 @@ func New(in Input) Status {
 		Phase: string(st.Phase), Reason: st.PhaseReason,
 		UpToDate: st.ObservedGeneration == c.Generation,
 		Next:     explain.WaysOn(st), Election: election(st),
-		Primary: primary(c), Transition: transition(c), SemiSync: semiSync(c),
+		Primary: primary(c), Transition: transition(c), SemiSync: semiSync(c), Replica: replica(c),
 		Brake: core.Brake(in.Cluster, in.Now), Certificates: certificates(c),
 		Backup: backupSummary(c), Recovery: st.Recovery, Rollout: openRollout(in.Cluster), Resizing: st.ResizingPVC,
 		Wanted: c.Spec.Instances, Conditions: conditions(st), Notes: []string{},
@@ -379,6 +379,7 @@ var bad = []string{api.ConditionProgressing, api.ConditionDegraded, api.Conditio
 var expected = []string{
 	api.ReasonProvisioning, api.ReasonSwitchover, api.ReasonHibernating, api.ReasonHibernated, api.ReasonWaking,
 	api.ReasonGroupBootstrapping, api.ReasonStoreNotChecked,
+	api.ReasonSeeding, api.ReasonDemoting, api.ReasonSourceNotChecked, api.ReasonApplyingBacklog,
 }
 
 func conditions(st *api.ClusterStatus) []Condition {

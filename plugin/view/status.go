@@ -29,6 +29,8 @@ type Status struct {
 	SemiSync   *SemiSync   `json:"semiSync"`
 	// Group is absent unless the Cluster uses Group Replication, which has neither a lease nor semi-sync.
 	Group *GroupStatus `json:"group,omitempty"`
+	// Replica is absent unless the Cluster is or was a replica cluster.
+	Replica *Replica `json:"replica,omitempty"`
 	// Brake describes until when and why the failover cooldown blocks an automatic failover; empty if it does not.
 	Brake string `json:"brake"`
 	// Certificates are those that the Cluster uses, the next to expire first.

@@ -22,6 +22,7 @@ func (s Status) Text(on Screen) string {
 	}
 	row("Cluster", "%s/%s (%s, image %s)", s.Namespace, s.Cluster, s.Flavor, s.Image)
 	s.stateText(row)
+	s.replicaText(row, on.Now)
 	s.primaryText(row, on.Now)
 	if s.Group != nil {
 		row("Quorum", "%s", s.Group.quorumText())
@@ -79,7 +80,7 @@ func (s Status) writable() bool {
 	waits := func(c Condition) bool {
 		return slices.Contains([]string{api.ReasonSemiSyncStalled, api.ReasonCommitsWait, api.ReasonVolumeNotWritable, api.ReasonPrimaryUnreachable}, c.Reason)
 	}
-	if s.Group != nil && !s.Group.HasQuorum {
+	if s.readOnly() || s.Group != nil && !s.Group.HasQuorum {
 		return false
 	}
 	return s.Primary.FailingSince == nil && slices.ContainsFunc(s.Instances, serves) && !slices.ContainsFunc(s.Conditions, waits) && !s.tooFewAckers()
@@ -112,6 +113,8 @@ func (s Status) primaryText(row rowFunc, now time.Time) {
 	opening := slices.ContainsFunc(s.Conditions, func(c Condition) bool { return c.Type == api.ConditionReady && c.Reason == api.ReasonNoPrimary })
 	switch {
 	case p.FailingSince == nil || s.hibernated():
+	case opening && s.readOnly():
+		row("", "is not serving yet (%s)", since(p.FailingSince, now))
 	case opening:
 		row("", "is not writable yet (%s)", since(p.FailingSince, now))
 	default:
@@ -149,10 +152,14 @@ func (s Status) leaseText(row rowFunc, now time.Time) {
 func (s Status) semiSyncText(row rowFunc) {
 	y := s.SemiSync
 	switch {
+	case y == nil && s.followsSource():
+		row("Semi-sync", "off")
 	case y == nil:
 		row("Semi-sync", "off: a failover may lose the latest writes")
 	case s.hibernated():
 		row("Semi-sync", "idle while the Cluster is hibernated (%s configured)", api.Acknowledgements(int(y.Wanted)))
+	case s.followsSource():
+		row("Semi-sync", "idle until the Cluster is promoted (%s configured)", api.Acknowledgements(int(y.Wanted)))
 	case !y.Known:
 		row("Semi-sync", "unknown (%s configured)", api.Acknowledgements(int(y.Wanted)))
 	case s.Primary.FailingSince != nil || s.Transition != nil || s.hasReason(api.ReasonWaking):

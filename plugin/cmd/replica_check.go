@@ -1,0 +1,134 @@
+package cmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/source"
+)
+
+func replicaCheckCommand(o Options) *cobra.Command {
+	file, name := "", ""
+	cmd := &cobra.Command{
+		Use:   "check [CLUSTER]",
+		Short: "Check that a source can be copied and followed",
+		Long: "Log in to the source with the Cluster's Secrets, and list every problem with its remedy. Nothing is changed. " +
+			"With --filename, the Cluster and any Secrets come from a manifest, and need not exist. " +
+			"A Kubernetes Service is reached through a port-forward, and any other host from this computer. " + namesCluster,
+		Example:           "  kubectl cnmsql replica check demo",
+		Args:              arguments(0, 1),
+		ValidArgsFunction: completeCluster(o),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			k, err := newSourceCheck(cmd.Context(), o, first(args), file)
+			if err != nil {
+				return err
+			}
+			if err := selectSource(k.subject, name); err != nil {
+				return err
+			}
+			problems, err := k.run(cmd.Context())
+			if err != nil {
+				return err
+			}
+			return k.report(problems)
+		},
+	}
+	cmd.Flags().StringVarP(&file, "filename", "f", "", "manifest with the Cluster, or - for standard input")
+	cmd.Flags().StringVar(&name, "source", "", sourceUsage)
+	return cmd
+}
+
+// sourceCheck is a check of the source of a Cluster, which need not exist.
+type sourceCheck struct {
+	*request
+	subject *api.Cluster
+	// given are the Secrets of the manifest. They take precedence over stored ones.
+	given map[string]*corev1.Secret
+}
+
+func newSourceCheck(ctx context.Context, o Options, name, file string) (*sourceCheck, error) {
+	if file != "" {
+		return checkOfManifest(ctx, o, name, file)
+	}
+	r, c, err := newRequest(ctx, o, name)
+	return &sourceCheck{request: r, subject: c}, err
+}
+
+func (k *sourceCheck) run(ctx context.Context) ([]protocol.SourceProblem, error) {
+	c := k.subject
+	if c.Spec.FollowsArchive() {
+		return nil, fmt.Errorf("the source %s has no connectionParameters, so there is no server to check; kubectl cnmsql status %s shows problems with its store",
+			c.Spec.Replica.Source, c.Name)
+	}
+	secrets, err := source.ReadSecrets(ctx, k.c, c)
+	if err != nil {
+		return nil, permitted(err, "read the source's Secrets")
+	}
+	maps.Copy(secrets, k.given)
+	access, problems := source.Access(c, secrets)
+	if len(problems) > 0 {
+		return problems, nil
+	}
+	way, err := routeTo(ctx, k.o, k.c, c.Namespace, access)
+	if failure, is := errors.AsType[*source.Error](err); is {
+		return failure.Problems, nil
+	} else if err != nil {
+		return nil, err
+	}
+	want := requirements(c)
+	purpose := "replication"
+	if want.Seed != "" {
+		purpose = fmt.Sprintf("seeding by %s and replication", want.Seed)
+	}
+	k.say("Checking %s at %s for %s, %s", access.Name, net.JoinHostPort(access.Host, strconv.Itoa(access.Port)), purpose, way.how)
+	problems = k.o.checkSource(ctx, access, want, way.dial)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if err := way.refused(); err != nil {
+		return nil, err
+	}
+	if len(problems) > 0 && (problems[0].Reason == api.ReasonSourceUnreachable || problems[0].Reason == api.ReasonSourceAccessDenied) {
+		k.say("The instances connect from their Pods, so their network path and client address differ from this check's.")
+	}
+	return problems, nil
+}
+
+// requirements leaves out seeding if the Cluster has data, or gets it from spec.bootstrap.
+func requirements(c *api.Cluster) source.Requirements {
+	c = c.DeepCopy()
+	c.Default()
+	c.Spec.ImageName = c.WantedImage()
+	want := source.RequirementsOf(c)
+	if c.Established() || !c.Spec.WantsReplica() && !c.Status.ReadOnly() {
+		want.Seed = ""
+	}
+	return want
+}
+
+func (k *sourceCheck) report(problems []protocol.SourceProblem) error {
+	var text strings.Builder
+	for _, p := range problems {
+		fmt.Fprintf(&text, "✗ %s\n  %s\n", p.Reason, p.Message)
+	}
+	if len(problems) == 0 {
+		text.WriteString("✓ No problems found\n")
+	}
+	// Lines are not wrapped, so that the SQL in them can be copied.
+	on := k.o.screen()
+	on.Width = 0
+	if _, err := fmt.Fprint(k.o.Out, on.Fit(text.String())); err != nil || len(problems) == 0 {
+		return err
+	}
+	return fmt.Errorf("the source %s is not ready; problems found: %d", k.subject.Spec.Replica.Source, len(problems))
+}
