@@ -14,6 +14,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/async/follower"
 	"cnmsql.co/operator/instance/internal/async/holder"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/kube"
@@ -54,7 +55,9 @@ type LoopOptions struct {
 	Publish func(m *protocol.MySQL, readAt time.Duration, d role.Decision)
 	// NoRoom reports whether a volume takes no writes, in which case a commit may block the demotion; nil for never.
 	NoRoom func() bool
-	Log    logr.Logger
+	// Follower follows the source of a replica cluster. Without it, the primary of one only stays read-only.
+	Follower *follower.Follower
+	Log      logr.Logger
 }
 
 // Loop runs this instance's role under asynchronous and semi-sync replication. It supplies the decisions (package role)
@@ -131,6 +134,9 @@ func (l *Loop) steps(ctx context.Context) iter.Seq2[task, error] {
 			if err != nil {
 				yield(step, err)
 				return
+			}
+			if l.o.Follower != nil {
+				l.o.Follower.Decided(d)
 			}
 			l.o.Publish(m.reported, m.readAt, d)
 			if d.Step.Kind == role.Rest || d.Step.Kind == role.Wait {

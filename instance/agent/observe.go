@@ -28,11 +28,11 @@ func (l *Loop) observe(ctx context.Context) moment {
 	runs := !f.ServerGone && l.o.Instance.Running()
 	if runs {
 		readCtx, cancel := context.WithTimeout(ctx, pace.ReadTimeout)
-		facts, err := l.o.Server.Read(readCtx)
+		facts, source, err := l.readServer(readCtx, m.intent.Replica)
 		cancel()
 		if err == nil {
 			l.retried.mark(facts)
-			f.ServerRunning, m.reported = true, facts
+			f.ServerRunning, f.Source, m.reported = true, source, facts
 		} else {
 			l.o.Log.V(1).Info("cannot read the server", "error", err.Error())
 		}

@@ -50,6 +50,8 @@ type ShutdownOptions struct {
 	Ordered func(context.Context) (bool, error)
 	// NoRoom reports whether a volume takes no writes, in which case no switchover is possible; nil for never.
 	NoRoom func() bool
+	// Leads reports whether a read-only server is still the primary of a replica cluster; nil for never.
+	Leads func() bool
 	// Grace is this Pod's termination grace period, or 0 if it is not known. The Cluster's spec may have changed since
 	// the Pod was created.
 	Grace time.Duration
@@ -133,7 +135,7 @@ func failoverWaits(c *api.Cluster) bool {
 // Cluster.
 func (s *Shutdown) released() bool { return !s.o.Keeper.Facts().Mine || s.o.Watcher.Deleted() }
 
-// primary reports whether the server may be writable: it is running and not confirmed read-only.
+// primary reports whether the server is running, and is not confirmed read-only or leads a replica cluster.
 func (s *Shutdown) primary(ctx context.Context) bool {
 	if s.o.Instance.Gone() {
 		return false
@@ -142,7 +144,7 @@ func (s *Shutdown) primary(ctx context.Context) bool {
 		// A server that is starting or stopping is read-only: it was never made writable.
 		return false
 	}
-	return !s.read(ctx).Closed()
+	return !s.read(ctx).Closed() || s.o.Leads != nil && s.o.Leads()
 }
 
 func (s *Shutdown) read(ctx context.Context) *protocol.MySQL {

@@ -28,22 +28,22 @@ type applierStall struct {
 	executed gtid.Set
 }
 
-func (s *applierStall) lasts(m *protocol.MySQL, now time.Duration) time.Duration {
+func (s *applierStall) lasts(m *protocol.MySQL, backlog bool, now time.Duration) time.Duration {
 	if !m.Executed.Equal(s.executed) {
 		s.since, s.executed = clock.Since{}, m.Executed
 	}
-	return s.since.Track(!m.Unapplied().IsEmpty(), now)
+	return s.since.Track(backlog, now)
 }
 
 // applierLocked checks whether a client's lock blocks the applier while the primary's commits or a requested switchover
 // depend on it. It checks only after a long stall, which may also be a large transaction.
 func (l *Loop) applierLocked(ctx context.Context, f *role.Facts, i role.Intent, now time.Duration) bool {
-	promoting := i.Transition != nil && i.Transition.To == l.o.Name && f.Lease.Mine
+	promoting := f.Lease.Mine && (i.Transition != nil && i.Transition.To == l.o.Name || i.Replica.Promoting())
 	if f.MySQL == nil || !promoting && !i.Awaited && !role.BacklogDelaysFollow(*f, i) {
 		l.applier = applierStall{}
 		return false
 	}
-	if l.applier.lasts(f.MySQL, now) < pace.ApplierBound {
+	if l.applier.lasts(f.MySQL, !f.MySQL.Unapplied().IsEmpty() || role.SourceBacklog(*f), now) < pace.ApplierBound {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, pace.ReadTimeout)

@@ -99,6 +99,8 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 	case role.StopServer, role.KillServer, role.StartServer:
 		l.keepStopped(ctx, m, d.Step.Kind)
 		return nil
+	case role.Lead, role.SemiSyncOff, role.TakeHandover, role.DropHandover, role.StartSource, role.DrainSource, role.StopSource, role.RemoveSource:
+		return l.sourceStep(ctx, m, d.Step)
 	case role.Rest, role.Wait, role.AskPeers, role.Confirm:
 	}
 	return fmt.Errorf("unknown step %q", d.Step.Kind)

@@ -7,6 +7,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/accounts/builtin"
+	"cnmsql.co/operator/instance/internal/async/follower"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/role"
 )
@@ -40,6 +41,10 @@ func (m *manager) prepare(ctx context.Context) (mysqld.Command, error) {
 	if m.relayLog != nil {
 		// An upgrade or an account repair runs a server, which would replace missing files with empty ones.
 		if err := m.relayLog.CheckFiles(); err != nil {
+			return command, err
+		}
+		layout := m.configurer.Layout()
+		if err := follower.DiscardChannel(m.Dialect, layout.Data, layout.Binlog); err != nil {
 			return command, err
 		}
 	}

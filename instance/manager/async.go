@@ -10,6 +10,7 @@ import (
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/internal/async/ackrequest"
 	"cnmsql.co/operator/instance/internal/async/contact"
+	"cnmsql.co/operator/instance/internal/async/follower"
 	"cnmsql.co/operator/instance/internal/async/holder"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/kube"
@@ -29,6 +30,7 @@ type async struct {
 	m         *manager
 	tracked   trackedServer
 	holder    *holder.Holder
+	follower  *follower.Follower
 	watchdog  *watchdog.Guard // nil if disabled
 	heartbeat lagMeter
 	contact   *contact.Probe
@@ -40,7 +42,9 @@ type async struct {
 
 // newAsync creates the mode's parts. guard may be nil.
 func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog.Guard) *async {
-	a := &async{m: m, holder: m.newHolder(client, others, guard), watchdog: guard}
+	a := &async{m: m, watchdog: guard}
+	a.follower = a.newFollower()
+	a.holder = m.newHolder(client, others, guard, a.follower)
 	m.watcher, m.read = m.newWatcher(client, a.holder), m.server.Read
 	a.tracked = m.newTrackedServer(others)
 	o := m.reportOptions(a.tracked)
@@ -69,12 +73,12 @@ func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog
 	a.Loop = agent.NewLoop(agent.LoopOptions{
 		Name: m.Instance, Instance: m.instance, Server: channelRecorder{a.tracked, m.data.keyring}, Watcher: m.watcher, Keeper: a.holder, Peers: others,
 		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, StaleLogin: m.data.keyring.StaleLogin, Publish: a.publish,
-		Dialect: m.Dialect, NoRoom: m.reporter.NoRoom, Log: m.log.WithName("role"),
+		Dialect: m.Dialect, NoRoom: m.reporter.NoRoom, Follower: a.follower, Log: m.log.WithName("role"),
 	})
 	a.shutdown = agent.NewShutdown(agent.ShutdownOptions{
 		Name: m.Instance, Stopping: &m.stopping, Instance: m.instance, Reader: m.guarded(), Keeper: a.holder, Watcher: m.watcher,
 		Ordered: m.podStopping(client), NoRoom: m.reporter.NoRoom, Grace: m.Grace, Peers: others, Wake: m.wake, Abandon: m.abandon,
-		AwaitStep: a.AwaitStep, Disconnect: m.disconnect, Log: m.log.WithName("shutdown"),
+		AwaitStep: a.AwaitStep, Leads: a.follower.Active, Disconnect: m.disconnect, Log: m.log.WithName("shutdown"),
 	})
 	return a
 }
@@ -85,10 +89,10 @@ type watched struct{ m *manager }
 func (w watched) Cluster() *api.Cluster { return w.m.watcher.Cluster() }
 
 // newHolder creates the lease holder. guard may be nil.
-func (m *manager) newHolder(client kube.LeaseAPI, others holder.Voters, guard *watchdog.Guard) *holder.Holder {
+func (m *manager) newHolder(client kube.LeaseAPI, others holder.Voters, guard *watchdog.Guard, source *follower.Follower) *holder.Holder {
 	o := holder.Options{
 		API: client, Clock: clock.Boot{}, Instance: m.Instance, Holder: api.LeaseHolder(m.Instance, m.PodUID), Boot: m.boot,
-		Fencer: agent.ServerFencer{Instance: m.instance, Server: m.server, Source: watched{m}}, Voters: others,
+		Fencer: fencer{agent.ServerFencer{Instance: m.instance, Server: m.server, Source: watched{m}}, source}, Voters: others,
 		View:     func() lease.View { return holder.ViewOf(m.watcher.Cluster(), m.Instance) },
 		Attached: m.attached, Changed: m.wake, Log: m.log.WithName("lease"),
 		Blocked: func() bool { return m.reporter.Blocked() },
@@ -106,7 +110,7 @@ func (m *manager) newHolder(client kube.LeaseAPI, others holder.Voters, guard *w
 // Run implements mode.
 func (a *async) Run(ctx context.Context) error {
 	return runAll(ctx, a.watch, a.holder.Run, a.Loop.Run, a.m.runRelayLog, a.tracked.history.Run, a.heartbeat.Run, a.acks.Run, a.reconnect.Run,
-		a.waker.Run, a.contact.Run)
+		a.waker.Run, a.contact.Run, a.follower.Run)
 }
 
 // Shutdown implements mode.

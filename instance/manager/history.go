@@ -30,7 +30,7 @@ func (m *manager) newTrackedServer(others peers.Asker) trackedServer {
 			return c != nil && c.Status.CurrentPrimary == m.Instance, c != nil && m.instance.Complete()
 		},
 		ForgetApplied: func(ctx context.Context) error { return mysql.ForgetApplied(ctx, m.server) },
-		Primary:       func(ctx context.Context) *protocol.MySQL { return m.writablePrimary(ctx, others) },
+		Primary:       func(ctx context.Context) *protocol.MySQL { return m.leadingPrimary(ctx, others) },
 	})}
 }
 

@@ -3,7 +3,9 @@ package manager
 import (
 	"context"
 	"path/filepath"
+	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/async/heartbeat"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/peers"
@@ -21,13 +23,66 @@ type lagMeter interface {
 // newLagMeter uses the heartbeat table if the flavor can keep its writes apart from other transactions.
 func (m *manager) newLagMeter(others peers.Asker) lagMeter {
 	log := m.log.WithName("heartbeat")
-	if m.server.Dialect().Stamps {
-		return heartbeat.New(heartbeat.Options{
-			Server: m.server, Cluster: m.watcher.Cluster, Report: m.reporter.Report, Clock: clock.Boot{}, Log: log,
-		})
-	}
-	return lag.New(lag.Options{
+	sampling := lag.Options{
 		Cluster: m.watcher.Cluster, Report: m.reporter.Report, Peers: others,
 		File: filepath.Join(m.paths().Layout().State, "lag.json"), Clock: clock.Boot{}, Log: log,
-	})
+	}
+	if !m.server.Dialect().Stamps {
+		return lag.New(sampling)
+	}
+	sampling.Cluster = func() *api.Cluster {
+		if c := m.watcher.Cluster(); samplesLag(c, time.Now()) {
+			return c
+		}
+		return nil
+	}
+	return tableOrSamples{
+		cluster: m.watcher.Cluster, samples: lag.New(sampling),
+		table: heartbeat.New(heartbeat.Options{
+			Server: m.server, Cluster: m.watcher.Cluster, Report: m.reporter.Report, Clock: clock.Boot{}, Log: log,
+		}),
+	}
+}
+
+// samplesAfterPromotion is how long sampling continues in a promoted Cluster, until its first heartbeats have replicated.
+const samplesAfterPromotion = time.Minute
+
+func samplesLag(c *api.Cluster, now time.Time) bool {
+	if c == nil || c.Status.Replica == nil {
+		return false
+	}
+	since := c.Status.Replica.Since
+	return c.Status.ReadOnly() || since != nil && now.Sub(since.Time) < samplesAfterPromotion
+}
+
+// tableOrSamples uses the heartbeat table, except in a replica cluster, whose primary writes nothing.
+type tableOrSamples struct {
+	cluster        func() *api.Cluster
+	table, samples lagMeter
+}
+
+// Run implements lagMeter.
+func (t tableOrSamples) Run(ctx context.Context) error {
+	return runAll(ctx, t.table.Run, t.samples.Run)
+}
+
+// Wake implements lagMeter.
+func (t tableOrSamples) Wake() {
+	t.table.Wake()
+	t.samples.Wake()
+}
+
+// State implements lagMeter. Neither measurement is less than the true lag, so the smaller one is the better one.
+func (t tableOrSamples) State() *protocol.Heartbeat {
+	table, sampled := t.table.State(), t.samples.State()
+	if table == nil || sampled == nil {
+		return table
+	}
+	if c := t.cluster(); c != nil && c.Status.ReadOnly() {
+		return sampled
+	}
+	if sampled.LagMillis != nil && (table.LagMillis == nil || *sampled.LagMillis < *table.LagMillis) {
+		table.LagMillis = sampled.LagMillis
+	}
+	return table
 }

@@ -25,7 +25,7 @@ func (m *manager) assembleRelayLog(others peers.Asker) {
 	m.rewinder = m.newRewinder()
 	m.relayLog = relaylog.NewGuard(relaylog.Options{
 		Server: m.server, StateDir: layout.State, DataDir: layout.Data, LogDir: layout.Binlog, Cache: m.pageCache(),
-		Primary: func(ctx context.Context) *protocol.MySQL { return m.writablePrimary(ctx, others) },
+		Primary: func(ctx context.Context) *protocol.MySQL { return m.leadingPrimary(ctx, others) },
 		Policy: func() (relaylog.Policy, bool) {
 			if c := m.watcher.Cluster(); c != nil && m.instance.Running() {
 				return relaylog.PolicyOf(c), true
@@ -114,8 +114,8 @@ func (m *manager) answered() {
 	}
 }
 
-// writablePrimary implements relaylog.Options.Primary.
-func (m *manager) writablePrimary(ctx context.Context, others peers.Asker) *protocol.MySQL {
+// leadingPrimary implements relaylog.Options.Primary.
+func (m *manager) leadingPrimary(ctx context.Context, others peers.Asker) *protocol.MySQL {
 	c := m.watcher.Cluster()
 	if c == nil || c.Status.CurrentPrimary == "" {
 		return nil
@@ -124,7 +124,7 @@ func (m *manager) writablePrimary(ctx context.Context, others peers.Asker) *prot
 	if c.Status.CurrentPrimary != m.Instance {
 		reports = others.Ask(ctx, []string{c.Status.CurrentPrimary})
 	}
-	if len(reports) == 0 || reports[0].Role.Generation != c.Status.CurrentPrimaryGeneration || !reports[0].MySQL.Writable() {
+	if len(reports) == 0 || reports[0].Role.Generation != c.Status.CurrentPrimaryGeneration || !reports[0].Leads() {
 		return nil
 	}
 	return reports[0].MySQL

@@ -15,5 +15,5 @@ func (m *manager) newReloader() *reload.Reloader {
 
 func (m *manager) settledInRole() bool {
 	c, r := m.watcher.Cluster(), m.reporter.Report()
-	return c != nil && c.Status.PrimaryTransition == nil && !r.Stopping && r.MySQL.Settled()
+	return c != nil && c.Status.PrimaryTransition == nil && !r.Stopping && (r.MySQL.Settled() || r.Leads())
 }

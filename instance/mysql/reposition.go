@@ -44,6 +44,16 @@ func reposition(ctx context.Context, s *Server) error {
 			return fmt.Errorf("enabling the semi-sync replica: %w", err)
 		}
 	}
+	return AdvanceApplied(ctx, s)
+}
+
+// AdvanceApplied makes the next receiver start after everything that a MariaDB server has executed, including its own
+// writes. All channels share that position, and must be stopped. It does nothing on MySQL.
+func AdvanceApplied(ctx context.Context, s *Server) error {
+	p := s.d.Facts.Positions
+	if p == nil {
+		return nil
+	}
 	var loggedText, appliedText string
 	if err := s.db.QueryRowContext(ctx, p.Read).Scan(&loggedText, &appliedText); err != nil {
 		return fmt.Errorf("reading the GTID position: %w", err)

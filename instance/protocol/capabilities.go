@@ -29,7 +29,7 @@ const (
 func Capabilities() []Capability {
 	return []Capability{
 		CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck,
-		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy,
+		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster,
 	}
 }
 

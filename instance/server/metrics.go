@@ -70,7 +70,7 @@ type instance struct{ present Present }
 
 // Describe implements prometheus.Collector.
 func (instance) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{up, writable, roleInfo, generation, leaseHeld, selfFenced, fenced, provisioning, restarts, ioRunning, sqlRunning, unapplied, lag, stampWait, stampFails, available, size, configOld, reasserts, memberState, memberMajority, memberBacklog} {
+	for _, d := range []*prometheus.Desc{up, writable, roleInfo, generation, leaseHeld, selfFenced, fenced, provisioning, restarts, ioRunning, sqlRunning, unapplied, lag, stampWait, stampFails, available, size, configOld, reasserts, memberState, memberMajority, memberBacklog, sourceStreaming, sourceLag} {
 		ch <- d
 	}
 }
@@ -105,6 +105,7 @@ func (c instance) Collect(ch chan<- prometheus.Metric) {
 		gauge(unapplied, float64(r.MySQL.Held().Count()-r.MySQL.Executed.Count()))
 	}
 	collectGroup(r.Group(), gauge)
+	collectSource(r.Following, gauge)
 	if behind, known := r.Lag(); known {
 		gauge(lag, behind.Seconds())
 	}

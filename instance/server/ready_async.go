@@ -19,7 +19,7 @@ func Ready(r protocol.Report, primary string, maxLag time.Duration, now time.Tim
 	m := r.MySQL
 	switch {
 	case r.Role.Name == role.Primary || r.Instance == primary:
-		if !m.Writable() {
+		if !r.Leads() {
 			return "the primary is not writable: " + r.Role.Doing
 		}
 		return admits(r)

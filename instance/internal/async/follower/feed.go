@@ -46,3 +46,8 @@ type Stepper interface {
 	// RunTo applies transactions on a stopped feed until the server has executed set, and stops there.
 	RunTo(ctx context.Context, set gtid.Set) error
 }
+
+// ProblemError is an error of Feed.Start that has its own reason and remedy.
+type ProblemError struct{ Problem protocol.SourceProblem }
+
+func (e *ProblemError) Error() string { return e.Problem.Message }

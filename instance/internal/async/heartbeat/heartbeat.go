@@ -109,6 +109,10 @@ func (h *Heartbeat) beat(ctx context.Context) time.Duration {
 	now := h.o.Clock.Now()
 	h.mu.Lock()
 	h.enabled = true
+	if c.Status.ReadOnly() {
+		// The source's heartbeats can leave new gaps, and the Cluster can be promoted in the same generation.
+		h.filled = 0
+	}
 	if r.MySQL == nil {
 		h.state = protocol.Heartbeat{}
 	}
@@ -129,7 +133,7 @@ func (h *Heartbeat) beat(ctx context.Context) time.Duration {
 	case generation != 0:
 		h.write(ctx, generation)
 	case r.MySQL != nil:
-		h.read(ctx, c.Status.CurrentPrimaryGeneration)
+		h.read(ctx, &c.Status)
 	}
 	return every
 }
@@ -205,14 +209,14 @@ func (h *Heartbeat) fill(ctx context.Context, generation int64) {
 }
 
 // read measures the age of the newest applied heartbeat of the latest primary. Until a new primary's first heartbeat
-// arrives, that is the former primary's. Generations restart after the status is lost, so higher ones are ignored.
-func (h *Heartbeat) read(ctx context.Context, generation int64) {
+// arrives, that is the former primary's.
+func (h *Heartbeat) read(ctx context.Context, status *api.ClusterStatus) {
 	at := h.o.Clock.Now()
 	all, err := h.o.Server.Stamps(ctx)
 	if err != nil && ctx.Err() == nil {
 		h.o.Log.V(1).Info("cannot read the heartbeat", "error", err.Error())
 	}
-	all = slices.DeleteFunc(slices.Clone(all), func(s mysql.Stamp) bool { return s.Generation > generation })
+	all = ownStamps(all, status)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.readAt, h.state = at, protocol.Heartbeat{}
@@ -225,4 +229,21 @@ func (h *Heartbeat) read(ctx context.Context, generation int64) {
 		})
 		h.state.LagMillis = new(max(time.Since(latest.At).Milliseconds(), 0))
 	}
+}
+
+// ownStamps returns the heartbeats that this Cluster's primaries have written. Generations restart after the status is
+// lost, so higher ones are ignored. A promoted Cluster also has its source's rows, which are older than the promotion.
+// If only those exist, the newest one is returned: this server lacks everything since.
+func ownStamps(all []mysql.Stamp, status *api.ClusterStatus) []mysql.Stamp {
+	var promoted time.Time
+	if r := status.Replica; r != nil && r.Since != nil {
+		promoted = r.Since.Time
+	}
+	own := slices.DeleteFunc(slices.Clone(all), func(s mysql.Stamp) bool {
+		return s.Generation > status.CurrentPrimaryGeneration || s.At.Before(promoted)
+	})
+	if len(own) > 0 || len(all) == 0 || promoted.IsZero() {
+		return own
+	}
+	return []mysql.Stamp{slices.MaxFunc(all, func(a, b mysql.Stamp) int { return a.At.Compare(b.At) })}
 }

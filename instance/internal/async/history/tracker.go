@@ -37,7 +37,7 @@ type Options struct {
 	// Role reports whether this instance is the current primary. known is false while its data is incomplete or the
 	// Cluster has not been read.
 	Role func() (primary, known bool)
-	// Primary returns the state of the writable primary, or nil.
+	// Primary returns the state of the primary if it leads, or nil.
 	Primary func(context.Context) *protocol.MySQL
 	// ForgetApplied is mysql.ForgetApplied.
 	ForgetApplied func(context.Context) error

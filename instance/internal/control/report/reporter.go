@@ -129,6 +129,8 @@ type Reporter struct {
 	// acks measures blockedFor: how long a primary had gone without acknowledgements at the last read.
 	acks       clock.Stall
 	blockedFor time.Duration
+	// decidedAt is when the facts of decision were read.
+	decidedAt time.Duration
 	// lapses is the server's count of semi-sync fallbacks at the last read.
 	lapses      uint64
 	sequence    uint64
@@ -150,7 +152,7 @@ func (r *Reporter) Wake() { r.wake.Set() }
 // Publish records a decision of the role loop and the server state it was based on.
 func (r *Reporter) Publish(m *protocol.MySQL, readAt time.Duration, d role.Decision) {
 	r.mu.Lock()
-	r.decision = d
+	r.decision, r.decidedAt = d, readAt
 	if d.Step.Kind == role.EndWait {
 		r.lapsed()
 	}
@@ -333,6 +335,7 @@ func (r *Reporter) Report() protocol.Report {
 			out.MySQL = r.withBlocked(out.MySQL)
 		}
 	}
+	r.addFollowing(&out)
 	if r.o.Group {
 		r.member.addTo(&out)
 	}
@@ -402,3 +405,6 @@ func serverOf(st mysqld.State, version string) protocol.Server {
 func WritablePrimary(r protocol.Report) bool {
 	return r.Role.Name == role.Primary && r.MySQL.Writable()
 }
+
+// LeadingPrimary is WritablePrimary, and is also true for the read-only primary of a replica cluster.
+func LeadingPrimary(r protocol.Report) bool { return r.Role.Name == role.Primary && r.Leads() }

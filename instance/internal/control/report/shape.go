@@ -16,7 +16,9 @@ func shape(r protocol.Report) (material, content []byte) {
 	r.Volumes = protocol.CoarseVolumes(r.Volumes)
 	r.Heartbeat = r.Heartbeat.Coarse()
 	r.PrimaryContact = r.PrimaryContact.Coarse()
+	r.Following = steadyFollowing(r.Following)
 	content = encode(r)
+	r.Following = coarseFollowing(r.Following)
 	r.Role.Doing = ""
 	r.Archive = r.Archive.Coarse()
 	r.MySQL = r.MySQL.Coarse()

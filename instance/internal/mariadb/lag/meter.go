@@ -35,7 +35,7 @@ type Meter struct {
 	mu      sync.Mutex
 	samples samples
 	enabled bool
-	// replica reports whether the server responds and is not the writable primary.
+	// replica reports whether the server responds and does not serve as the primary.
 	replica bool
 	stall   clock.Stall
 	waiting time.Duration
@@ -97,7 +97,7 @@ func (m *Meter) samplePrimary(ctx context.Context) time.Duration {
 	}
 	at := m.o.Clock.Now() // the primary reads its position after this
 	for _, r := range m.o.Peers.Ask(ctx, []string{c.Status.CurrentPrimary}) {
-		if report.WritablePrimary(r) && r.ClusterUID == own.ClusterUID {
+		if report.LeadingPrimary(r) && r.ClusterUID == own.ClusterUID {
 			m.add(sample{at, r.MySQL.Executed})
 		}
 	}
@@ -115,7 +115,7 @@ func (m *Meter) add(s sample) {
 func (m *Meter) observe() time.Duration {
 	c, r, now := m.o.Cluster(), m.o.Report(), m.o.Clock.Now()
 	every, enabled := interval(c)
-	primary := report.WritablePrimary(r)
+	primary := report.LeadingPrimary(r)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.enabled, m.replica, m.waiting = enabled, r.MySQL != nil && !primary, 0

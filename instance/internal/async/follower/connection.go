@@ -1,0 +1,340 @@
+package follower
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	driver "github.com/go-sql-driver/mysql"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/control/sourceaccess"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/source"
+)
+
+const (
+	// sourceTimeout bounds one read of the source, including a new connection.
+	sourceTimeout = 5 * time.Second
+	// connectBound is how long the receiver may be without a connection and without an error.
+	connectBound = 8 * time.Second
+	// applierGrace is how long a stop waits for the applier's transactions before it rolls them back.
+	applierGrace = time.Second
+	// stepPoll is how often RunTo checks the applier.
+	stepPoll = 20 * time.Millisecond
+)
+
+// Access provides the settings for connecting to the source; see sourceaccess.Store.
+type Access interface {
+	Current() (protocol.SourceAccess, bool)
+	Files() sourceaccess.Files
+}
+
+// ConnectionOptions configure a Connection.
+type ConnectionOptions struct {
+	Server *mysql.Server
+	Access Access
+	Clock  clock.Clock
+}
+
+// Connection is the Feed that replicates from a server, on the channel ChannelName.
+type Connection struct {
+	o   ConnectionOptions
+	sql statements
+
+	// pool is for the access poolOf. Only Read and Close use them.
+	pool   *sql.DB
+	poolOf protocol.SourceAccessVersion
+
+	mu sync.Mutex
+	// configured is the access that this process last gave the channel. It is empty if the channel may have other settings.
+	configured  protocol.SourceAccessVersion
+	unconnected clock.Since
+}
+
+// NewConnection returns a Connection without connecting.
+func NewConnection(o ConnectionOptions) *Connection {
+	return &Connection{o: o, sql: statements{o.Server.Dialect()}}
+}
+
+// Close closes the connections to the source. It must not overlap Read, which opens new ones.
+func (c *Connection) Close() error {
+	pool := c.pool
+	if c.pool = nil; pool == nil {
+		return nil
+	}
+	return pool.Close()
+}
+
+// Version implements Feed.
+func (c *Connection) Version() protocol.SourceAccessVersion {
+	a, _ := c.o.Access.Current()
+	return a.Version
+}
+
+const noAccess = "The instance has not received the source's connection settings from the operator yet. See the condition SourceSecretsReady."
+
+// Read implements Feed.
+func (c *Connection) Read(ctx context.Context) (protocol.SourceState, *protocol.SourceProblem) {
+	a, known := c.o.Access.Current()
+	if !known {
+		return protocol.SourceState{}, problem(api.ReasonSourceNotChecked, noAccess)
+	}
+	var (
+		state protocol.SourceState
+		err   error
+	)
+	if c.pool == nil || c.poolOf != a.Version {
+		_ = c.Close()
+		c.pool, err = source.Open(a)
+		c.poolOf = a.Version
+	}
+	if err == nil {
+		ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
+		defer cancel()
+		state, err = source.Read(ctx, c.pool, c.sql.d)
+	}
+	if err != nil {
+		return protocol.SourceState{}, new(source.Problem(a, err))
+	}
+	return state, nil
+}
+
+// Observe implements Feed.
+func (c *Connection) Observe(ctx context.Context) (*role.Channel, error) {
+	s, err := c.status(ctx)
+	if s == nil {
+		return nil, err
+	}
+	a, known := c.o.Access.Current()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s.Outdated = known && a.Version != c.configured
+	s.Problem, s.ApplierFailed = c.sql.problemOf(s), s.applier.errno != 0
+	if c.unconnected.Track(s.Receiving && !s.Connected, c.o.Clock.Now()) >= connectBound && s.Problem == nil {
+		s.Problem = problem(api.ReasonSourceUnreachable, "The receiver has no connection to the source. It reconnects once the source responds.")
+	}
+	return &s.Channel, nil
+}
+
+// noteConfigured returns the previous value.
+func (c *Connection) noteConfigured(v protocol.SourceAccessVersion) (was protocol.SourceAccessVersion) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	was, c.configured, c.unconnected = c.configured, v, clock.Since{}
+	return was
+}
+
+// Start implements Feed. It keeps the relay log where the server can. Otherwise the source, which has just been read, sends
+// those transactions again.
+func (c *Connection) Start(ctx context.Context, o StartOptions) error {
+	a, known := c.o.Access.Current()
+	if !known {
+		return &ProblemError{*problem(api.ReasonSourceNotChecked, noAccess)}
+	}
+	if p := c.sql.unusablePassword(a.Password); p != nil {
+		return &ProblemError{*p}
+	}
+	s, err := c.status(ctx)
+	if err != nil {
+		return err
+	}
+	same := c.noteConfigured("") == a.Version
+	keep := s != nil && !o.Discard && s.Delay == o.Delay && !slices.Contains(c.sql.d.RelayLog.Unusable, s.applier.errno) &&
+		(c.sql.d.KeepsRelayLog || same && s.Applying)
+	if keep {
+		err = c.reconnect(ctx, a, same)
+	}
+	if !keep || c.relayLogUnusable(err) {
+		err = c.recreate(ctx, a, o.Delay)
+	}
+	if err != nil {
+		return fmt.Errorf("starting the source channel: %w", err)
+	}
+	c.noteConfigured(a.Version)
+	return nil
+}
+
+func (c *Connection) relayLogUnusable(err error) bool {
+	e, ok := errors.AsType[*driver.MySQLError](err)
+	return ok && slices.Contains(c.sql.d.RelayLog.Unusable, e.Number)
+}
+
+// reconnect restarts the receiver. MySQL keeps the relay log through a change of its options only if the applier runs.
+func (c *Connection) reconnect(ctx context.Context, a protocol.SourceAccess, same bool) error {
+	if err := c.stopReceiver(ctx); err != nil {
+		return err
+	}
+	if same {
+		return c.run(ctx, c.sql.start(a, gtid.Set{}))
+	}
+	return c.run(ctx, c.sql.startApplier(), c.sql.connect(a, c.o.Access.Files()), c.sql.start(a, gtid.Set{}))
+}
+
+func (c *Connection) recreate(ctx context.Context, a protocol.SourceAccess, delay time.Duration) error {
+	if err := c.Remove(ctx); err != nil {
+		return err
+	}
+	if err := mysql.AdvanceApplied(ctx, c.o.Server); err != nil {
+		return err
+	}
+	return c.run(ctx, c.sql.create(a, c.o.Access.Files(), delay), c.sql.start(a, gtid.Set{}))
+}
+
+// errnoTooLong is the error that quotes a string that is too long, which may be the password.
+const errnoTooLong = 1470
+
+func (c *Connection) run(ctx context.Context, list ...string) error {
+	for _, statement := range list {
+		err := c.o.Server.Execute(ctx, statement)
+		if e, ok := errors.AsType[*driver.MySQLError](err); ok && e.Number == errnoTooLong {
+			return &ProblemError{*problem(api.ReasonSourceSecretInvalid, "The source's host, user or password is too long for replication. Use a shorter one.")}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Connection) stopReceiver(ctx context.Context) error {
+	return mysql.StopThreads(ctx, c.o.Server, c.sql.stop(flavor.Receiver))
+}
+
+// Drain implements Feed.
+func (c *Connection) Drain(ctx context.Context, delay time.Duration) error {
+	if err := c.stopReceiver(ctx); err != nil {
+		return err
+	}
+	s, err := c.status(ctx)
+	switch {
+	case s == nil, s.Applying && s.Delay == delay:
+		return err
+	case !c.sql.d.KeepsRelayLog:
+		return c.replay(ctx, delay)
+	case s.Delay == delay:
+		return c.run(ctx, c.sql.startApplier())
+	}
+	// The delay can be changed only on a stopped applier, and the relay log stays only if the receiver runs. This one
+	// cannot log in; see mysql.Server.ApplyAtOnce.
+	err = c.run(ctx, c.sql.on(c.sql.d.Replication.StartRejected, ""), c.sql.stop(flavor.Applier),
+		c.sql.change([]flavor.Setting{delaySetting(delay)}), c.sql.startApplier())
+	return errors.Join(err, c.stopReceiver(ctx))
+}
+
+// replay restarts MariaDB's applier where it stopped. The channel leaves GTID mode, so the next Start recreates it.
+func (c *Connection) replay(ctx context.Context, delay time.Duration) error {
+	if err := c.Stop(ctx); err != nil {
+		return err
+	}
+	s, err := c.status(ctx)
+	if s == nil {
+		return err
+	}
+	c.noteConfigured("")
+	return c.run(ctx, c.sql.replayFrom(s.relayFile, s.relayOffset, delay), c.sql.startApplier())
+}
+
+// Stop implements Feed. It kills an applier that does not stop within applierGrace: one that waits for a client's lock, or
+// for the rest of a transaction. Its transactions are rolled back.
+func (c *Connection) Stop(ctx context.Context) error {
+	s, err := c.status(ctx)
+	if s == nil || !s.Runs() {
+		return err
+	}
+	// The threads are listed first, because queries about replication can wait for the stop.
+	appliers, err := mysql.NamedRows(ctx, c.o.Server, c.sql.appliers())
+	if err != nil {
+		return fmt.Errorf("listing the applier's threads: %w", err)
+	}
+	var killing sync.WaitGroup
+	waiting, stopped := context.WithCancel(ctx)
+	killing.Go(func() {
+		for clock.Sleep(waiting, applierGrace) {
+			c.kill(waiting, appliers)
+		}
+	})
+	err = mysql.StopThreads(ctx, c.o.Server, c.sql.stop(flavor.BothThreads))
+	stopped()
+	killing.Wait()
+	if err != nil {
+		return err
+	}
+	if s, err = c.status(ctx); s != nil && s.Runs() {
+		return errors.New("the source channel is still stopping")
+	}
+	return err
+}
+
+// kill ignores errors, because the stop reports its own result.
+func (c *Connection) kill(ctx context.Context, sessions []map[string]string) {
+	for _, row := range sessions {
+		if id, err := strconv.ParseUint(row["id"], 10, 64); err == nil {
+			_ = mysql.KillSession(ctx, c.o.Server, id)
+		}
+	}
+}
+
+// Remove implements Feed.
+func (c *Connection) Remove(ctx context.Context) error {
+	if s, err := c.status(ctx); s == nil {
+		return err
+	}
+	if err := c.Stop(ctx); err != nil {
+		return err
+	}
+	c.noteConfigured("")
+	if err := c.run(ctx, c.sql.remove()); err != nil {
+		return fmt.Errorf("removing the source channel: %w", err)
+	}
+	return nil
+}
+
+// RunTo implements Stepper.
+func (c *Connection) RunTo(ctx context.Context, set gtid.Set) (err error) {
+	a, known := c.o.Access.Current()
+	if !known {
+		return errors.New(noAccess)
+	}
+	if done, err := c.executed(ctx, set); done || err != nil {
+		return err
+	}
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), mysql.DefaultTimeout)
+		defer cancel()
+		err = errors.Join(err, c.Stop(ctx))
+	}()
+	if err := c.run(ctx, c.sql.start(a, set)); err != nil {
+		return fmt.Errorf("starting the source channel: %w", err)
+	}
+	for clock.Sleep(ctx, stepPoll) {
+		channel, err := c.Observe(ctx)
+		if err != nil {
+			return err
+		}
+		switch done, err := c.executed(ctx, set); {
+		case done || err != nil:
+			return err
+		case channel != nil && channel.Problem != nil:
+			return &ProblemError{*channel.Problem}
+		case channel == nil || !channel.Applying:
+			return fmt.Errorf("the applier stopped before %s", set)
+		}
+	}
+	return fmt.Errorf("applying up to %s: %w", set, context.Cause(ctx))
+}
+
+func (c *Connection) executed(ctx context.Context, set gtid.Set) (bool, error) {
+	m, err := c.o.Server.Read(ctx)
+	return err == nil && m.Executed.Contains(set), err
+}

@@ -1,0 +1,65 @@
+package follower
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/file"
+)
+
+// connectionList is the file in which MariaDB lists its named connections.
+const connectionList = "multi-master.info"
+
+// DiscardChannel removes the source channel from the files of a stopped MariaDB server. It does nothing on MySQL.
+//
+// MariaDB does not flush those files, and does not start if a power loss has damaged them. It would discard the relay log
+// anyway.
+func DiscardChannel(d *flavor.Dialect, dataDir, logDir string) error {
+	if d.OrDefault().KeepsRelayLog {
+		return nil
+	}
+	if err := unlist(filepath.Join(dataDir, connectionList)); err != nil {
+		return fmt.Errorf("removing the source channel: %w", err)
+	}
+	for _, dir := range []string{dataDir, logDir} {
+		entries, err := os.ReadDir(dir)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("removing the source channel: %w", err)
+		}
+		for _, e := range entries {
+			if e.IsDir() || !ofChannel(e.Name()) {
+				continue
+			}
+			if err := os.Remove(filepath.Join(dir, e.Name())); err != nil {
+				return fmt.Errorf("removing the source channel: %w", err)
+			}
+		}
+	}
+	return nil
+}
+
+func ofChannel(name string) bool { return strings.Contains(name, "-"+ChannelName+".") }
+
+func unlist(path string) error {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	lines := slices.Collect(strings.Lines(string(text)))
+	kept := slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
+		return strings.TrimSpace(line) == ChannelName || strings.Contains(line, "\x00")
+	})
+	if len(kept) == len(lines) {
+		return nil
+	}
+	return file.Replace(path, []byte(strings.Join(kept, "")), 0o600)
+}

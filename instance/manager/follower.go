@@ -1,0 +1,38 @@
+package manager
+
+import (
+	"context"
+	"time"
+
+	"cnmsql.co/operator/instance/agent"
+	"cnmsql.co/operator/instance/internal/async/follower"
+	"cnmsql.co/operator/instance/internal/clock"
+)
+
+// newFollower creates the part that follows the source of a replica cluster.
+func (a *async) newFollower() *follower.Follower {
+	m := a.m
+	connection := follower.NewConnection(follower.ConnectionOptions{Server: m.server, Access: m.sourceAccess, Clock: clock.Boot{}})
+	return follower.New(follower.Options{
+		Server: m.server, Feeds: []follower.Feed{connection},
+		Feed: func() follower.Feed {
+			if c := m.watcher.Cluster(); c == nil || c.Spec.ReplicaSource() == nil || c.Spec.FollowsArchive() {
+				return nil
+			}
+			return connection
+		},
+		HoldsLease: func() bool { return a.holder.Remaining() > 0 },
+		Changed:    func() { a.Wake() }, Clock: clock.Boot{},
+	})
+}
+
+// fencer also ends the role of a read-only primary.
+type fencer struct {
+	agent.ServerFencer
+	follower *follower.Follower
+}
+
+// Demote implements holder.Fencer.
+func (f fencer) Demote(ctx context.Context, drain time.Duration, admit bool) error {
+	return f.follower.Withdraw(ctx, func(ctx context.Context) error { return f.ServerFencer.Demote(ctx, drain, admit) })
+}
