@@ -26,6 +26,17 @@ CnmsqlNoWritablePrimary:
       cnmsql_cluster_instances: 3
       cnmsql_instance_writable{instance="db-1"}: 1 0
       cnmsql_instance_writable{instance="db-2"}: 0 0 1
+  - name: a replica cluster
+    series:
+      cnmsql_instance_generation{instance="db-1"}: 1
+      cnmsql_instance_writable{instance="db-1"}: 0
+      cnmsql_instance_read_only_primary{instance="db-1"}: 1
+  - name: a replica cluster without a primary
+    firesAt: 2m
+    series:
+      cnmsql_instance_generation{instance="db-1"}: 1
+      cnmsql_instance_writable{instance="db-1"}: 0
+      cnmsql_instance_read_only_primary{instance="db-1"}: 0
   - name: before the first primary
     series:
       cnmsql_cluster_generation: 0
@@ -320,8 +331,25 @@ CnmsqlReplicationStopped:
       cnmsql_instance_replica_io_running{instance="db-2"}: 1 0 1
       cnmsql_instance_replica_sql_running{instance="db-2"}: 1
 
+CnmsqlSourceNotFollowed:
+  cases:
+  - name: the source is lost
+    firesAt: 5m
+    series:
+      cnmsql_cluster_source_following: 0
+  - name: the source fails over
+    series:
+      cnmsql_cluster_source_following: 1 0 0 1
+
 CnmsqlReplicaBehind:
   cases:
+  - name: in a replica cluster
+    firesAt: 5m
+    instance: db-2
+    series:
+      cnmsql_replication_lag_seconds{instance="db-2"}: 300
+      cnmsql_instance_writable{instance="db-1"}: 0
+      cnmsql_instance_read_only_primary{instance="db-1"}: 1
   - name: one replica is behind
     firesAt: 5m
     instance: db-3

@@ -120,3 +120,28 @@ func TestInAGroupOnlyInstanceServicesIgnoreReadiness(t *testing.T) {
 		t.Errorf("a member's own name is not local: %v", got)
 	}
 }
+
+func TestWriteServicesOfAReplicaClusterRouteOnlyInAHandover(t *testing.T) {
+	c := minimal()
+	c.Spec.Managed = &api.ManagedConfiguration{Services: &api.ManagedServices{Additional: []api.ManagedService{{Name: "own", SelectorType: api.ServiceRW}}}}
+	for _, tc := range []struct {
+		status api.ReplicaStatus
+		routes int
+	}{
+		{api.ReplicaStatus{State: api.ReplicaDemoting}, 2},
+		{api.ReplicaStatus{State: api.ReplicaFollowing, Handover: true}, 2},
+		{api.ReplicaStatus{State: api.ReplicaFollowing}, 0},
+		{api.ReplicaStatus{State: api.ReplicaPromoting}, 0},
+		{api.ReplicaStatus{State: api.ReplicaPromoted}, 2},
+	} {
+		c.Status.Replica = &tc.status
+		roles := map[string]int{}
+		for _, s := range objects.RoleServices(c) {
+			roles[s.Spec.Selector[api.LabelRole]]++
+		}
+		// Only -r selects every role.
+		if roles[api.RolePrimary] != tc.routes || roles[""] != 1 {
+			t.Errorf("%+v: the Services select %v", tc.status, roles)
+		}
+	}
+}

@@ -25,6 +25,9 @@
 // Commits that wait for an acknowledgement can deadlock with the clone of the replica that would give it. The primary
 // is then asked to step down and become writable again. No client is told that these commits succeeded.
 //
+// A replica cluster commits nothing, so its effective count is 0 and it has no lapse. The count for its promotion is
+// announced in advance.
+//
 // The instances switch the source and replica sides of semi-sync themselves, according to their role. This package only
 // sets the count. It owns status.semiSync and the condition SemiSyncReady.
 package semisync

@@ -15,7 +15,7 @@ func (f Facts) suspended() bool {
 	}
 	r, primary := s.Replica, f.Reports[s.CurrentPrimary]
 	return r != nil && r.State == api.ReplicaPromoted && r.PromotedGeneration == s.CurrentPrimaryGeneration && !s.AcksBegan() &&
-		primary != nil && !primary.MySQL.Writable()
+		(s.SemiSync == nil || s.SemiSync.Lapse == nil) && primary != nil && !primary.MySQL.Writable()
 }
 
 // whileSuspended promises no acknowledgements and records no lapse, because no client commits. It announces the count

@@ -47,7 +47,7 @@ var measures = []interface {
 	Reset()
 }{
 	clusterReady, unacknowledged, instancesAsked, instancesReady, generationReached, promotions, failoverDuration, blocked, cooldown, divergent, lastFailover, certificateEnd,
-	groupQuorum, groupBootstrapped, groupViewSize, groupMembers,
+	groupQuorum, groupBootstrapped, groupViewSize, groupMembers, sourceFollowed, sourceLag, sourceMissing,
 }
 
 func init() {
@@ -106,6 +106,7 @@ func measure(c *api.Cluster, d core.Decision, committed bool) {
 	showTime(lastFailover, labels, failedOver)
 	showTime(certificateEnd, labels, firstExpiration(c.Status.Certificates))
 	measureGroup(c, d.Status.GroupReplication)
+	measureReplica(labels, &d.Status)
 	divergent.DeletePartialMatch(labels)
 	for _, i := range d.Status.Divergence {
 		divergent.WithLabelValues(c.Namespace, c.Name, i.Instance).Set(float64(i.Count))

@@ -35,6 +35,7 @@ func Reported(present Present) prometheus.Collector { return instance{present} }
 var (
 	up           = description("up", "1 when mysqld responds.")
 	writable     = description("writable", "1 when the server is writable.")
+	standsBy     = description("read_only_primary", "1 when this instance serves as the read-only primary of a replica cluster.")
 	roleInfo     = description("role", "1 for the current role of this instance.", "role")
 	generation   = description("generation", "The primary generation that this instance last saw.")
 	leaseHeld    = description("lease_held", "1 when this instance holds the primary lease and renews it in time.")
@@ -70,7 +71,7 @@ type instance struct{ present Present }
 
 // Describe implements prometheus.Collector.
 func (instance) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{up, writable, roleInfo, generation, leaseHeld, selfFenced, fenced, provisioning, restarts, ioRunning, sqlRunning, unapplied, lag, stampWait, stampFails, available, size, configOld, reasserts, memberState, memberMajority, memberBacklog, sourceStreaming, sourceLag} {
+	for _, d := range []*prometheus.Desc{up, writable, standsBy, roleInfo, generation, leaseHeld, selfFenced, fenced, provisioning, restarts, ioRunning, sqlRunning, unapplied, lag, stampWait, stampFails, available, size, configOld, reasserts, memberState, memberMajority, memberBacklog, sourceStreaming, sourceLag} {
 		ch <- d
 	}
 }
@@ -83,6 +84,7 @@ func (c instance) Collect(ch chan<- prometheus.Metric) {
 	}
 	gauge(up, number(r.MySQL != nil))
 	gauge(writable, number(r.MySQL.Writable()))
+	gauge(standsBy, number(r.Leads() && !r.MySQL.Writable()))
 	for _, name := range []string{role.Primary, role.Replica, role.None, role.Leaving} {
 		gauge(roleInfo, number(r.Role.Name == name), name)
 	}

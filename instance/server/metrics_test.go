@@ -36,7 +36,7 @@ func TestMetricsMatchReport(t *testing.T) {
 	body := scraped(t, r)
 	for _, line := range []string{
 		"cnmsql_instance_up 1", "cnmsql_instance_writable 0", `cnmsql_instance_role{role="replica"} 1`, `cnmsql_instance_role{role="primary"} 0`,
-		"cnmsql_instance_generation 4", "cnmsql_instance_lease_held 0", "cnmsql_instance_server_restarts_total 2",
+		"cnmsql_instance_generation 4", "cnmsql_instance_read_only_primary 0", "cnmsql_instance_lease_held 0", "cnmsql_instance_server_restarts_total 2",
 		"cnmsql_instance_replica_unapplied_transactions 7", "cnmsql_instance_provisioning 0",
 		"cnmsql_instance_config_outdated 1", "cnmsql_instance_self_fenced 0", "go_goroutines", "process_resident_memory_bytes",
 	} {

@@ -50,6 +50,7 @@ var Fields = map[string]string{
 	"primaryLease":               `{holder: c1-2/u2}`,
 	"semiSync":                   `{effective: 0}`,
 	"groupReplication":           `{hasQuorum: true, primaryMember: c1-2}`,
+	"replica":                    `{state: Promoted}`,
 	"divergedInstances":          `[c1-1]`,
 	"divergence":                 `[{instance: c1-1, gtidSet: "22222222-2222-2222-2222-222222222222:1", count: 1}]`,
 	"fencedInstances":            `[c1-1]`,

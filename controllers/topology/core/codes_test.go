@@ -22,7 +22,8 @@ func TestRuleCodesAreStable(t *testing.T) {
 		NoCloneSource PrimaryUnhealthy OtherSeries CannotRecreate OtherDisruption ReplicaCatchingUp ReplicaAway NeededForAcks
 		NeededForMajority
 
-		VolumeUnchecked PrimaryLostCommits TooManyAttempts Delay Hibernation Fencing OtherClone FaultUnconfirmed DamageAmbiguous`)
+		VolumeUnchecked PrimaryLostCommits AheadOfPrimary TooManyAttempts Delay Hibernation Fencing OtherClone
+		FaultUnconfirmed DamageAmbiguous`)
 	var got []string
 	for _, r := range core.PrimaryRules {
 		got = append(got, r.Code)

@@ -25,3 +25,12 @@ func TestExplanationPredictsAFallbackToTheLease(t *testing.T) {
 		}
 	}
 }
+
+func TestExplanationOfAReplicaClusterPredictsAnElectionAfterTheLease(t *testing.T) {
+	w := Revocable(1).WantReplica(true).ReadOnlyPrimary(1).Holds(3, "1:1-100, 4:1-5", "").Unreachable(2)
+	w.Cluster.Status.Replica = Standby().Cluster.Status.Replica
+	e := explain.Explain(w.Snapshot)
+	if e.Decision.Code != "PrimaryHealthy" || Mentions(e.Fencing, "by the lease") != nil || e.Fallback != "" || e.Failover[0].Outcome.Winner != "c1-3" {
+		t.Errorf("%s, fencing %q, failover %+v", e.Decision.Code, e.Fencing, e.Failover)
+	}
+}

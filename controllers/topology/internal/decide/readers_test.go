@@ -38,6 +38,8 @@ var modeReaders = strings.Fields(`
 	webhooks/validate/configuration.go
 	webhooks/validate/fencing.go
 	webhooks/validate/group.go
+	webhooks/validate/neverpromote.go
+	webhooks/validate/replica.go
 	webhooks/validate/storage.go
 	webhooks/validate/topology.go
 `)

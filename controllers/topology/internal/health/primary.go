@@ -206,8 +206,15 @@ func judgeStorage(view *plan.View, i *snapshot.Instance) Verdict {
 
 // FailureTimeout is how long a primary may run without serving.
 func FailureTimeout(view *plan.View) time.Duration {
-	return api.PrimaryLeaseTTL + time.Duration(view.Cluster.Spec.FailoverDelay)*time.Second
+	timeout := api.PrimaryLeaseTTL + time.Duration(view.Cluster.Spec.FailoverDelay)*time.Second
+	if r, i := view.Status.Replica, view.Primary(); r != nil && r.State == api.ReplicaDemoting && i.Running() && !i.Report.MySQL.Writable() && !i.Report.MySQL.Closed() {
+		return max(timeout, ReadOnlyTimeout)
+	}
+	return timeout
 }
+
+// ReadOnlyTimeout is how long a primary may take to become read-only. It has to wait for killed statements to finish.
+const ReadOnlyTimeout = time.Minute
 
 // TimeLeft is the remainder of FailureTimeout.
 func TimeLeft(view *plan.View) time.Duration {

@@ -27,16 +27,17 @@ func DescribeSourceProblems(problems []protocol.SourceProblem) string {
 
 // SourceLacks returns the part of an instance's extra transactions, which the live primary of a replica cluster lacks,
 // that the source is known to lack too. The instance is only ahead by the rest: the primary will get it from the source.
-// The source may send a transaction of its own before it has executed it.
+// A read-only source may itself be a replica that lags, and a writable one sends its own transactions before it has
+// executed them.
 func SourceLacks(view *plan.View, i *snapshot.Instance, extra gtid.Set) gtid.Set {
 	t := view.Snapshot.Timeline
 	reused := i.Report.MySQL.ReusedIn(t)
 	f := view.Primary().Report.Following
-	if f == nil || f.Source == nil {
+	if f == nil || f.Source == nil || f.Source.ReadOnly && !f.Source.HandsOver {
 		return reused
 	}
 	lacks := extra.Minus(t.Resolve(f.Source.Executed))
-	if f.Source.ServerUUID != "" {
+	if !f.Source.ReadOnly && !f.Source.Archive {
 		lacks = lacks.Minus(t.BySource(i.Report.MySQL.Held(), f.Source.ServerUUID))
 	}
 	return lacks.Union(reused)

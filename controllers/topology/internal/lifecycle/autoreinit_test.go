@@ -115,6 +115,11 @@ func TestAutoReinitRulesHoldBackARepair(t *testing.T) {
 			w.Cluster.Status.GTIDExecutedByInstance["c1-3"] = GTIDs("1:1-120").String()
 		}},
 		{"an unflushed primary", "PrimaryLostCommits", api.RepairRefused, func(w *World) { w.Inst(1).Report.MySQL.SemiSync.CommitsUnsynced = true }},
+		{"ahead in a replica cluster", "AheadOfPrimary", api.RepairPending, func(w *World) {
+			report := Healthy().Holds(3, "1:1-100, 4:1", "").Inst(3).Report
+			report.Server.DamagedExits, w.Inst(3).Report = 3, report
+			w.WantReplica(true).ReadOnlyPrimary(1).Cluster.Status.Replica = Standby().Cluster.Status.Replica
+		}},
 		{"two attempts", "TooManyAttempts", api.RepairGaveUp, func(w *World) {
 			w.Cluster.Status.Repair("c1-3").Attempts = []metav1.Time{{Time: Now.Add(-23 * time.Hour)}, {Time: Now.Add(-time.Hour)}}
 		}},

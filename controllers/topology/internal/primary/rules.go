@@ -195,7 +195,7 @@ var Rules = []Rule{
 	// being cloned, nor during a rollout. After an aborted attempt it pauses for ten minutes, doubling each time.
 	{
 		Code: "Failback", Name: "another instance is preferred", apply: failBack,
-		Does:   "Switches over to the first eligible instance in failoverPolicy.preferredPrimary, or away from a primary in failoverPolicy.neverPromote.",
+		Does:   "Switches over to the first eligible instance in preferredPrimary, or away from a primary in neverPromote.",
 		Phases: []api.Phase{api.PhaseSwitchover},
 	},
 	{

@@ -152,10 +152,13 @@ func primaryNotWritable(p *plan.Plan) bool {
 // read-only or writable. It may report no role for a moment.
 func ChangesAccess(p *plan.Plan) bool {
 	r, i := p.Status.Replica, p.Primary()
-	if r == nil || r.Since == nil || !i.Running() || i.Stopping() || !p.Snapshot.Lease.HeldBy(i.Name) {
+	switch {
+	case !i.Running() || i.Stopping() || !p.Snapshot.Lease.HeldBy(i.Name):
 		return false
+	case r == nil || i.Report.Role.ReadOnlyPrimary:
+		return i.Report.Role.ReadOnlyPrimary
 	}
-	return r.State == api.ReplicaDemoting || p.Snapshot.Now.Sub(r.Since.Time).Abs() < OpeningQuietPeriod
+	return r.State == api.ReplicaDemoting || r.Since != nil && p.Snapshot.Now.Sub(r.Since.Time).Abs() < OpeningQuietPeriod
 }
 
 // failureReasons are the reasons in the status while a failed primary is not yet replaced.

@@ -122,9 +122,6 @@ func sourceLost(p *plan.Plan, t *api.PrimaryTransition) string {
 	}
 }
 
-// ReadOnlyTimeout is how long a primary may take to become read-only. It has to wait for killed statements to finish.
-const ReadOnlyTimeout = time.Minute
-
 // sourceStays returns why a healthy old primary does not become read-only. Its clients are refused meanwhile. A primary
 // whose Pod is being stopped is exempt, because it could not resume anyway.
 func sourceStays(p *plan.Plan, t *api.PrimaryTransition) string {
@@ -132,11 +129,11 @@ func sourceStays(p *plan.Plan, t *api.PrimaryTransition) string {
 	if !i.Running() || i.Stopping() || i.StorageProblem() != "" || p.Fenced(t.From) || i.Report.MySQL.Closed() || !p.Snapshot.Lease.HeldBy(t.From) {
 		return ""
 	}
-	if left := ReadOnlyTimeout - p.Snapshot.Now.Sub(t.StartedAt.Time); left > 0 {
+	if left := health.ReadOnlyTimeout - p.Snapshot.Now.Sub(t.StartedAt.Time); left > 0 {
 		p.Recheck(left)
 		return ""
 	}
-	return fmt.Sprintf("%s did not become read-only in %d s; a large killed statement may still be rolling back", t.From, int(ReadOnlyTimeout.Seconds()))
+	return fmt.Sprintf("%s did not become read-only in %d s; a large killed statement may still be rolling back", t.From, int(health.ReadOnlyTimeout.Seconds()))
 }
 
 // replaceSwitchover turns a switchover whose old primary died into a failover.

@@ -9,7 +9,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/controllers/topology/internal/health"
 	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
@@ -189,13 +189,13 @@ func TestRunningSwitchover(t *testing.T) {
 			w.Lease.Unchanged = api.PrimaryLeaseTTL
 			w.Now = Now.Add(time.Hour)
 		}, withdrawn, nil},
-		{"the source rolls a large statement back", func(w *World) { w.BecomingReadOnly().Now = Now.Add(primary.ReadOnlyTimeout) }, withdrawn, nil},
+		{"the source rolls a large statement back", func(w *World) { w.BecomingReadOnly().Now = Now.Add(health.ReadOnlyTimeout) }, withdrawn, nil},
 		{"the source rolls one back, and began to become read-only a moment ago", func(w *World) { w.BecomingReadOnly() }, continues, nil},
 		{"the source rolls a large statement back, and its Pod is being stopped", func(w *World) {
-			w.BecomingReadOnly().Inst(1).Pod.Terminating, w.Now = true, Now.Add(primary.ReadOnlyTimeout)
+			w.BecomingReadOnly().Inst(1).Pod.Terminating, w.Now = true, Now.Add(health.ReadOnlyTimeout)
 		}, continues, nil},
 		{"the source became read-only a minute ago", func(w *World) {
-			w.StepDown("1:1-105").Now = Now.Add(primary.ReadOnlyTimeout)
+			w.StepDown("1:1-105").Now = Now.Add(health.ReadOnlyTimeout)
 		}, continues, nil},
 		{"a server that hangs for a moment is no reason", func(w *World) { w.Inst(2).Report.MySQL = nil }, continues, nil},
 		{"the target's server hangs", func(w *World) { w.Hang(2) }, withdrawn, nil},

@@ -140,6 +140,8 @@ func whyUnchecked(p *plan.Plan) string {
 		return "it is hibernated"
 	case following(p) == nil:
 		return "no primary is serving"
+	case len(following(p).Problems) > 0:
+		return health.DescribeSourceProblems(following(p).Problems)
 	}
 	return "the primary " + p.Status.CurrentPrimary + " is checking the source"
 }

@@ -22,7 +22,9 @@ func TestOnlyWhatTheSourceLacksIsErrant(t *testing.T) {
 		source     *protocol.SourceState
 		errant     string
 	}{
-		{"the source has it", "1:1-110", &protocol.SourceState{ServerUUID: UUIDs[3], Executed: GTIDs("1:1-120")}, ""},
+		{"the source has it", "1:1-100, 3:1-10", &protocol.SourceState{ServerUUID: UUIDs[3], Executed: GTIDs("1:1-100, 3:1-20")}, ""},
+		{"the source may be a lagging replica", "1:1-100, 3:1-10", &protocol.SourceState{ServerUUID: UUIDs[3], ReadOnly: true, Executed: GTIDs("1:1-100")}, ""},
+		{"a demoted source lost it", "1:1-100, 4:1-5", &protocol.SourceState{ServerUUID: UUIDs[3], ReadOnly: true, HandsOver: true, Executed: GTIDs("1:1-100, 4:1-4")}, "4:5"},
 		{"the source is still committing it", "1:1-100, 4:1-5", &protocol.SourceState{ServerUUID: UUIDs[3], Executed: GTIDs("1:1-100, 4:1-4")}, ""},
 		{"the source is unknown", "1:1-100, 4:1-5", nil, ""},
 		{"the archive has it", "1:1-100, 4:1-5", &protocol.SourceState{Archive: true, Executed: GTIDs("1:1-100, 4:1-5")}, ""},

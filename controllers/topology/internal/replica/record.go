@@ -50,7 +50,8 @@ func readAt(p *plan.Plan, f *protocol.Following) time.Time {
 // read alone causes no write, except in the record of a promotion.
 func recordSource(p *plan.Plan, due bool) {
 	r, f := p.Status.Replica, following(p)
-	if f == nil || f.LagMillis == nil {
+	// An operator that has just started keeps the lag until it has queried the primary.
+	if (f == nil || f.LagMillis == nil) && !p.Outcome.Keep {
 		r.LagSeconds = nil
 	}
 	if f == nil || !due && (f.LagMillis == nil || r.LagSeconds != nil) {

@@ -271,3 +271,12 @@ func TestAdoptedVolumesOfAStandbyMayDifferByTheSourcesTransactions(t *testing.T)
 		WantTarget(t, d, want)
 	}
 }
+
+func TestDemotionWaitsAMinuteForARollback(t *testing.T) {
+	w := Demoting().BecomingReadOnly()
+	w.Settle()
+	w.Now = Now.Add(59 * time.Second)
+	Want(t, w.Decide(), HasCode("PrimaryOpening"))
+	w.Now = Now.Add(time.Minute)
+	Want(t, w.Decide(), HasCode("PrimaryFailed"))
+}

@@ -13,11 +13,13 @@ spec:
         max by (namespace, cluster) (cnmsql_cluster_generation or cnmsql_instance_generation) > 0
         unless on (namespace, cluster)
         (max by (namespace, cluster) (cnmsql_instance_writable) == 1 or max by (namespace, cluster) (cnmsql_cluster_instances) == 0)
+        unless on (namespace, cluster)
+        cnmsql_instance_read_only_primary == 1
       for: 2m
       labels: {severity: critical}
       annotations:
         summary: "{{ $labels.namespace }}/{{ $labels.cluster }} has no writable primary"
-        description: "No instance of {{ $labels.namespace }}/{{ $labels.cluster }} has accepted writes for two minutes, which is longer than a failover takes. All writes fail."
+        description: "No instance of {{ $labels.namespace }}/{{ $labels.cluster }} has accepted writes for two minutes, which is longer than a failover takes. All writes fail. In a replica cluster, no instance follows the source."
         runbook_url: docs/troubleshooting.md#cnmsqlnowritableprimary
     - alert: CnmsqlTwoWritableInstances
       expr: |-
@@ -224,7 +226,7 @@ spec:
       expr: |-
         cnmsql_replication_lag_seconds > 60
         and on (namespace, cluster)
-        cnmsql_instance_writable == 1
+        (cnmsql_instance_writable == 1 or cnmsql_instance_read_only_primary == 1)
         unless on (namespace, cluster)
         (cnmsql_instance_heartbeat_waiting_seconds > 15 or cnmsql_instance_heartbeat_failing == 1)
       for: 5m
@@ -233,6 +235,15 @@ spec:
         summary: "{{ $labels.namespace }}/{{ $labels.instance }} is more than a minute behind its primary"
         description: "Replication lag on {{ $labels.namespace }}/{{ $labels.instance }} is {{ $value | humanizeDuration }}, so reads from it are stale."
         runbook_url: docs/troubleshooting.md#cnmsqlreplicabehind
+    - alert: CnmsqlSourceNotFollowed
+      expr: |-
+        max by (namespace, cluster) (cnmsql_cluster_source_following) == 0
+      for: 5m
+      labels: {severity: warning}
+      annotations:
+        summary: "the replica cluster {{ $labels.namespace }}/{{ $labels.cluster }} does not follow its source"
+        description: "{{ $labels.namespace }}/{{ $labels.cluster }} has not replicated from its source for five minutes, so a forced promotion would lose what the source has committed since. The condition ReplicaReady has the cause."
+        runbook_url: docs/troubleshooting.md#cnmsqlsourcenotfollowed
     - alert: CnmsqlCommitsWait
       expr: |-
         cnmsql_instance_heartbeat_waiting_seconds > 15
