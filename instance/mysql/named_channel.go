@@ -37,5 +37,5 @@ func KillSession(ctx context.Context, s *Server, id uint64) error { return s.ses
 
 // StopThreads runs a statement that stops a receiver, and interrupts a receiver that is connecting.
 func StopThreads(ctx context.Context, s *Server, statement string) error {
-	return s.stopWith(ctx, "stopping replication", func(flavor.Server) string { return statement })
+	return stopThreads(ctx, s, "stopping replication", func(flavor.Server) string { return statement })
 }

@@ -2,7 +2,6 @@ package view
 
 import (
 	"fmt"
-	"net"
 	"strconv"
 	"strings"
 	"time"
@@ -31,7 +30,11 @@ func replica(c *api.Cluster) *Replica {
 	case e.ConnectionParameters == nil:
 		r.Address = "archive"
 	default:
-		r.Address = net.JoinHostPort(e.ConnectionParameters.Host, strconv.Itoa(e.ConnectionParameters.PortNumber()))
+		host := e.ConnectionParameters.Host
+		if strings.Contains(host, ":") {
+			host = "[" + host + "]"
+		}
+		r.Address = host + ":" + strconv.Itoa(e.ConnectionParameters.PortNumber())
 	}
 	return r
 }

@@ -77,7 +77,11 @@ func ruleInputs(c *api.Cluster) *api.Cluster {
 		MaxSwitchoverDelay: s.MaxSwitchoverDelay, FailoverDelay: s.FailoverDelay, SmartShutdownTimeout: s.SmartShutdownTimeout,
 		EnablePrimaryLease: s.EnablePrimaryLease, EnablePDB: s.EnablePDB, EnableSwitchoverOnDrain: s.EnableSwitchoverOnDrain, NodeMaintenanceWindow: s.NodeMaintenanceWindow, FailoverPolicy: s.FailoverPolicy,
 	}
-	kept.Spec.VolumeRetention = s.VolumeRetention
+	kept.Spec.VolumeRetention, kept.Spec.Replica = s.VolumeRetention, s.Replica
+	if source := s.ReplicaSource(); source != nil {
+		kept.Spec.Replica.Seed = s.SeedMethod()
+		kept.Spec.ExternalClusters = []api.ExternalCluster{{Name: source.Name}}
+	}
 	kept.Spec.ImageCatalogRef, kept.Spec.PrimaryUpdateStrategy = s.ImageCatalogRef, s.PrimaryUpdateStrategy
 	if r := kept.Status.Rollout; r != nil {
 		r.Stable, r.TargetInputs = onlyImage(c, r.Stable), onlyImage(c, r.TargetInputs)
