@@ -14,6 +14,8 @@ const (
 	// ReasonAccountManagerOutdated: the primary's instance manager must be restarted before it can apply databases and
 	// accounts.
 	ReasonAccountManagerOutdated = "ManagerOutdated"
+	// ReasonClusterReadOnly: a database, an account or a password change waits until the replica cluster is promoted.
+	ReasonClusterReadOnly = "ClusterReadOnly"
 	// ReasonDuplicate: an older object, a managed role or the Cluster's bootstrap already declares the schema or account.
 	ReasonDuplicate = "Duplicate"
 	// ReasonUserConflict: the account exists in the server and does not belong to this object.

@@ -30,6 +30,8 @@ type account struct {
 	anonymous bool
 	// kept is true if running Pods still have the Secret's files after it is deleted, because no Pod starts without it.
 	kept bool
+	// optional is true if the Cluster has the account only if its Secret exists.
+	optional bool
 	// maxPassword is in bytes of UTF-8; 0 means no limit.
 	maxPassword int
 }
@@ -68,6 +70,8 @@ func application(c *api.Cluster) (account, bool) {
 	} else if app.username == "" {
 		app.username = initdb.Database
 	}
+	// A seeded Cluster has its source's accounts, so a generated password would be wrong. A demoted one keeps its Secret.
+	app.optional = app.field == "" && (c.Spec.WantsReplica() && !c.Established() || c.Status.Replica != nil)
 	// Defaulting adds initdb once bootstrap.recovery is removed.
 	return app, app.field != "" || c.Status.Recovery == nil
 }
@@ -102,6 +106,9 @@ func decide(c *api.Cluster, seen []found) plan {
 
 func (p *plan) account(a account, f found, established bool) {
 	if !f.exists() {
+		if a.optional {
+			return
+		}
 		if established || a.field != "" {
 			p.missing = append(p.missing, missing(a, established))
 			return

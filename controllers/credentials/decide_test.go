@@ -48,6 +48,19 @@ func TestDecide(t *testing.T) {
 			api.ReasonReconciled, nil,
 		},
 		{
+			"a new replica cluster gets no application password",
+			func(c *api.Cluster, f []found) { c.Spec.Replica = &api.ReplicaConfiguration{Source: "old"}; clear(f) },
+			[]string{"c1-root: create username password", "c1-replication: create username password", "c1-control: create username password"},
+			api.ReasonReconciled, nil,
+		},
+		{
+			"a promoted Cluster does not miss it",
+			func(c *api.Cluster, f []found) {
+				c.Status.CurrentPrimary, c.Status.Replica, f[app] = "c1-1", &api.ReplicaStatus{State: api.ReplicaPromoted}, found{}
+			},
+			nil, api.ReasonReconciled, nil,
+		},
+		{
 			"a database whose name is not a valid owner",
 			func(c *api.Cluster, f []found) { c.Spec.Bootstrap.InitDB.Database = "Root"; f[app] = found{} },
 			nil, api.ReasonSecretIncomplete, []string{`"Root"`, "spec.bootstrap.initdb.owner"},

@@ -28,21 +28,23 @@ func Logins(ctx context.Context, live client.Reader, c *api.Cluster) ([]Login, e
 	if err != nil {
 		return nil, err
 	}
-	logins := make([]Login, len(seen))
+	var logins []Login
 	for i, a := range accounts(c) {
 		f := seen[i]
-		logins[i] = Login{Account: a.name, Secret: a.secret}
+		if a.optional && !f.exists() {
+			continue
+		}
 		if !usable(a, f) {
 			var p plan
 			p.account(a, f, c.Established())
-			logins[i].Pending = len(p.steps) > 0
+			logins = append(logins, Login{Account: a.name, Secret: a.secret, Pending: len(p.steps) > 0})
 			continue
 		}
-		logins[i] = Login{
+		logins = append(logins, Login{
 			Account: a.name, Secret: a.secret, Usable: true,
 			User: a.user(f), Password: f.value(api.SecretKeyPassword), ResourceVersion: f.secret.ResourceVersion,
 			Generated: a.field == "" && objects.BelongsTo(f.secret, c) && !f.secret.CreationTimestamp.Before(&c.CreationTimestamp),
-		}
+		})
 	}
 	return logins, nil
 }

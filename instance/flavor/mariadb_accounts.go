@@ -60,10 +60,9 @@ var mariadbAccounts = AccountsSQL{
 	},
 	CreateRoot: mariadbCreateRoot,
 	ResetRoot: func(account, password string) []string {
-		return append([]string{
-			"CREATE USER IF NOT EXISTS " + account + mariadbIdentified(password),
-			"ALTER USER " + account + mariadbIdentified(password) + " ACCOUNT UNLOCK",
-		}, mariadbGrantRoot(account)...)
+		// The account is unlocked last, because it has READ ONLY ADMIN for a moment.
+		list := append([]string{"CREATE USER IF NOT EXISTS " + account + mariadbIdentified(password) + " ACCOUNT LOCK"}, mariadbGrantRoot(account)...)
+		return append(list, "ALTER USER "+account+mariadbIdentified(password)+" ACCOUNT UNLOCK")
 	},
 	LockRoot: func(account, password string) string {
 		return "ALTER USER IF EXISTS " + account + mariadbIdentified(password) + " ACCOUNT LOCK"

@@ -23,7 +23,7 @@ const (
 )
 
 var (
-	systemSchemas = []string{"mysql", "sys", "information_schema", "performance_schema", flavor.HeartbeatDatabase}
+	systemSchemas = []string{"mysql", "sys", "information_schema", "performance_schema", flavor.HeartbeatDatabase, flavor.LocalDatabase}
 	hostPattern   = regexp.MustCompile(`^[A-Za-z0-9%_.:/-]{1,255}$`)
 	optionName    = regexp.MustCompile(`^[A-Za-z0-9_]{0,64}$`)
 )

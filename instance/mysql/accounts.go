@@ -75,7 +75,8 @@ func (s *Server) ChangeAccountsLocally(ctx context.Context, statements ...string
 	return nil
 }
 
-// ChangeAccounts runs account statements on a writable primary, and they replicate. Their text is in no error.
+// ChangeAccounts changes root or internal accounts on a writable primary. The statements replicate, but not into a
+// replica cluster. Their text is in no error.
 //
 // While commits wait for acknowledgements it runs nothing and returns ErrUnacknowledged. An account statement blocks
 // all logins until it has committed, so a replica that disconnects at that moment could never return to acknowledge it.
@@ -90,7 +91,7 @@ func (s *Server) ChangeAccounts(ctx context.Context, statements ...string) error
 		if m.SemiSync.SourceEnabled {
 			return ErrUnacknowledged
 		}
-		return run(ctx, conn, statements...)
+		return run(ctx, conn, append(s.d.Accounts.MarkLocal(), statements...)...)
 	})
 	if err != nil {
 		return fmt.Errorf("changing accounts: %w", redactSyntaxError(err))

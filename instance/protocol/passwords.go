@@ -34,7 +34,13 @@ type Passwords struct {
 	// CopyNeedsPassword reports whether all backup Jobs send the replication password to PathCopy. Those of older
 	// operators do not.
 	CopyNeedsPassword bool `json:"copyNeedsPassword,omitempty"`
+	// LocalRoot makes each instance change root itself, unlogged, on a flavor that allows it. A replica cluster then
+	// never receives the change. It is set once all managers have CapabilityLocalRoot, and never during a change.
+	LocalRoot bool `json:"localRoot,omitempty"`
 }
+
+// CapabilityLocalRoot means that the manager follows Passwords.LocalRoot.
+const CapabilityLocalRoot Capability = "localRoot"
 
 // BuiltinAccount is the desired state of one built-in account.
 type BuiltinAccount struct {

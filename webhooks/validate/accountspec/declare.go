@@ -63,8 +63,8 @@ func declareGrants(grants []api.Grant) []protocol.DeclaredGrant {
 	return out
 }
 
-// Application returns the name of the account that spec.bootstrap declares, or else the user-provided Secret that has
-// the name. Both are empty if the Cluster has no such account, as after a recovery without a Secret.
+// Application returns the name of the account that spec.bootstrap declares, or else the Secret that has the name if it
+// exists. Both are empty if the Cluster has no such account, as after a recovery without a Secret.
 func Application(c *api.Cluster) (name, secret string) {
 	if r := c.Recovery(); r != nil {
 		if r.Secret == nil || r.Secret.Name == "" {
@@ -81,6 +81,8 @@ func Application(c *api.Cluster) (name, secret string) {
 		return nameOrSecret(initdb.Owner, initdb.Secret.Name)
 	case c.Status.Recovery != nil: // defaulting adds initdb once bootstrap.recovery is removed
 		return "", ""
+	case c.Status.Replica != nil, c.Spec.WantsReplica() && !c.Established(): // a seeded Cluster has no generated Secret
+		return "", c.AppSecretName()
 	}
 	return cmp.Or(initdb.Owner, initdb.Database, api.DefaultDatabase), ""
 }

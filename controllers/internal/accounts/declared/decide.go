@@ -183,6 +183,9 @@ func (s *snapshot) unavailable() *result {
 	switch {
 	case c.Hibernated():
 		return failure(api.ReasonHibernated, "waiting until Cluster %s is woken from hibernation", c.Name)
+	case c.Status.ReadOnly():
+		return failure(api.ReasonClusterReadOnly, "Cluster %s is a read-only replica cluster, and gets its databases and accounts from its source: "+
+			"waiting until it is promoted", c.Name)
 	case report == nil || c.Status.PendingTransition() != nil || !report.MySQL.Writable() || report.Role.Generation != c.Status.CurrentPrimaryGeneration:
 		return failure(api.ReasonNoPrimary, "waiting for a writable primary of Cluster %s", c.Name)
 	case !report.Can(protocol.CapabilityAccounts):

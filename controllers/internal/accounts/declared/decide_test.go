@@ -49,6 +49,10 @@ func TestSendScheduleAndInterimStatus(t *testing.T) {
 		{"changed, no primary", changed(func(s *snapshot) { s.primary = nil }), false, api.ReasonNoPrimary},
 		{"changed, read-only primary", changed(func(s *snapshot) { s.primary.MySQL.ReadOnly = true }), false, api.ReasonNoPrimary},
 		{"changed, report of an old generation", changed(func(s *snapshot) { s.primary.Role.Generation = 0 }), false, api.ReasonNoPrimary},
+		{"changed, replica cluster", changed(func(s *snapshot) {
+			s.cluster.Status.Replica = &api.ReplicaStatus{State: api.ReplicaDemoting}
+		}), false, api.ReasonClusterReadOnly},
+		{"changed, promoted", changed(func(s *snapshot) { s.cluster.Status.Replica = &api.ReplicaStatus{State: api.ReplicaPromoted} }), true, ""},
 		{"changed, old manager", changed(func(s *snapshot) { s.primary.Capabilities = nil }), false, api.ReasonAccountManagerOutdated},
 		{"no Cluster", func(s *snapshot, _ *api.DatabaseUser) { s.cluster = nil }, false, api.ReasonAccountClusterNotFound},
 	} {

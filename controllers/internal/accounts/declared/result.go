@@ -39,7 +39,8 @@ func (r *result) applied() bool { return r != nil && r.reason == api.ReasonAppli
 
 // waiting reports whether the subject only waits for its Cluster, which is not worth an event.
 func (r *result) waiting() bool {
-	return r.reason == api.ReasonNoPrimary || r.reason == api.ReasonHibernated || r.reason == api.ReasonAccountClusterNotFound
+	return r.reason == api.ReasonNoPrimary || r.reason == api.ReasonHibernated || r.reason == api.ReasonAccountClusterNotFound ||
+		r.reason == api.ReasonClusterReadOnly
 }
 
 // attempt is the last request for a subject.

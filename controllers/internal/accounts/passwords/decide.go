@@ -10,6 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/credentials"
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -18,6 +19,8 @@ const (
 	reconnectTimeout = 30 * time.Second
 	// backupMargin covers the time between reading the password for a backup and creating its Job.
 	backupMargin = 10 * time.Second
+
+	untilPromoted = "the Cluster is a read-only replica cluster; the change waits until it is promoted"
 )
 
 // decide returns the next record. Each account takes at most one step, so every phase is stored and sent.
@@ -29,6 +32,7 @@ func decide(f facts) record {
 	}
 	next.Reconnect, next.ReconnectSince = "", time.Time{}
 	next.ClusterUID, next.AdoptedFrom = string(f.cluster.UID), f.cluster.Status.AdoptedFrom
+	next.LocalRoot = f.localRoot()
 	next.Accounts = map[string]entry{}
 	for _, s := range f.secrets {
 		if e, known := f.nextEntry(s); known {
@@ -43,6 +47,15 @@ func decide(f facts) record {
 		}
 	}
 	return next
+}
+
+// localRoot reports whether each instance changes root itself. That begins between two changes: a logged CREATE USER that
+// is still on its way would stop a replica that has created the account.
+func (f facts) localRoot() bool {
+	dialect, _ := flavor.DialectOf(flavor.Flavor(f.cluster.Spec.Flavor))
+	unable := func(i string) bool { return !f.reports[i].Can(protocol.CapabilityLocalRoot) }
+	names := f.cluster.Status.InstanceNames
+	return f.record.LocalRoot || dialect.OrDefault().Accounts.LocalRepair && !f.record.open() && len(names) > 0 && !slices.ContainsFunc(names, unable)
 }
 
 func (f facts) nextEntry(s credentials.Login) (e entry, known bool) {
@@ -110,6 +123,9 @@ func (f facts) cannotStart(account string) obstacle {
 // unavailable checks the managers that a change needs: the primary's, or all.
 func (f facts) unavailable(all bool) obstacle {
 	primary := f.cluster.Status.CurrentPrimary
+	if f.cluster.Status.ReadOnly() {
+		return obstacle{api.ReasonClusterReadOnly, untilPromoted}
+	}
 	if primary == "" {
 		return obstacle{api.ReasonPasswordChanging, "waiting for a primary"}
 	}
@@ -127,6 +143,9 @@ func (f facts) unavailable(all bool) obstacle {
 func (f facts) cannotAdvance(account string) string {
 	e, primary := f.record.Accounts[account], f.cluster.Status.CurrentPrimary
 	if p := f.onPrimary(account); !p.Accepted || p.Pending {
+		if f.cluster.Status.ReadOnly() {
+			return untilPromoted
+		}
 		return "waiting for the primary to apply the change"
 	}
 	var behind []string

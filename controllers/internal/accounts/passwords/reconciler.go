@@ -73,7 +73,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		events: mgr.GetEventRecorder(Manager), instances: o.Instances, now: time.Now,
 	}
 	used := func(s *api.ClusterStatus) any {
-		return []any{s.CurrentPrimaryGeneration, s.InstanceNames, s.DivergedInstances, s.AdoptedFrom, s.Passwords}
+		return []any{s.CurrentPrimaryGeneration, s.InstanceNames, s.DivergedInstances, s.AdoptedFrom, s.Passwords, s.ReadOnly()}
 	}
 	return register.Controller(mgr, "passwords", o.MaxConcurrentReconciles).
 		For(&api.Cluster{}, scope.Changed(used)).

@@ -31,6 +31,8 @@ type record struct {
 	Superuser   bool             `json:"superuser,omitempty"`
 	// SuperuserPhase is add until the primary has applied Superuser, then use until all instances have.
 	SuperuserPhase protocol.RotationPhase `json:"superuserPhase,omitempty"`
+	// LocalRoot is protocol.Passwords.LocalRoot. It stays set.
+	LocalRoot bool `json:"localRoot,omitempty"`
 	// Reconnect is the replica that is switching to the new replication password.
 	Reconnect      string    `json:"reconnect,omitempty"`
 	ReconnectSince time.Time `json:"reconnectSince,omitzero"`
@@ -58,7 +60,7 @@ func (r record) open() bool {
 
 // request returns what the managers are sent. revision identifies the stored record.
 func (r record) request(c *api.Cluster, revision string) protocol.Passwords {
-	out := protocol.Passwords{Version: revision, Accounts: map[string]protocol.BuiltinAccount{}, Reconnect: r.Reconnect}
+	out := protocol.Passwords{Version: revision, Accounts: map[string]protocol.BuiltinAccount{}, Reconnect: r.Reconnect, LocalRoot: r.LocalRoot}
 	if r.open() {
 		out.Primary, out.Generation = c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration
 		out.Version = fmt.Sprintf("%s/%d", revision, out.Generation)

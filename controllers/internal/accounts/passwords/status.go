@@ -13,7 +13,10 @@ import (
 )
 
 // reasons are those of PasswordsApplied, the most urgent first.
-var reasons = []string{api.ReasonPasswordNotApplied, api.ReasonManagerOutdated, api.ReasonPasswordChanging, api.ReasonPasswordRetiring, api.ReasonReconciled}
+var reasons = []string{
+	api.ReasonPasswordNotApplied, api.ReasonManagerOutdated, api.ReasonClusterReadOnly, api.ReasonPasswordChanging,
+	api.ReasonPasswordRetiring, api.ReasonReconciled,
+}
 
 // describe returns status.passwords and the condition for the stored record.
 func describe(f facts) ([]api.BuiltinPassword, metav1.Condition) {

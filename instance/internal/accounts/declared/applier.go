@@ -150,7 +150,7 @@ func (a *Applier) applyAccount(ctx context.Context, generation int64, server pla
 			return nil, nil, err
 		}
 		steps, err := server.Next(want, have, time.Now())
-		return have, steps, err
+		return have, a.marked(want.Name, steps), err
 	})
 }
 

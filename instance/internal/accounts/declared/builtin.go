@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor/grantsql"
 	"cnmsql.co/operator/instance/grants"
 	"cnmsql.co/operator/instance/internal/accounts/plan"
@@ -93,9 +94,17 @@ func (a *Applier) change(ctx context.Context, n grantsql.Name, password string, 
 	generation, _ := a.o.Primary()
 	changes, err := a.converge(ctx, generation, func(ctx context.Context) (any, []plan.Step, error) {
 		have, err := a.readAccount(ctx, n, password)
-		return have, next(have), err
+		return have, a.marked(n, next(have)), err
 	})
 	return a.logged(n, changes, err)
+}
+
+// marked keeps the steps for root or an internal account out of replica clusters. All steps run in one session.
+func (a *Applier) marked(n grantsql.Name, steps []plan.Step) []plan.Step {
+	if len(steps) > 0 && api.ReservedAccount(n.User) {
+		steps[0].SQL = append(a.o.Server.Dialect().Accounts.MarkLocal(), steps[0].SQL...)
+	}
+	return steps
 }
 
 // EnableSuperuser gives an account a password and a superuser's grants on the writable primary, and unlocks it. It

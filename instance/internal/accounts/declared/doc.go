@@ -5,6 +5,7 @@
 //
 //   - What already matches causes no write.
 //   - Only the writable primary writes, in a session that read-only binds and a step-down kills.
+//   - Statements about root and the internal accounts are marked, so that a MySQL replica cluster skips them.
 //   - An account's owner and its old password's deadline are stored in the server and replicate. The package keeps
 //     nothing in memory that a failover or a restart would need.
 //   - Passwords are verified against the server's own hashes. They appear in no error, result or log line.

@@ -7,6 +7,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/flavor/grantsql"
 	"cnmsql.co/operator/instance/internal/accounts/declared"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -30,7 +31,7 @@ func internal(account string) bool {
 }
 
 func (p pass) local(account string) bool {
-	return internal(account) && p.o.Server.Dialect().Accounts.LocalRepair
+	return (internal(account) || account == api.BuiltinRoot && p.request.LocalRoot) && p.o.Server.Dialect().Accounts.LocalRepair
 }
 
 // account takes one step for each host of an account, and returns the state after it.
@@ -137,11 +138,12 @@ func (p pass) take(ctx context.Context, account string, t todo) error {
 
 func (p pass) setLocally(ctx context.Context, account, host string, passwords ...string) error {
 	user := p.request.Accounts[account].User
-	a := flavor.InternalAccount{Name: flavor.Account(user, host), User: user, Replication: account == api.BuiltinReplication}
+	// Only the control account has a companion.
+	a := flavor.InternalAccount{Name: flavor.Account(user, host), User: user, Replication: account != api.BuiltinControl}
 	return p.o.Server.ChangeAccountsLocally(ctx, p.o.Server.Dialect().Accounts.SetPasswords(a, passwords...))
 }
 
-// superuser enables or locks root@'%' on the primary. It returns whether that account can log in, or nil if unknown.
+// superuser enables or locks root@'%'. It returns whether that account can log in, or nil if unknown.
 // Locking keeps the views, routines and events working that have it as their definer.
 func (p pass) superuser(ctx context.Context, want bool) (enabled *bool, rejected string) {
 	root := p.request.Accounts[api.BuiltinRoot]
@@ -155,10 +157,13 @@ func (p pass) superuser(ctx context.Context, want bool) (enabled *bool, rejected
 		stale := root.Phase == protocol.PhaseStable && (!s.Current || s.HasOld)
 		return new(s.Exists && !s.Locked && (!want || !stale))
 	}
-	if enabled = read(); enabled == nil || *enabled == want || !p.writable {
+	if enabled = read(); enabled == nil || *enabled == want || !p.writable && !p.local(api.BuiltinRoot) {
 		return enabled, ""
 	}
 	rejected = p.try(p.request.Version, superuserKey, func() error {
+		if p.local(api.BuiltinRoot) {
+			return p.setSuperuserLocally(ctx, want, root.Current)
+		}
 		if !want {
 			return p.o.Accounts.Lock(ctx, "root", "%")
 		}
@@ -168,4 +173,12 @@ func (p pass) superuser(ctx context.Context, want bool) (enabled *bool, rejected
 		return p.o.Accounts.DiscardOldPassword(ctx, "root", "%")
 	})
 	return read(), rejected
+}
+
+func (p pass) setSuperuserLocally(ctx context.Context, enabled bool, password string) error {
+	statements := []string{grantsql.Lock(grantsql.Name{User: "root", Host: "%"})}
+	if enabled {
+		statements = p.o.Server.Dialect().Accounts.ResetRoot(flavor.Account("root", "%"), password)
+	}
+	return p.o.Server.ChangeAccountsLocally(ctx, statements...)
 }

@@ -87,7 +87,7 @@ func (r *Rotator) Run(ctx context.Context) error {
 		if !reflect.DeepEqual(before, r.o.Keyring.Report()) {
 			r.o.Changed()
 		}
-		// A pass on a server that is not writable runs no query, and a new primary must be checked soon.
+		// A pass on a replica runs no query, and a new primary must be checked soon.
 		pause := r.o.Interval
 		if request.Superuser == nil && len(changing(request)) == 0 && len(found.Checks) > 0 {
 			pause *= checkAfter
@@ -145,7 +145,7 @@ func (r *Rotator) pass(ctx context.Context, request protocol.Passwords) protocol
 	if request.Superuser != nil {
 		out.Superuser, out.SuperuserError = p.superuser(ctx, *request.Superuser)
 	}
-	if now.MySQL.Writable() {
+	if now.Leads() {
 		out.Checks = p.checks(ctx)
 	}
 	return out
