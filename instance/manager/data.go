@@ -23,7 +23,7 @@ type data struct {
 }
 
 // origin waits until the Cluster determines where the data comes from. Only the first primary of a Cluster that never
-// had one starts empty or from a backup. Every other instance clones the current primary.
+// had one starts empty, from a backup or from a source. Every other instance clones the current primary.
 func (d *data) origin(ctx context.Context) (provision.Origin, error) {
 	var origin provision.Origin
 	_, err := kube.Await(ctx, d.cluster, func(c *api.Cluster) bool {
@@ -33,10 +33,9 @@ func (d *data) origin(ctx context.Context) (provision.Origin, error) {
 		t := c.Status.PrimaryTransition
 		switch {
 		case !kube.HadData(c) && t != nil && t.Kind == api.TransitionBootstrap && t.To == d.Instance:
-			origin = provision.InitDB
-			if c.Recovery() != nil {
-				origin = provision.Recover
-			}
+			var known bool
+			origin, known = firstOrigin(c)
+			return known
 		case d.foreignPrimary(c):
 			origin = provision.Join
 		default:

@@ -74,6 +74,7 @@ type manager struct {
 	sourceAccess *sourceaccess.Store
 	events       *scheduler.Scheduler
 	eventSwitch  *scheduler.Switch
+	eventHeir    *scheduler.Heir
 	reporter     *report.Reporter
 	// read reads the server as the replication mode requires.
 	read      func(context.Context) (*protocol.MySQL, error)
@@ -170,7 +171,8 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		m.mode = newAsync(m, client, others, guard)
 	}
 	m.assembleArchiving(client, others)
-	m.events = scheduler.New(m.server.KeepEvents, m.reporter.Report, log.WithName("events"))
+	m.eventHeir = m.newEventHeir()
+	m.events = scheduler.New(m.eventHeir.KeepEvents, m.reporter.Report, log.WithName("events"))
 	m.eventSwitch = scheduler.NewSwitch(m.server, m.reporter.Report, log.WithName("events"))
 	return m
 }
@@ -256,7 +258,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 		return m.control(ctx).Run(ctx)
 	})
 	parts.Go(func() error {
-		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.certificates.Run,
+		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.eventHeir.Run, m.certificates.Run,
 			m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
 			m.runRotation, m.configurer.Reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run, m.errant.Run, m.resolver.Run)
 	})
@@ -308,7 +310,7 @@ func (m *manager) provision(ctx context.Context) {
 	volume, err := provision.Ensure(ctx, provision.Plan{
 		Dialect: m.Dialect, ClusterUID: m.ClusterUID, Instance: m.Instance, Layout: m.paths().Layout(),
 		Fenced: m.configurer.Fenced, Origin: m.data.origin, Accounts: m.data.accounts, Database: m.data.database, Donor: m.donor, Recovery: m.recovery(),
-		Copy: m.copies.join(), Adoption: m.adoption,
+		Copy: m.copies.join(), Seeding: m.seeding(), Adoption: m.adoption,
 		Command: m.configurer.Prepare, Reaper: m.reaper, Supervisor: m.supervisor, Server: m.server,
 		Limit: m.data.maxStart, Progress: m.progress, Log: m.log.WithName("provision"),
 	})

@@ -1,5 +1,5 @@
-// Package provision creates an instance's data directory. The first instance of a Cluster starts empty or from a
-// backup. Every other instance clones the primary.
+// Package provision creates an instance's data directory. The first instance of a Cluster starts empty, from a
+// backup, or as a copy of the source of a replica cluster. Every other instance clones the primary.
 //
 // Invariants:
 //
@@ -9,7 +9,7 @@
 //     refused with a Refusal.
 //   - A server never becomes an independent database unless the Cluster decides so. The clone replaces whatever was
 //     initialized while waiting.
-//   - Recovered data is marked complete before any reachable server starts on it.
+//   - Recovered or seeded data has this Cluster's accounts and is marked complete before any reachable server starts on it.
 //   - A lock ensures that only one manager uses the volume at a time.
 //
 // All paths come from the caller.

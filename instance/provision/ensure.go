@@ -10,6 +10,7 @@ import (
 
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/source"
 )
 
 // pollInterval is how often a blocked start checks whether it can proceed.
@@ -81,6 +82,9 @@ type provisioner struct {
 	recovering bool
 	cause      protocol.Cause
 	failedStep string
+	// While seeding, source has the problems behind lastError. failedPercent is how far the failed attempt got.
+	source        *protocol.SourceProblems
+	failedPercent int32
 }
 
 // lock waits until the volume is locked. It retries after an error, which the user may fix.
@@ -126,8 +130,12 @@ func (m *provisioner) failed(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("provisioning: %w", err)
 	}
+	var problems *source.Error
 	m.attempts++
-	m.lastError, m.cause, m.failedStep = err.Error(), "", m.step
+	m.lastError, m.cause, m.failedStep, m.failedPercent = err.Error(), "", m.step, m.percent
+	if m.source = nil; errors.As(err, &problems) {
+		m.source = new(protocol.SourceProblems(problems.Problems))
+	}
 	if m.recovering {
 		m.cause = protocol.CauseOf(err)
 	}
@@ -240,6 +248,8 @@ func (m *provisioner) createData(ctx context.Context) error {
 	switch origin {
 	case Recover:
 		return m.recoverData(ctx)
+	case Seed:
+		return m.seedData(ctx)
 	case InitDB:
 		err = m.initDB(ctx, accounts)
 	case Join:
@@ -331,6 +341,6 @@ func (m *provisioner) report(step string, percent int32) {
 // progress reports the current step together with the last failure.
 func (m *provisioner) progress(now protocol.Provision) {
 	m.step, m.percent = now.Step, now.Percent
-	now.Attempts, now.LastError, now.Cause = m.attempts, m.lastError, m.cause
+	now.Attempts, now.LastError, now.Cause, now.Source = m.attempts, m.lastError, m.cause, m.source
 	m.p.Progress(&now)
 }

@@ -24,6 +24,8 @@ const (
 	// Recover restores a backup and replays archived transactions: the first instance of a Cluster with
 	// spec.bootstrap.recovery.
 	Recover Origin = "recover"
+	// Seed clones or dumps another server: the first instance of a replica cluster.
+	Seed Origin = "seed"
 )
 
 // Layout has the directories on the volumes.
@@ -56,8 +58,9 @@ type Plan struct {
 	// Copy fills the empty directories of Layout with the donor's data while no server runs. After an error they are
 	// emptied and it is called again. Nil means CLONE, which runs inside a server.
 	Copy func(ctx context.Context, donor mysql.Source, progress func(protocol.Provision)) error
-	// Recovery is required for the origin Recover.
+	// Recovery is required for the origins Recover and Seed, Seeding for Seed.
 	Recovery *Recovery
+	Seeding  *Seeding
 	// Command writes my.cnf and returns the same mysqld command that the Supervisor runs. Ensure appends options to it
 	// to initialize the data directory.
 	Command func(context.Context) (mysqld.Command, error)

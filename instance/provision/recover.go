@@ -204,5 +204,5 @@ func (m *provisioner) recoveryProgress(p protocol.Progress) {
 }
 
 func (m *provisioner) forgetFailure() {
-	m.attempts, m.lastError, m.cause, m.backoff = 0, "", "", m.p.newBackoff()
+	m.attempts, m.lastError, m.cause, m.source, m.backoff = 0, "", "", nil, m.p.newBackoff()
 }

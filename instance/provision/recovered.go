@@ -50,5 +50,8 @@ func (l Layout) wipeData() error {
 	if err := os.Remove(filepath.Join(l.State, recoveredFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing the outcome of an unfinished recovery: %w", err)
 	}
+	if err := os.RemoveAll(l.seedDir()); err != nil {
+		return fmt.Errorf("removing an unfinished clone of the source: %w", err)
+	}
 	return l.wipe()
 }

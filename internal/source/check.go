@@ -35,7 +35,7 @@ func RequirementsOf(c *api.Cluster) Requirements {
 		ServerIDBase: c.Spec.Replication.ServerIDBase, Instances: max(c.Spec.Instances, 1),
 		LowerCaseTableNames: mycnf.Enabled(c.Spec.MySQL.Parameters, c.Spec.MySQL.AdditionalConfigFiles, "lower_case_table_names"),
 	}
-	if server, err := flavor.ForImage(c.Spec.ImageName); err == nil && server.Flavor == want.Server.Flavor {
+	if server, err := flavor.ForImage(c.WantedImage()); err == nil && server.Flavor == want.Server.Flavor {
 		want.Server = server
 	}
 	return want

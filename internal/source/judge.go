@@ -186,7 +186,7 @@ func serverIDConflict(v variables, want Requirements) problems {
 	case id == 0:
 		return one(api.ReasonSourceServerID, "The source has server_id 0, and refuses replicas. Run there: SET GLOBAL server_id = %d; %s", base+1000, permanent)
 	case conflict:
-		return one(api.ReasonSourceServerID, "The source's server_id %d is in the range of this Cluster's instances. Set spec.replication.serverIDBase to %d.",
+		return one(api.ReasonSourceServerID, "The source's server_id %d is in the range of this Cluster's instances. Create the Cluster with spec.replication.serverIDBase %d.",
 			id, (id/100+1)*100)
 	}
 	return nil

@@ -71,8 +71,8 @@ func seedPrivileges(f facts, method api.SeedMethod) []string {
 	case managed(f.variables):
 		return []string{"BACKUP_ADMIN"}
 	}
-	// Without SELECT, the tables that a clone would leave empty are invisible.
-	return []string{"BACKUP_ADMIN", "SELECT"}
+	// SELECT shows the tables that a clone would leave empty, and EVENT the events to enable after the promotion.
+	return []string{"BACKUP_ADMIN", "SELECT", "EVENT"}
 }
 
 // lacking returns a problem with the statements that grant what is missing, or nil.

@@ -104,11 +104,8 @@ func (b *taker) inspect(ctx context.Context, describe func(context.Context, *scr
 		return err
 	}
 	// A replica's copy has its channel, with the source's address and password.
-	if err := s.Exec(ctx, s.SQL.ForgetSource); err != nil {
+	if err := s.ForgetChannels(ctx); err != nil {
 		return fmt.Errorf("removing the donor's replication settings: %w", err)
-	}
-	if err := forgetGroup(ctx, s); err != nil {
-		return fmt.Errorf("removing the donor's group channels: %w", err)
 	}
 	if b.job.Checksums {
 		b.progress.Start(protocol.StepChecking, 0)

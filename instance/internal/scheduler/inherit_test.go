@@ -1,0 +1,65 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/go-logr/logr"
+
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/source"
+)
+
+func TestAPromotedPrimaryInheritsTheSourcesEvents(t *testing.T) {
+	events := func(name string) *source.Events { return &source.Events{Enabled: [][2]string{{"app", name}}} }
+	for _, tc := range []struct {
+		name string
+		// following and promoted are what the source returns at those times; nil is an error.
+		following, promoted *source.Events
+		steppedDown         bool
+		want                string
+	}{
+		{"as of the promotion", events("old"), events("new"), false, "new"},
+		{"from the last reading if the source is gone", events("old"), nil, false, "old"},
+		{"not from a source that was never read", nil, nil, false, ""},
+		{"not from a Cluster, which has a record", &source.Events{Managed: true}, events("new"), false, ""},
+		{"not after another instance was the primary", events("old"), events("new"), true, ""},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var mu sync.Mutex
+				report, answer, got, kept := protocol.Report{Role: protocol.Role{ReadOnlyPrimary: true}}, tc.following, "", 0
+				h := &Heir{
+					Current: func() protocol.Report { mu.Lock(); defer mu.Unlock(); return report },
+					Follows: func() bool { return true }, Log: logr.Discard(),
+					Read: func(context.Context) (source.Events, error) {
+						mu.Lock()
+						defer mu.Unlock()
+						if answer == nil {
+							return source.Events{}, errors.New("unreachable")
+						}
+						return *answer, nil
+					},
+					Keep:    func(context.Context) error { kept++; return nil },
+					Inherit: func(_ context.Context, enabled [][2]string) error { got += enabled[0][1]; return nil },
+				}
+				go func() { _ = h.Run(t.Context()) }()
+				time.Sleep(time.Minute)
+				mu.Lock()
+				report, answer = protocol.Report{MySQL: &protocol.MySQL{}}, tc.promoted
+				if tc.steppedDown {
+					report.MySQL.Replication = &protocol.Replication{}
+				}
+				mu.Unlock()
+				time.Sleep(time.Minute)
+				if err := errors.Join(h.KeepEvents(t.Context()), h.KeepEvents(t.Context())); err != nil || got != tc.want || kept != 2 {
+					t.Errorf("inherited %q, kept %d times: %v", got, kept, err)
+				}
+			})
+		})
+	}
+}

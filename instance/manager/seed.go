@@ -1,0 +1,101 @@
+package manager
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/backup/mariabackup"
+	"cnmsql.co/operator/instance/internal/control/kube"
+	"cnmsql.co/operator/instance/internal/customqueries"
+	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/internal/source"
+)
+
+// copyConnectTimeout bounds the TCP and the TLS handshake with the source's instance manager.
+const copyConnectTimeout = 10 * time.Second
+
+// seeding connects the seeding of a replica cluster to the Cluster and to the source's credentials.
+func (m *manager) seeding() *provision.Seeding {
+	return &provision.Seeding{Request: m.seedRequest, Dump: m.dumpSource, Copy: m.copySource, MonitorPassword: customqueries.Password}
+}
+
+// firstOrigin returns where the data of a Cluster's first instance comes from. It returns false while the status does not
+// show yet that the spec asks for a replica cluster.
+func firstOrigin(c *api.Cluster) (provision.Origin, bool) {
+	switch seeding := c.Status.ReadOnly(); {
+	case c.Spec.WantsReplica() && !seeding:
+		return "", false
+	case c.Recovery() != nil:
+		return provision.Recover, true
+	case seeding:
+		return provision.Seed, true
+	}
+	return provision.InitDB, true
+}
+
+func (m *manager) seedRequest() provision.SeedRequest {
+	c := m.watcher.Cluster()
+	if origin, _ := firstOrigin(c); origin != provision.Seed || kube.HadData(c) {
+		return provision.SeedRequest{}
+	}
+	access, _ := m.sourceAccess.Current() // without a version until there is one
+	files := m.sourceAccess.Files()
+	return provision.SeedRequest{Access: access, CA: files.CA, Cert: files.Cert, Key: files.Key, Want: source.RequirementsOf(c)}
+}
+
+// copySource gets a copy from an instance of another Cluster as that Cluster's backup Jobs do.
+func (m *manager) copySource(ctx context.Context, a protocol.SourceAccess, progress func(protocol.Provision)) error {
+	version, err := m.copies.version(ctx)
+	if err != nil {
+		return err
+	}
+	config, err := source.TLSConfig(a)
+	if err != nil {
+		return err
+	}
+	address := net.JoinHostPort(a.Host, strconv.Itoa(api.PortControl))
+	if config == nil || a.Cert == "" {
+		return cannotCopy(address, errors.New("the source has no sslCert"))
+	}
+	client := &http.Client{Transport: &http.Transport{
+		DialContext: (&net.Dialer{Timeout: copyConnectTimeout}).DialContext, TLSClientConfig: config, TLSHandshakeTimeout: copyConnectTimeout,
+	}}
+	defer client.CloseIdleConnections()
+	base := url.URL{Scheme: "https", User: url.UserPassword(api.BuiltinReplication, a.Password), Host: address}
+	dir := m.configurer.Layout().Data
+	err = mariabackup.Joiner{
+		Tools: m.copies.tools, Dir: dir, Progress: progress, PrepareLimit: m.data.maxStart(),
+		Fetch: func(ctx context.Context) (*mariabackup.Download, error) {
+			download, err := mariabackup.Fetch(ctx, client, base.String(), version)
+			if err != nil && !errors.Is(err, mariabackup.ErrBusy) {
+				err = cannotCopy(address, err)
+			}
+			return download, err
+		},
+	}.Run(ctx)
+	if err != nil {
+		return err
+	}
+	return mariabackup.RecordVersion(dir, version)
+}
+
+func cannotCopy(address string, cause error) error {
+	return &source.Error{Problems: []protocol.SourceProblem{{Reason: api.ReasonSourceUnreachable, Message: fmt.Sprintf(
+		"The instance cannot get a copy from the source's instance manager at %s: %v. Set spec.replica.seed to dump. "+
+			"A clone needs that address, and the source's replication certificate and replication password.", address, cause)}}}
+}
+
+func (m *manager) dumpSource(ctx context.Context, from, to *sql.DB, progress func(percent int32)) error {
+	_, err := dump.Copy(ctx, dump.Options{Source: from, Target: to, Dialect: m.Dialect.OrDefault(), Progress: progress, Log: m.log.WithName("dump")})
+	return err
+}

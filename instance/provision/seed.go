@@ -1,0 +1,247 @@
+package provision
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/backup/restore"
+	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/internal/backup/transfer"
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/source"
+)
+
+// Seeding is what the origin Seed needs, besides the Server and RunDir of Plan.Recovery.
+type Seeding struct {
+	// Request returns the present request. It must not block.
+	Request func() SeedRequest
+	// Dump copies the source's rows, accounts and GTID position into an empty server.
+	Dump func(ctx context.Context, source, target *sql.DB, progress func(percent int32)) error
+	// Copy fills the empty data directory with a physical copy of the source, for a flavor without CLONE.
+	Copy func(ctx context.Context, a protocol.SourceAccess, progress func(protocol.Provision)) error
+	// MonitorPassword derives the password of the custom queries' account from the control password.
+	MonitorPassword func(control string) string
+}
+
+// SeedRequest is what to copy, and how.
+type SeedRequest struct {
+	// Access has no Version until the operator has sent the one for the present spec.
+	Access protocol.SourceAccess
+	// CA, Cert and Key are the paths of the TLS files of Access, or empty.
+	CA, Cert, Key string
+	// Want has no Seed if the Cluster no longer waits for a clone or a dump.
+	Want source.Requirements
+}
+
+// sameData reports whether two requests copy the same server in the same way. Credentials may rotate during a copy.
+func (r SeedRequest) sameData(other SeedRequest) bool {
+	return r.Want.Seed == other.Want.Seed && r.Access.Host == other.Access.Host && r.Access.Port == other.Access.Port
+}
+
+// seedData copies the source into the initialized data directory, and starts the server on it. As in a recovery, only a
+// private scratch server runs until the data is complete.
+func (m *provisioner) seedData(ctx context.Context) error {
+	if m.p.Seeding == nil || m.p.Recovery == nil {
+		return errors.New("this manager is not set up for seeding")
+	}
+	request, err := m.awaitSource(ctx)
+	if err == nil {
+		err = m.seedRequested(ctx, request)
+	}
+	if errors.Is(err, errRequestChanged) {
+		m.p.Log.Info("restarting the seeding, because spec.replica or its source has changed")
+		m.forgetFailure()
+		return err
+	}
+	if err != nil {
+		return transfer.VolumeFull(err, "spec.storage.size")
+	}
+	err = m.retryStep(ctx, func() error {
+		for _, dir := range m.p.Layout.directories() {
+			if err := flush(dir); err != nil {
+				return err
+			}
+		}
+		return m.setStage(Complete)
+	})
+	if err != nil {
+		return err
+	}
+	m.forgetFailure()
+	m.report(protocol.StepRestarting, 100)
+	return m.startServer(ctx)
+}
+
+// awaitSource checks the source until it has no problem.
+func (m *provisioner) awaitSource(ctx context.Context) (SeedRequest, error) {
+	for backoff := m.p.newBackoff(); ; {
+		m.report(protocol.StepCheckingSource, 0)
+		request := m.p.Seeding.Request()
+		if request.Want.Seed == "" {
+			return request, errRequestChanged
+		}
+		problems, err := m.checkSource(ctx, request)
+		if err = cmp.Or(ctx.Err(), err); err != nil {
+			return request, err
+		}
+		if len(problems) == 0 {
+			if m.source != nil && m.failedStep == protocol.StepCheckingSource {
+				m.source, m.lastError = nil, ""
+			}
+			return request, nil
+		}
+		failure := &source.Error{Problems: problems}
+		if failure.Error() != m.lastError {
+			m.p.Log.Error(failure, "cannot copy the source; checking it again")
+		}
+		m.attempts++
+		m.source, m.lastError, m.failedStep = new(protocol.SourceProblems(problems)), failure.Error(), protocol.StepCheckingSource
+		m.report(protocol.StepCheckingSource, 0)
+		pause, cancel := context.WithTimeout(ctx, backoff.Step())
+		m.awaitRequest(pause, func(now SeedRequest) bool { return now != request })
+		cancel()
+	}
+}
+
+func (m *provisioner) checkSource(ctx context.Context, request SeedRequest) ([]protocol.SourceProblem, error) {
+	if request.Access.Version == "" {
+		return []protocol.SourceProblem{{
+			Reason:  api.ReasonSourceNotChecked,
+			Message: "The instance is waiting for the operator to send the source's credentials. See the condition " + api.ConditionSourceSecretsReady + ".",
+		}}, nil
+	}
+	in, err := m.p.Recovery.Server(ctx)
+	if err != nil {
+		return nil, err
+	}
+	request.Want.Server = in.Server
+	return source.Check(ctx, request.Access, request.Want), nil
+}
+
+// awaitRequest reports whether the request met a condition before ctx ended.
+func (m *provisioner) awaitRequest(ctx context.Context, met func(SeedRequest) bool) bool {
+	for clock.Sleep(ctx, pollInterval) {
+		if met(m.p.Seeding.Request()) {
+			return true
+		}
+	}
+	return false
+}
+
+// seedRequested carries out a request, and aborts if the user names another source or method.
+func (m *provisioner) seedRequested(ctx context.Context, request SeedRequest) error {
+	// The access is also absent while the operator sends one with another user.
+	changed := func(now SeedRequest) bool {
+		return now.Want.Seed != request.Want.Seed || now.Access.Version != "" && !now.sameData(request)
+	}
+	running, abort := context.WithCancel(ctx)
+	watched := make(chan bool)
+	go func() {
+		found := m.awaitRequest(running, changed)
+		abort()
+		watched <- found
+	}()
+	err := m.copySource(running, request)
+	abort()
+	if <-watched || changed(m.p.Seeding.Request()) {
+		return errRequestChanged
+	}
+	return err
+}
+
+func (m *provisioner) copySource(ctx context.Context, request SeedRequest) error {
+	command, err := m.p.Command(ctx)
+	if err != nil {
+		return err
+	}
+	host := scratch.Host{Dialect: m.p.Dialect, Reaper: m.p.Reaper, Command: command, RunDir: m.p.Recovery.RunDir, StartTimeout: m.p.Limit(), Log: m.p.Log}
+	fill := m.dumpSource
+	if request.Want.Seed == api.SeedClone {
+		if fill = m.cloneSource; m.p.Dialect.DataTools() != nil {
+			fill = m.streamSource
+		}
+	}
+	m.p.Log.Info("copying the source", "host", request.Access.Host, "method", request.Want.Seed)
+	s, err := fill(ctx, host, request)
+	if err != nil {
+		return fmt.Errorf("copying %s with seed %s: %w", request.Access.Host, request.Want.Seed, err)
+	}
+	defer s.Kill()
+	if err := m.takeOverSource(ctx, s); err != nil {
+		return err
+	}
+	// Persisted variables are not loaded, but would be reported as drift.
+	if err := os.RemoveAll(filepath.Join(m.p.Layout.Data, "mysqld-auto.cnf")); err != nil {
+		return err
+	}
+	return restore.Restore{DataDir: m.p.Layout.Data, LogDir: cmp.Or(m.p.Layout.Binlog, m.p.Layout.Data)}.Finish(ctx, &restore.Server{Server: s})
+}
+
+// copyProgress reports a step of the copy. A failure is reported until a later attempt gets further.
+func (m *provisioner) copyProgress(now protocol.Provision) {
+	if now.Percent > m.failedPercent {
+		m.lastError, m.source = "", nil
+	}
+	m.progress(now)
+}
+
+// dumpSource returns a scratch server with the source's rows.
+func (m *provisioner) dumpSource(ctx context.Context, host scratch.Host, request SeedRequest) (*scratch.Server, error) {
+	m.report(protocol.StepDumping, 0)
+	db, err := source.Open(request.Access)
+	if err != nil {
+		return nil, err
+	}
+	defer db.Close()
+	s, err := host.Start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	err = m.p.Seeding.Dump(ctx, db, s.DB, func(percent int32) {
+		m.copyProgress(protocol.Provision{Step: protocol.StepDumping, Percent: percent})
+	})
+	if err != nil {
+		defer s.Kill()
+		return nil, s.Explain(ctx, err)
+	}
+	return s, nil
+}
+
+// takeOverSource gives a copy this Cluster's root and internal accounts, and removes the source's channels. Unlike a
+// recovery it leaves all other rows alone, even the heartbeat's, because the source's transactions will change them.
+func (m *provisioner) takeOverSource(ctx context.Context, s *scratch.Server) error {
+	accounts, _, err := m.newAccounts(ctx)
+	if err != nil {
+		return err
+	}
+	d := m.p.Dialect
+	statements := accounts.resetStatements(d)
+	monitor, err := s.Rows(ctx, d.Accounts.Hosts(api.AccountMonitor))
+	if err != nil {
+		return fmt.Errorf("reading the accounts: %w", err)
+	}
+	for _, row := range monitor {
+		statements = append(statements, d.Accounts.ResetOwner(user(api.AccountMonitor, row["host"]), m.p.Seeding.MonitorPassword(accounts.Control.Password))...)
+	}
+	if err := s.Exec(ctx, statements...); err != nil {
+		return fmt.Errorf("setting this Cluster's passwords: %w", err)
+	}
+	if err := s.ForgetChannels(ctx); err != nil {
+		return fmt.Errorf("removing the source's replication settings: %w", err)
+	}
+	if err := s.Exec(ctx, flavor.ForgetPlugins); err != nil {
+		return fmt.Errorf("removing the source's list of plugins: %w", err)
+	}
+	if err := m.recoverTimeZones(ctx, s); err != nil {
+		return fmt.Errorf("loading the time zones: %w", err)
+	}
+	return nil
+}

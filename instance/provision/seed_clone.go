@@ -1,0 +1,174 @@
+package provision
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/backup/mariabackup"
+	"cnmsql.co/operator/instance/internal/backup/restore"
+	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/source"
+)
+
+// The errors of CLONE for a donor that differs from the recipient: in its version, operating system, architecture,
+// character sets, settings or plugins.
+const (
+	errnoCloneVersion = 3864
+	errnoClonePlugin  = 3870
+)
+
+// seedDir takes a clone of the source. Cloning in place would restart the server with the source's accounts.
+func (l Layout) seedDir() string { return filepath.Join(l.State, "seed") }
+
+// cloneSource returns a scratch server on a clone of the source.
+func (m *provisioner) cloneSource(ctx context.Context, host scratch.Host, request SeedRequest) (*scratch.Server, error) {
+	m.report(protocol.StepCloning, 0)
+	if err := m.cloneAside(ctx, host, request); err != nil {
+		return nil, errors.Join(err, os.RemoveAll(m.p.Layout.seedDir()))
+	}
+	m.report(protocol.StepRestarting, 100)
+	if err := m.p.Layout.replaceData(m.p.Layout.seedDir()); err != nil {
+		return nil, fmt.Errorf("moving the clone into the data directory: %w", err)
+	}
+	s, err := host.Start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := restore.CheckKeys(ctx, s, m.p.Dialect.Replay()); err != nil {
+		s.Kill()
+		return nil, err
+	}
+	return s, nil
+}
+
+// replaceData moves the content of a directory on the same volume into the emptied data directory.
+func (l Layout) replaceData(dir string) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	if err := l.wipe(); err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if err := os.Rename(filepath.Join(dir, e.Name()), filepath.Join(l.Data, e.Name())); err != nil {
+			return err
+		}
+	}
+	return os.Remove(dir)
+}
+
+// cloneAside clones the source into seedDir, through the empty server.
+func (m *provisioner) cloneAside(ctx context.Context, host scratch.Host, request SeedRequest) error {
+	a, clone := request.Access, m.p.Dialect.Clone
+	var collation, filesystem string
+	if err := querySource(ctx, a, clone.Charsets, &collation, &filesystem); err != nil {
+		return err
+	}
+	donor := flavor.Source{
+		Host: a.Host, Port: uint16(a.Port), User: a.User, Password: a.Password, // #nosec G115 -- the check has connected to this port
+		CA: request.CA, Cert: request.Cert, Key: request.Key,
+	}
+	if a.SSLMode == api.SSLRequired {
+		donor.CA = "" // with a CA, the plugin verifies the certificate
+	}
+	// CLONE requires the donor's character sets. They are only defaults for new objects, and end with this server.
+	settings := append(clone.Variables(donor), flavor.Setting{Name: "collation_server", Value: collation}, flavor.Setting{Name: "character_set_filesystem", Value: filesystem})
+	s, err := host.Start(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Kill()
+	for _, v := range settings {
+		if err := s.Exec(ctx, flavor.SetGlobal(v.Name, flavor.Quote(v.Value))); err != nil {
+			return fmt.Errorf("setting %s: %w", v.Name, err)
+		}
+	}
+	cloning, stop := context.WithCancelCause(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		stop(m.watchScratchClone(cloning, s))
+	}()
+	err = s.Exec(cloning, flavor.CloneInto(donor, m.p.Layout.seedDir(), a.SSLMode != api.SSLDisabled))
+	if err != nil && cloning.Err() != nil {
+		err = context.Cause(cloning)
+	}
+	stop(nil)
+	<-done
+	if n := scratch.ErrorNumber(err); n >= errnoCloneVersion && n <= errnoClonePlugin {
+		return &source.Error{Problems: []protocol.SourceProblem{{Reason: api.ReasonSourceSettings, Message: fmt.Sprintf(
+			"The source cannot be cloned: %v. Set spec.replica.seed to dump, or match the source in spec.mysql.parameters and spec.mysql.plugins.", err)}}}
+	}
+	return err
+}
+
+// querySource reads one row from the source.
+func querySource(ctx context.Context, a protocol.SourceAccess, query string, into ...any) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	db, err := source.Open(a)
+	if err == nil {
+		defer db.Close()
+		err = db.QueryRowContext(ctx, query).Scan(into...)
+	}
+	if err != nil {
+		return &source.Error{Problems: []protocol.SourceProblem{source.Problem(a, err)}}
+	}
+	return nil
+}
+
+// watchScratchClone reports the progress of a clone until ctx ends or the clone stalls.
+func (m *provisioner) watchScratchClone(ctx context.Context, s *scratch.Server) error {
+	var last int64
+	var percent int32
+	for since := time.Now(); clock.Sleep(ctx, progressPoll); {
+		var stages, estimate, copied int64
+		if err := s.DB.QueryRowContext(ctx, m.p.Dialect.Clone.Progress).Scan(&stages, &estimate, &copied); err == nil && copied != last && estimate > 0 {
+			last, since, percent = copied, time.Now(), int32(100*copied/estimate) // #nosec G115 -- 0 to 100
+		}
+		idle := time.Since(since)
+		m.copyProgress(protocol.Provision{Step: protocol.StepCloning, Percent: percent, Stalled: idle >= stallAfter})
+		if idle >= m.p.Standstill {
+			return fmt.Errorf("%w at %d percent for %s", errStalled, percent, m.p.Standstill)
+		}
+	}
+	return nil
+}
+
+// streamSource returns a scratch server on a physical copy from the source's instance manager.
+func (m *provisioner) streamSource(ctx context.Context, host scratch.Host, request SeedRequest) (*scratch.Server, error) {
+	m.report(protocol.StepCloning, 0)
+	// The Services do not expose the control port, so the request goes to the instance that the address routes to.
+	a := request.Access
+	if err := querySource(ctx, request.Access, "SELECT @@global.report_host", &a.Host); err != nil {
+		return nil, err
+	}
+	if err := m.p.Layout.wipeData(); err != nil {
+		return nil, err
+	}
+	if err := m.p.Seeding.Copy(ctx, a, m.copyProgress); err != nil {
+		return nil, err
+	}
+	position, err := mariabackup.Position(m.p.Layout.Data)
+	if err != nil {
+		return nil, err
+	}
+	s, err := host.Start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.Exec(ctx, s.SQL.SetExecuted(position.String())); err != nil {
+		s.Kill()
+		return nil, fmt.Errorf("setting the position of the copy: %w", err)
+	}
+	return s, nil
+}

@@ -1,0 +1,37 @@
+package source
+
+import (
+	"context"
+	"database/sql"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// Events are the scheduled events of a source. A replica cannot tell which of its replicated events are enabled there.
+type Events struct {
+	// Managed is true for an instance of a Cluster, which replicates a record of its events. Enabled is then not read.
+	Managed bool
+	// Enabled has the schema and the name of each enabled event that the account can see.
+	Enabled [][2]string
+}
+
+// ReadEvents returns the source's scheduled events.
+func ReadEvents(ctx context.Context, db *sql.DB) (Events, error) {
+	s, err := connect(ctx, db)
+	if err != nil {
+		return Events{}, err
+	}
+	defer s.close()
+	v, err := s.variables(ctx, "socket", "ssl_ca")
+	if err != nil || managed(v) {
+		return Events{Managed: err == nil}, err
+	}
+	rows, err := s.rows(ctx, s.dialect.Events.List)
+	var events Events
+	for _, row := range rows {
+		if flavor.EventEnabled(row["STATUS"]) {
+			events.Enabled = append(events.Enabled, [2]string{row["EVENT_SCHEMA"], row["EVENT_NAME"]})
+		}
+	}
+	return events, err
+}
