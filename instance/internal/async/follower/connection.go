@@ -176,9 +176,9 @@ func (c *Connection) reconnect(ctx context.Context, a protocol.SourceAccess, sam
 		return err
 	}
 	if same {
-		return c.run(ctx, c.sql.start(a, gtid.Set{}))
+		return c.runFiltered(ctx, c.sql.start(a, gtid.Set{}))
 	}
-	return c.run(ctx, c.sql.startApplier(), c.sql.connect(a, c.o.Access.Files()), c.sql.start(a, gtid.Set{}))
+	return c.runFiltered(ctx, c.sql.startApplier(), c.sql.connect(a, c.o.Access.Files()), c.sql.start(a, gtid.Set{}))
 }
 
 func (c *Connection) recreate(ctx context.Context, a protocol.SourceAccess, delay time.Duration) error {
@@ -188,7 +188,10 @@ func (c *Connection) recreate(ctx context.Context, a protocol.SourceAccess, dela
 	if err := mysql.AdvanceApplied(ctx, c.o.Server); err != nil {
 		return err
 	}
-	return c.run(ctx, c.sql.create(a, c.o.Access.Files(), delay), c.sql.start(a, gtid.Set{}))
+	if err := c.run(ctx, c.sql.create(a, c.o.Access.Files(), delay)); err != nil {
+		return err
+	}
+	return c.runFiltered(ctx, c.sql.start(a, gtid.Set{}))
 }
 
 // errnoTooLong is the error that quotes a string that is too long, which may be the password.
@@ -223,11 +226,11 @@ func (c *Connection) Drain(ctx context.Context, delay time.Duration) error {
 	case !c.sql.d.KeepsRelayLog:
 		return c.replay(ctx, delay)
 	case s.Delay == delay:
-		return c.run(ctx, c.sql.startApplier())
+		return c.runFiltered(ctx, c.sql.startApplier())
 	}
 	// The delay can be changed only on a stopped applier, and the relay log stays only if the receiver runs. This one
 	// cannot log in; see mysql.Server.ApplyAtOnce.
-	err = c.run(ctx, c.sql.on(c.sql.d.Replication.StartRejected, ""), c.sql.stop(flavor.Applier),
+	err = c.runFiltered(ctx, c.sql.on(c.sql.d.Replication.StartRejected, ""), c.sql.stop(flavor.Applier),
 		c.sql.change([]flavor.Setting{delaySetting(delay)}), c.sql.startApplier())
 	return errors.Join(err, c.stopReceiver(ctx))
 }
@@ -314,7 +317,7 @@ func (c *Connection) RunTo(ctx context.Context, set gtid.Set) (err error) {
 		defer cancel()
 		err = errors.Join(err, c.Stop(ctx))
 	}()
-	if err := c.run(ctx, c.sql.start(a, set)); err != nil {
+	if err := c.runFiltered(ctx, c.sql.start(a, set)); err != nil {
 		return fmt.Errorf("starting the source channel: %w", err)
 	}
 	for clock.Sleep(ctx, stepPoll) {
