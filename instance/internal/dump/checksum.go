@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"database/sql"
@@ -63,9 +64,10 @@ type TableChecksum struct {
 	Name Name
 	// Columns has the name, type and collation of each column.
 	Columns []string
-	// Unread is why the table has no Checksum: a snapshot does not cover its rows.
-	Unread   string
-	Checksum Checksum
+	// A snapshot covers neither a Sequence nor a table with an OtherEngine than InnoDB, so they have no Checksum.
+	Sequence    bool
+	OtherEngine string
+	Checksum    Checksum
 }
 
 // Checksums reads all rows, and returns the tables sorted by name. It can be called once. progress may be nil.
@@ -79,9 +81,9 @@ func (s *Snapshot) Checksums(ctx context.Context, progress func(percent int32)) 
 		case t.transactional():
 			tables, sums[t] = append(tables, t), &result[i].Checksum
 		case t.kind == kindSequence:
-			result[i].Unread = "it is a sequence"
+			result[i].Sequence = true
 		default:
-			result[i].Unread = "its engine is " + t.engine
+			result[i].OtherEngine = cmp.Or(t.engine, "unknown")
 		}
 	}
 	parts, err := s.plan(ctx, tables)

@@ -116,7 +116,8 @@ func (c *copier) run(ctx context.Context) (gtid.Set, error) {
 	c.Log.Info("Copying the source", "position", c.snapshot.Position.String(), "tables", len(c.catalog.tables), "sessions", len(c.snapshot.readers))
 	// Whatever the target may refuse comes before the rows, which take the longest. Triggers must not see the rows.
 	for _, stage := range []func(context.Context) error{
-		c.relax, c.createSchemas, c.createTables, c.createDefinitions, c.copyRows, c.createTriggers, c.restoreReadOnlySchemas, c.restore,
+		c.relax, c.loadTimeZones, c.createSchemas, c.createTables, c.createDefinitions,
+		c.copyRows, c.createTriggers, c.restoreReadOnlySchemas, c.restore,
 	} {
 		if err := stage(ctx); err != nil {
 			return gtid.Set{}, err
@@ -133,7 +134,8 @@ func (c *copier) createDefinitions(ctx context.Context) (err error) {
 	if err := c.createObjects(ctx, func(k objectKind) bool { return k != kindView && k != kindTrigger }); err != nil {
 		return err
 	}
-	if err := runInDependencyOrder(slices.Concat(c.grantSteps(ctx, c.accounts), c.viewSteps(ctx))); err != nil {
+	steps := slices.Concat(c.grantSteps(ctx, c.accounts), c.viewSteps(ctx))
+	if err := c.withMissingDefiners(ctx, func() error { return runInDependencyOrder(steps) }); err != nil {
 		return err
 	}
 	for _, a := range c.accounts {
@@ -141,7 +143,7 @@ func (c *copier) createDefinitions(ctx context.Context) (err error) {
 			return fmt.Errorf("account %s: %w", a, err)
 		}
 	}
-	return c.reportMissingDefiners(ctx)
+	return nil
 }
 
 func (c *copier) createTriggers(ctx context.Context) error {

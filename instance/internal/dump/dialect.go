@@ -17,6 +17,8 @@ type dialect struct {
 	namedRoles bool
 	// executed returns the GTID position of a server without writes.
 	executed string
+	// owned returns the GTIDs of the transactions that are committing, as far as the server shows them.
+	owned string
 	// accounts returns the user and host of each account, whether it is a role, and whether it has a second password.
 	accounts string
 	// noPassword is an IDENTIFIED clause that no password matches.
@@ -34,7 +36,8 @@ func dialectOf(d *flavor.Dialect) dialect {
 	if d.DataTools() != nil {
 		return dialect{
 			Dialect: d, snapshotPosition: true, namedRoles: true,
-			executed:       "SELECT @@global.gtid_binlog_pos",
+			executed:       "SELECT @@global.gtid_current_pos",
+			owned:          "SELECT ''",
 			accounts:       "SELECT User, Host, is_role = 'Y', 0 FROM mysql.user ORDER BY 1, 2",
 			noPassword:     " IDENTIFIED VIA mysql_native_password USING 'invalid'",
 			grantMode:      "NO_AUTO_CREATE_USER",
@@ -44,6 +47,7 @@ func dialectOf(d *flavor.Dialect) dialect {
 	return dialect{
 		Dialect: d, binaryJSON: true,
 		executed: "SELECT @@global.gtid_executed",
+		owned:    "SELECT @@global.gtid_owned",
 		accounts: "SELECT User, Host, 0, JSON_CONTAINS_PATH(User_attributes, 'one', '$.additional_password') FROM mysql.user ORDER BY 1, 2",
 		// The hash of the server's own mysql.sys.
 		noPassword:  " IDENTIFIED WITH caching_sha2_password AS '$A$005$THISISACOMBINATIONOFINVALIDSALTANDPASSWORDTHATMUSTNEVERBRBEUSED'",

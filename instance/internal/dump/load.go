@@ -160,13 +160,15 @@ func (l *loader) addTuple(values []sql.RawBytes) error {
 
 func (l *loader) flush(ctx context.Context) error {
 	var columns, targets, assignments []string
+	// With a SET clause, MariaDB replaces 0 in an AUTO_INCREMENT column unless that clause assigns it.
+	converts := slices.ContainsFunc(l.fields, func(f field) bool { return f.store != "" && f.store != storeAsIs })
 	for i, f := range l.fields {
 		if f.store == "" {
 			continue
 		}
 		target := f.column.quoted()
 		columns = append(columns, target)
-		if f.store != storeAsIs {
+		if f.store != storeAsIs || converts && f.column.autoIncrement {
 			target = "@v" + strconv.Itoa(i)
 			assignments = append(assignments, f.column.quoted()+" = "+fmt.Sprintf(f.store, target))
 		}

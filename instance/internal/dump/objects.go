@@ -209,21 +209,3 @@ func (c *copier) viewSteps(ctx context.Context) []step {
 	}
 	return steps
 }
-
-// reportMissingDefiners reports each definer that the target lacks.
-func (c *copier) reportMissingDefiners(ctx context.Context) error {
-	rows, err := c.target.rows(ctx, c.dialect.accounts)
-	if err != nil {
-		return fmt.Errorf("listing the accounts: %w", err)
-	}
-	exists := map[string]bool{}
-	for _, r := range rows {
-		exists[r[0]+"@"+r[1]] = true
-	}
-	for _, o := range c.catalog.objects {
-		if !exists[o.definer] && !exists[o.definer+"@"] {
-			c.skip(Skipped{SkippedDefiner, o.String(), "its definer " + o.definer + " was not copied; create that account after the promotion"})
-		}
-	}
-	return nil
-}

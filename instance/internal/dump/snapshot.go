@@ -30,9 +30,9 @@ type SnapshotOptions struct {
 	Dialect *flavor.Dialect
 	// Workers is the largest number of sessions that read rows. Default: 4.
 	Workers int
-	// NoLocks fails rather than locking tables, for a server that is not expected to commit.
-	NoLocks bool
-	Log     logr.Logger
+	// Paused means that nothing commits on the server. The snapshot then takes no locks, and needs no binary log.
+	Paused bool
+	Log    logr.Logger
 
 	// everything also reads databases, views, stored programs and accounts.
 	everything bool

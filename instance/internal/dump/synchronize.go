@@ -30,13 +30,16 @@ var errBusy = errors.New("the server is busy")
 
 // synchronize starts the same snapshot on all readers, and returns its position.
 func (s *Snapshot) synchronize(ctx context.Context) (gtid.Set, error) {
+	if s.options.Paused {
+		return s.startBetweenCommits(ctx)
+	}
 	var err error
 	for round := range rounds {
 		var position gtid.Set
 		if position, err = s.tryWithoutLocks(ctx, round); !errors.Is(err, errBusy) {
 			return position, err
 		}
-		if s.dialect.snapshotPosition || s.options.NoLocks {
+		if s.dialect.snapshotPosition {
 			continue
 		}
 		// A waiting read lock yields to every new writer, so it starves on a table that always has one. A write lock does
@@ -82,7 +85,7 @@ func (s *Snapshot) startBetweenCommits(ctx context.Context) (gtid.Set, error) {
 	if err := s.onReaders(ctx, startSnapshot); err != nil {
 		return gtid.Set{}, err
 	}
-	owned, err := s.control.value(ctx, "SELECT @@global.gtid_owned")
+	owned, err := s.control.value(ctx, s.dialect.owned)
 	if err != nil {
 		return gtid.Set{}, err
 	}

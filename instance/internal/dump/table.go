@@ -42,7 +42,7 @@ type table struct {
 
 type column struct {
 	name, dataType, charset, collation string
-	virtual, stored                    bool
+	virtual, stored, autoIncrement     bool
 	// lossyLabels: an ENUM or SET has a label that SHOW CREATE TABLE may have replaced with a question mark.
 	lossyLabels bool
 }
@@ -124,6 +124,7 @@ func readColumns(ctx context.Context, s *session) (map[Name][]column, error) {
 		columns[name] = append(columns[name], column{
 			name: r[2], dataType: strings.ToLower(r[3]), charset: r[4], collation: strings.Replace(r[5], "utf8_", "utf8mb3_", 1),
 			virtual: strings.Contains(r[6], "VIRTUAL GENERATED"), stored: strings.Contains(r[6], "STORED GENERATED"), lossyLabels: r[7] == "1",
+			autoIncrement: strings.Contains(r[6], "auto_increment"),
 		})
 	}
 	return columns, nil

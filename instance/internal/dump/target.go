@@ -11,6 +11,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/config/timezone"
 )
 
 // restoreTimeout bounds restoring the target's settings after a failed or cancelled copy.
@@ -154,16 +155,26 @@ func (c *copier) createTable(ctx context.Context, t *table) error {
 
 // setPosition replaces the target's GTID position, and reads it back.
 func (c *copier) setPosition(ctx context.Context, position gtid.Set) error {
-	var err error
-	if tools := c.dialect.DataTools(); tools != nil {
+	logging, err := c.target.value(ctx, "SELECT @@global.log_bin + 0")
+	if err != nil {
+		return fmt.Errorf("reading log_bin: %w", err)
+	}
+	quoted := flavor.Quote(position.String())
+	switch tools := c.dialect.DataTools(); {
+	case tools != nil && logging == "1":
 		err = c.target.exec(ctx, tools.SetPosition(position.String())...)
-	} else {
+	case tools != nil:
+		err = c.target.exec(ctx, flavor.SetGlobal("gtid_slave_pos", quoted))
+	default:
 		if err = c.target.exec(ctx, "RESET BINARY LOGS AND GTIDS"); hasErrno(err, flavor.ErrnoSyntax) {
 			err = c.target.exec(ctx, "RESET MASTER")
 		}
 		if err == nil {
-			err = c.target.exec(ctx, flavor.SetGlobal("gtid_purged", flavor.Quote(position.String())), "FLUSH LOCAL ENGINE LOGS")
+			err = c.target.exec(ctx, flavor.SetGlobal("gtid_purged", quoted))
 		}
+	}
+	if err == nil {
+		err = c.target.exec(ctx, "FLUSH LOCAL ENGINE LOGS")
 	}
 	if err != nil {
 		return fmt.Errorf("setting the GTID position: %w", err)
@@ -174,6 +185,27 @@ func (c *copier) setPosition(ctx context.Context, position gtid.Set) error {
 	}
 	if got, err := c.dialect.ParseGTIDs(text); err != nil || !got.Equal(position) {
 		return errors.Join(fmt.Errorf("the target's GTID position is %q instead of %q", text, position), err)
+	}
+	return nil
+}
+
+// loadTimeZones fills the target's time zone tables if the source has named zones. Events, replicated statements and
+// applications may use them.
+func (c *copier) loadTimeZones(ctx context.Context) error {
+	named, err := c.snapshot.control.rows(ctx, "SELECT 1 FROM mysql.time_zone_name LIMIT 1")
+	if err != nil || len(named) == 0 {
+		return err
+	}
+	loaded, err := c.target.rows(ctx, timezone.ListLoaded)
+	if err != nil {
+		return fmt.Errorf("listing the time zones: %w", err)
+	}
+	statements, err := timezone.Statements(loaded)
+	if err == nil {
+		err = c.target.exec(ctx, statements...)
+	}
+	if err != nil {
+		return fmt.Errorf("loading the time zones: %w", err)
 	}
 	return nil
 }
