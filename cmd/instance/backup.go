@@ -26,6 +26,8 @@ func backupTask(args []string, out io.Writer) task {
 	switch strings.Join(args, " ") {
 	case "archive":
 		return manager.RunArchiver
+	case "archive --read":
+		return manager.RunArchiveReader
 	case "job":
 		return func(ctx context.Context, log logr.Logger) error {
 			d, err := dialect(os.Getenv)

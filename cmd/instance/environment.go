@@ -67,6 +67,9 @@ func environment(get func(string) string) (manager.Config, zapcore.Level, error)
 		Archiver: func() mysqld.Command {
 			return mysqld.Command{Args: []string{"/proc/self/exe", "archive"}, Env: archiverEnvironment(os.Environ())}
 		},
+		ArchiveReader: func() mysqld.Command {
+			return mysqld.Command{Args: []string{"/proc/self/exe", "archive", "--read"}, Env: archiverEnvironment(os.Environ())}
+		},
 	}
 	var missing []error
 	for _, v := range []struct{ name, value string }{

@@ -70,7 +70,7 @@ func command(args []string, out io.Writer) error {
 	if t := backupTask(args, out); t != nil {
 		return t.run(out)
 	}
-	return fmt.Errorf("usage: instance install PATH | run | listening | watchdog | archive | job | query | store [--read-only] | sidecar CMD... | trial | version")
+	return fmt.Errorf("usage: instance install PATH | run | listening | watchdog | archive [--read] | job | query | store [--read-only] | sidecar CMD... | trial | version")
 }
 
 // run is the instance manager of this container.

@@ -34,10 +34,12 @@ func (m *manager) assembleArchiving(client kube.API, others *peers.Client) {
 		BinlogDir: func() string { return m.configurer.Layout().Binlog },
 		Version:   func() string { return m.reporter.Report().Server.Version },
 		Changed:   func() { m.reporter.Wake() },
+
+		ReadOnlyPrimary: func() bool { return m.reporter.Report().Role.ReadOnlyPrimary }, AppliedUntil: m.appliedUntil,
 	}
 	m.archiver = &supervisor.Process{
 		Source: m.archiving, Command: m.Archiver, RunDir: m.Paths.Run, StoreDir: m.Paths.Store, Reaper: m.reaper, Log: m.log.WithName("archiver"),
-		Writable: func() bool { return m.instance.Running() && m.reporter.Report().MySQL.Writable() },
+		Leads: func() bool { return m.instance.Running() && new(m.reporter.Report()).Leads() },
 	}
 	m.purger = &supervisor.Purger{
 		Source: m.archiving, Execute: m.server.Execute, Peers: others,

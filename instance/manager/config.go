@@ -39,6 +39,8 @@ type Config struct {
 	Watchdog func() mysqld.Command
 	// Archiver is the program that calls RunArchiver; nil for none.
 	Archiver func() mysqld.Command
+	// ArchiveReader is the program that calls RunArchiveReader; nil for none.
+	ArchiveReader func() mysqld.Command
 
 	// ports is set by tests: the members of a group cannot share a port in one network namespace.
 	ports map[string]uint16

@@ -14,10 +14,13 @@ func (a *async) newFollower() *follower.Follower {
 	m := a.m
 	connection := follower.NewConnection(follower.ConnectionOptions{Server: m.server, Access: m.sourceAccess, Clock: clock.Boot{}})
 	return follower.New(follower.Options{
-		Server: m.server, Feeds: []follower.Feed{connection},
+		Server: m.server, Feeds: []follower.Feed{connection, m.archiveFeed},
 		Feed: func() follower.Feed {
-			if c := m.watcher.Cluster(); c == nil || c.Spec.ReplicaSource() == nil || c.Spec.FollowsArchive() {
+			switch c := m.watcher.Cluster(); {
+			case c == nil || c.Spec.ReplicaSource() == nil:
 				return nil
+			case c.Spec.FollowsArchive():
+				return m.archiveFeed
 			}
 			return connection
 		},

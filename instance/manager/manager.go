@@ -23,6 +23,7 @@ import (
 	"cnmsql.co/operator/instance/internal/async/relaylog"
 	"cnmsql.co/operator/instance/internal/async/rewind"
 	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
+	"cnmsql.co/operator/instance/internal/backup/standby"
 	"cnmsql.co/operator/instance/internal/backup/storecheck"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/config"
@@ -87,6 +88,8 @@ type manager struct {
 	relayLog  *relaylog.Guard  // nil with Group Replication
 	rewinder  *rewind.Rewinder // nil with Group Replication and on MariaDB
 	recovered atomic.Pointer[protocol.Recovered]
+	// archiveFeed applies the archive of a replica cluster's source.
+	archiveFeed *standby.Feed
 	// volume stays locked as long as this process lives.
 	volume    *provision.Volume
 	abandoned context.Context //nolint:containedctx // ends provisioning
@@ -164,6 +167,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	})
 	m.copies, m.errant = m.newCopies(others.HTTP()), m.newErrantSaver(others)
 	m.assembleRelayLog(others)
+	m.archiveFeed = m.newArchiveFeed()
 	m.abandoned, m.abandon = context.WithCancel(context.Background())
 	if c.usesGroup() {
 		m.mode = newGroup(m, client, others)
@@ -259,7 +263,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	})
 	parts.Go(func() error {
 		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.eventHeir.Run, m.certificates.Run,
-			m.archiver.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
+			m.archiver.Run, m.archiveFeed.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
 			m.runRotation, m.configurer.Reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run, m.errant.Run, m.resolver.Run)
 	})
 	provisioned := make(chan struct{})

@@ -12,7 +12,7 @@ const (
 	StoreDir = "/etc/cnmsql/store"
 	// ArchiveFile holds a Destination. It is absent or empty without spec.backup.
 	ArchiveFile = "archive.json"
-	// RecoveryFile holds a Recovery. It is absent or empty unless a recovery is pending.
+	// RecoveryFile holds a Recovery. It is absent or empty unless a recovery is pending or the Cluster follows an archive.
 	RecoveryFile = "recovery.json"
 )
 

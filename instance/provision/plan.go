@@ -58,7 +58,7 @@ type Plan struct {
 	// Copy fills the empty directories of Layout with the donor's data while no server runs. After an error they are
 	// emptied and it is called again. Nil means CLONE, which runs inside a server.
 	Copy func(ctx context.Context, donor mysql.Source, progress func(protocol.Provision)) error
-	// Recovery is required for the origins Recover and Seed, Seeding for Seed.
+	// Recovery is required for the origins Recover and Seed, Seeding for Seed and for a Recovery that seeds.
 	Recovery *Recovery
 	Seeding  *Seeding
 	// Command writes my.cnf and returns the same mysqld command that the Supervisor runs. Ensure appends options to it

@@ -29,7 +29,12 @@ type Recovery struct {
 	Server func(context.Context) (mycnf.Input, error)
 	// RunDir takes the socket of the server that replays.
 	RunDir string
+	// Seeds reports whether the Cluster will follow the source of the data. It may be nil.
+	Seeds func() bool
 }
+
+// seeds is true if the source's later transactions will be applied, so that its rows and events must stay as they are.
+func (r *Recovery) seeds() bool { return r.Seeds != nil && r.Seeds() }
 
 func (r *Recovery) expected() bool { return r != nil && r.Expected() }
 

@@ -19,7 +19,7 @@ const withoutKey = "(CAST(TABLE_SCHEMA AS BINARY), CAST(TABLE_NAME AS BINARY)) N
 // refuses a recovery: the other data is right, and each finding can be fixed in the running Cluster.
 func (m *provisioner) review(ctx context.Context, s *restore.Server, target protocol.Target) (string, error) {
 	var warnings []string
-	if target.Kind != protocol.TargetLatest {
+	if target.Kind != protocol.TargetLatest && !m.p.Recovery.seeds() {
 		held, err := holdEvents(ctx, s.Server, m.p.Dialect.OrDefault())
 		if err != nil {
 			return "", fmt.Errorf("disabling the scheduled events: %w", err)

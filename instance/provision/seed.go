@@ -223,16 +223,11 @@ func (m *provisioner) takeOverSource(ctx context.Context, s *scratch.Server) err
 		return err
 	}
 	d := m.p.Dialect
-	statements := accounts.resetStatements(d)
-	monitor, err := s.Rows(ctx, d.Accounts.Hosts(api.AccountMonitor))
-	if err != nil {
-		return fmt.Errorf("reading the accounts: %w", err)
-	}
-	for _, row := range monitor {
-		statements = append(statements, d.Accounts.ResetOwner(user(api.AccountMonitor, row["host"]), m.p.Seeding.MonitorPassword(accounts.Control.Password))...)
-	}
-	if err := s.Exec(ctx, statements...); err != nil {
+	if err := s.Exec(ctx, accounts.resetStatements(d)...); err != nil {
 		return fmt.Errorf("setting this Cluster's passwords: %w", err)
+	}
+	if err := m.resetMonitor(ctx, s, accounts); err != nil {
+		return err
 	}
 	if err := s.ForgetChannels(ctx); err != nil {
 		return fmt.Errorf("removing the source's replication settings: %w", err)
@@ -242,6 +237,22 @@ func (m *provisioner) takeOverSource(ctx context.Context, s *scratch.Server) err
 	}
 	if err := m.recoverTimeZones(ctx, s); err != nil {
 		return fmt.Errorf("loading the time zones: %w", err)
+	}
+	return nil
+}
+
+// resetMonitor gives the custom queries' account this Cluster's password. A read-only primary cannot do that later.
+func (m *provisioner) resetMonitor(ctx context.Context, s *scratch.Server, accounts Accounts) error {
+	d := m.p.Dialect
+	hosts, err := s.Rows(ctx, d.Accounts.Hosts(api.AccountMonitor))
+	if err != nil {
+		return fmt.Errorf("reading the accounts: %w", err)
+	}
+	for _, row := range hosts {
+		statements := d.Accounts.ResetOwner(user(api.AccountMonitor, row["host"]), m.p.Seeding.MonitorPassword(accounts.Control.Password))
+		if err := s.Exec(ctx, statements...); err != nil {
+			return fmt.Errorf("setting the password of %s: %w", api.AccountMonitor, err)
+		}
 	}
 	return nil
 }

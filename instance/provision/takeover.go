@@ -27,7 +27,7 @@ func (m *provisioner) takeOver(ctx context.Context, s *scratch.Server) error {
 			return err
 		}
 	}
-	if m.p.Dialect.Stamps {
+	if m.p.Dialect.Stamps && !m.p.Recovery.seeds() {
 		// The rows carry the source's generations, which would outrank this Cluster's.
 		err := s.Exec(ctx, m.p.Dialect.Heartbeat.Clear)
 		if n := scratch.ErrorNumber(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
@@ -84,6 +84,9 @@ func (m *provisioner) resetAccounts(ctx context.Context, s *scratch.Server) erro
 	}
 	if err := s.Exec(ctx, statements...); err != nil {
 		return fmt.Errorf("setting this Cluster's passwords: %w", err)
+	}
+	if m.p.Recovery.seeds() {
+		return m.resetMonitor(ctx, s, accounts)
 	}
 	return nil
 }

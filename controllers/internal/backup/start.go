@@ -174,7 +174,7 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 		Job: protocol.Job{Destination: stores.Destination(c, store), Backup: &protocol.BackupJob{
 			ID: b.Status.BackupID, Name: b.Name, Donor: donor, Server: jobs.ServerSettings(c),
 			Checksums: c.Spec.Backup.Verifies(),
-			Timeline:  protocol.TimelineOf(&c.Status).Entries(), DonorChosenAt: chosenAt,
+			Timeline:  protocol.ArchiveTimeline(&c.Status), DonorChosenAt: chosenAt,
 		}},
 	}, nil
 }

@@ -108,6 +108,7 @@ func (p *pass) run(ctx context.Context) error {
 	}
 	p.warnOfPurges()
 	p.warnOfRecovery()
+	p.warnOfFollowedStore()
 	p.measure()
 	p.poll()
 	return errors.Join(failed, p.commit(ctx))
@@ -116,9 +117,9 @@ func (p *pass) run(ctx context.Context) error {
 // poll covers what sends no notification: progress, the user's claim, and objects that the Cluster does not own.
 func (p *pass) poll() {
 	switch c := p.cluster; {
-	case p.recovering(), p.storeProblem.waits():
+	case p.recovering(), p.storeProblem.waits(), p.sourceProblem.waits():
 		p.requeue(pollBusy)
-	case c.Archiving().Enabled && !c.Hibernated(), p.storeProblem != nil:
+	case c.Archiving().Enabled && !c.Hibernated(), p.storeProblem != nil, p.followsArchive():
 		p.requeue(statusInterval)
 	case c.BackupStore().IsSet():
 		p.requeue(pollIdle)

@@ -54,6 +54,9 @@ func TestOnAnAPIServer(t *testing.T) {
 			recovers(c, api.RecoveryConfiguration{Source: "old"})
 			c.Spec.ExternalClusters[0].Store = volume
 		}, volumeSource},
+		{"a Cluster has its source's store while it follows the archive", func(c *api.Cluster) {
+			c.Spec.ExternalClusters = []api.ExternalCluster{{Name: "c1", Store: volume}}
+		}, followsArchive},
 		{"an archive without a base gets one Backup", archives, automatic},
 		{"expired Backups are deleted with their data", func(c *api.Cluster) { c.Spec.Backup.RetentionPolicy = "7d" }, retention},
 		{"a verification is run and reported", func(c *api.Cluster) { c.Spec.Backup.Verification = &api.BackupVerification{SQL: []string{"SELECT 1"}} }, verifies},

@@ -103,7 +103,7 @@ func (p *pass) destination(s protocol.Store) protocol.Destination {
 func (p *pass) recoveryFile(ctx context.Context) file {
 	f := file{key: protocol.RecoveryFile, server: objects.SourceStoreServer, problem: &p.sourceProblem}
 	if !p.recovering() {
-		return f
+		return p.followedFile(ctx, f)
 	}
 	c := p.cluster
 	var named *api.Backup

@@ -79,7 +79,7 @@ func watched(s *api.ClusterStatus) any {
 		verification.Progress = nil
 	}
 	c := &api.Cluster{Status: *s}
-	return []any{s.CurrentPrimary, s.CurrentPrimaryGeneration, c.Established(), c.Hibernated(), s.Backup != nil, s.LastRetentionRunTime, verification}
+	return []any{s.CurrentPrimary, s.CurrentPrimaryGeneration, c.Established(), c.Hibernated(), s.ReadOnly(), s.Backup != nil, s.LastRetentionRunTime, verification}
 }
 
 var finalizersChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
@@ -109,6 +109,9 @@ func secretNames(o client.Object) []string {
 	names := stores.SecretNames(c.BackupStore())
 	if c.BackupStore().VolumeStore != nil {
 		names = append(names, objects.BackupStoreServer.TLSSecretName(c))
+	}
+	if c.Spec.FollowsArchive() {
+		names = append(names, stores.SecretNames(c.Spec.ReplicaSource().Store)...)
 	}
 	return names
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -248,44 +247,19 @@ func (c *Connection) replay(ctx context.Context, delay time.Duration) error {
 	return c.run(ctx, c.sql.replayFrom(s.relayFile, s.relayOffset, delay), c.sql.startApplier())
 }
 
-// Stop implements Feed. It kills an applier that does not stop within applierGrace: one that waits for a client's lock, or
-// for the rest of a transaction. Its transactions are rolled back.
+// Stop implements Feed.
 func (c *Connection) Stop(ctx context.Context) error {
 	s, err := c.status(ctx)
 	if s == nil || !s.Runs() {
 		return err
 	}
-	// The threads are listed first, because queries about replication can wait for the stop.
-	appliers, err := mysql.NamedRows(ctx, c.o.Server, c.sql.appliers())
-	if err != nil {
-		return fmt.Errorf("listing the applier's threads: %w", err)
-	}
-	var killing sync.WaitGroup
-	waiting, stopped := context.WithCancel(ctx)
-	killing.Go(func() {
-		for clock.Sleep(waiting, applierGrace) {
-			c.kill(waiting, appliers)
-		}
-	})
-	err = mysql.StopThreads(ctx, c.o.Server, c.sql.stop(flavor.BothThreads))
-	stopped()
-	killing.Wait()
-	if err != nil {
+	if err := StopChannel(ctx, c.o.Server, ChannelName, c.sql.stop(flavor.BothThreads)); err != nil {
 		return err
 	}
 	if s, err = c.status(ctx); s != nil && s.Runs() {
 		return errors.New("the source channel is still stopping")
 	}
 	return err
-}
-
-// kill ignores errors, because the stop reports its own result.
-func (c *Connection) kill(ctx context.Context, sessions []map[string]string) {
-	for _, row := range sessions {
-		if id, err := strconv.ParseUint(row["id"], 10, 64); err == nil {
-			_ = mysql.KillSession(ctx, c.o.Server, id)
-		}
-	}
 }
 
 // Remove implements Feed.

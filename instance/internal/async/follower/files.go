@@ -16,7 +16,7 @@ import (
 // connectionList is the file in which MariaDB lists its named connections.
 const connectionList = "multi-master.info"
 
-// DiscardChannel removes the source channel from the files of a stopped MariaDB server. It does nothing on MySQL.
+// DiscardChannel removes the channels of both feeds from the files of a stopped MariaDB server. It does nothing on MySQL.
 //
 // MariaDB does not flush those files, and does not start if a power loss has damaged them. It would discard the relay log
 // anyway.
@@ -44,7 +44,12 @@ func DiscardChannel(d *flavor.Dialect, dataDir, logDir string) error {
 	return nil
 }
 
-func ofChannel(name string) bool { return strings.Contains(name, "-"+ChannelName+".") }
+// channels are those of a connection and of an archive.
+var channels = []string{ChannelName, flavor.RecoveryChannel}
+
+func ofChannel(name string) bool {
+	return slices.ContainsFunc(channels, func(channel string) bool { return strings.Contains(name, "-"+channel+".") })
+}
 
 func unlist(path string) error {
 	text, err := os.ReadFile(path)
@@ -56,7 +61,7 @@ func unlist(path string) error {
 	}
 	lines := slices.Collect(strings.Lines(string(text)))
 	kept := slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
-		return strings.TrimSpace(line) == ChannelName || strings.Contains(line, "\x00")
+		return slices.Contains(channels, strings.TrimSpace(line)) || strings.Contains(line, "\x00")
 	})
 	if len(kept) == len(lines) {
 		return nil

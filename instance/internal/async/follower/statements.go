@@ -156,13 +156,13 @@ func (s statements) replayFrom(file string, offset uint64, delay time.Duration) 
 
 // appliers lists the session IDs of the applier's threads. MariaDB does not show their connection, but a primary has only
 // this one.
-func (s statements) appliers() string {
+func (s statements) appliers(channel string) string {
 	if s.positional() {
 		return "SELECT ID AS id FROM information_schema.PROCESSLIST WHERE USER = 'system user' AND COMMAND IN ('Slave_SQL', 'Slave_worker')"
 	}
 	threads := func(table string) string {
 		return "SELECT t.PROCESSLIST_ID AS id FROM performance_schema." + table + " a JOIN performance_schema.threads t USING (THREAD_ID)" +
-			" WHERE a.CHANNEL_NAME = " + flavor.Quote(ChannelName)
+			" WHERE a.CHANNEL_NAME = " + flavor.Quote(channel)
 	}
 	return threads("replication_applier_status_by_worker") + " UNION " + threads("replication_applier_status_by_coordinator")
 }

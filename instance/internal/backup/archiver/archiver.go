@@ -29,7 +29,7 @@ type View struct {
 	Generation int64 `json:"generation"`
 	// CheckOnly is set if the Cluster has a store and no archiving. The archiver then only checks the store.
 	CheckOnly bool `json:"checkOnly,omitempty"`
-	// Server is nil unless this instance is the current primary and its server is writable, or Final is set.
+	// Server is nil unless this instance is the current primary and its server serves as one, or Final is set.
 	Server *Server `json:"server,omitempty"`
 	// Final is set when the instance stops: the archiver uploads once more and exits.
 	Final bool `json:"final,omitempty"`

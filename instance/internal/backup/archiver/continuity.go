@@ -138,6 +138,9 @@ func (l *Log) departure(ctx context.Context, r *repository.Repository, c format.
 	if own := c.Archived().BySource(s.UUID); s.MariaDB == nil && !s.Executed.Contains(own) {
 		return fmt.Sprintf("it lacks its own archived transactions %s", own.Minus(s.Executed)), nil
 	}
+	if reason, err := l.sourceMismatch(ctx, r, c, s); reason != "" || err != nil {
+		return reason, err
+	}
 	if s.MariaDB != nil && s.owns(c.Index.Mark) {
 		return "", nil // The mark is proof, and a session can log any time.
 	}

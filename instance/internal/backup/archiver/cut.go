@@ -68,6 +68,9 @@ func (c *cutter) add(e entry) error {
 	}
 	c.chunk.GTIDs, c.after = c.chunk.GTIDs.Union(e.GTID), e.before.Union(e.GTID)
 	c.chunk.Mark = &format.Mark{Source: c.chunk.Source, Offset: e.offset + size}
+	if c.server.Standby != nil && c.server.MariaDB != nil {
+		c.chunk.Position = c.chunk.Position.Union(e.logged)
+	}
 	c.date(e, size)
 	if c.chunk.Continued {
 		c.file = "" // A large transaction shares no chunk.

@@ -38,6 +38,8 @@ type Server struct {
 	Received gtid.Set      `json:"received,omitzero"`
 	// Member reports whether the server is ONLINE in the group, with a majority.
 	Member bool `json:"member,omitempty"`
+	// Standby is nil unless the Cluster follows a source.
+	Standby *Standby `json:"standby,omitempty"`
 }
 
 // Log reads the binary log files of the local server, the active one included. It is not safe for concurrent use.
@@ -64,6 +66,8 @@ type entry struct {
 	binlog.Transaction
 	position
 	scanner *binlog.Scanner
+	// logged is the GTID in its event, before it was named.
+	logged gtid.Set
 	// closed counts the closed files from this one on.
 	closed int
 }
@@ -193,7 +197,7 @@ func (w *walk) scan(e *entry) error {
 			return damaged(err)
 		}
 		e.Transaction, e.offset = t, base+e.scanner.Offset()
-		e.GTID = w.line.Last(t.GTID)
+		e.GTID, e.logged = w.line.Last(t.GTID), t.GTID
 		own := e.GTID.WithoutSource(flavor.HeartbeatSource)
 		if !w.server.Executed.Contains(own) || !w.server.MariaDB.committed(e.file, e.offset) {
 			w.waiting = t.Commit
@@ -224,9 +228,9 @@ func (e *entry) end() (int64, error) {
 // until is the time up to which the server committed nothing besides what it had executed.
 func (w *walk) until() time.Time {
 	if !w.waiting.IsZero() && !w.waiting.After(w.server.ReadAt) {
-		return w.waiting.Add(-time.Microsecond)
+		return w.server.completeAt(w.waiting.Add(-time.Microsecond))
 	}
-	return w.server.ReadAt
+	return w.server.completeAt(w.server.ReadAt)
 }
 
 // backlog describes what is logged and not archived.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/format"
 )
@@ -33,6 +34,10 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 	if catalog, err = a.succeed(ctx, catalog, v); err != nil {
 		return err
 	}
+	var ahead gtid.Set
+	if catalog.Standby {
+		ahead = catalog.Stored().Minus(catalog.Index.Disowned).Minus(v.Server.namedBy(catalog.Timeline()).Executed)
+	}
 	ctx, cancel = context.WithTimeout(ctx, catalogTimeout)
 	defer cancel()
 	x := *catalog.Index
@@ -52,7 +57,7 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 	now := time.Now()
 	catalog.Index = &x
 	a.term = &term{
-		next: x.Next, server: v.Server.namedBy(x.Timeline), startedAt: now, format: x.Version(),
+		next: x.Next, server: v.Server.namedBy(x.Timeline), startedAt: now, format: x.Version(), ahead: ahead,
 		refreshed: listed.Revision, refreshedAt: now, periodAt: now, backedUp: listed.BackedUp,
 	}
 	a.term.adopt(catalog)
@@ -67,6 +72,7 @@ func (a *Archiver) takeOver(ctx context.Context) error {
 func (a *Archiver) succeed(ctx context.Context, stored format.Catalog, v View) (format.Catalog, error) {
 	// The mark comes first: a reset after it is found in the next round, and one before it is found below.
 	mark, timeline := a.log.markStart(*v.Server), v.Server.timeline()
+	stored.Standby = v.Server.Standby != nil
 	c := stored.Following(timeline)
 	reason, err := a.log.departure(ctx, a.destination.repository, c, v.Server.namedBy(c.Timeline()))
 	if err != nil {

@@ -37,6 +37,8 @@ type term struct {
 	quietUntil time.Time
 	// unreadable are transactions in damaged files.
 	unreadable gtid.Set
+	// ahead are archived transactions that the primary of a replica cluster had yet to get when the term began.
+	ahead gtid.Set
 
 	// startedAt is when the term began, format that of archive.json; 0 if it must be written again.
 	startedAt time.Time
@@ -88,10 +90,11 @@ func (t *term) continuesWith(v View) bool {
 	if v.Generation != x.Writer.Generation || v.Server == nil {
 		return v.Generation == x.Writer.Generation
 	}
-	executed := v.Server.namedBy(x.Timeline).Executed
+	server := v.Server.namedBy(x.Timeline)
+	executed := server.Executed
 	// A takeover separates a disowned transaction from the one that now has its GTID.
-	return v.Server.UUID == t.server.UUID && len(x.Timeline.Extend(v.Server.timeline())) == len(x.Timeline) &&
-		executed.Contains(t.server.Executed) && executed.Intersect(x.Disowned).IsEmpty()
+	return v.Server.UUID == t.server.UUID && len(x.Timeline.Resume(v.Server.timeline())) == len(x.Timeline) &&
+		executed.Contains(t.server.Executed) && executed.Intersect(x.Disowned).IsEmpty() && t.standbyContinues(server)
 }
 
 // state returns the term's part of the report, for a reader with the keys of a repository.

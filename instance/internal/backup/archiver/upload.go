@@ -20,7 +20,7 @@ func (a *Archiver) uploadDue() bool {
 	t := a.term
 	if t.wanted().IsEmpty() {
 		if t.caughtUp = t.server.ReadAt; t.covered.Contains(t.server.Executed) {
-			t.quietUntil = t.server.ReadAt
+			t.quietUntil = t.server.completeAt(t.server.ReadAt)
 		}
 		return false
 	}
@@ -134,6 +134,10 @@ func (a *Archiver) putIndex(ctx context.Context, until time.Time) error {
 func (a *Archiver) measure() {
 	if t := a.term; t != nil {
 		if b, err := a.backlogLog.backlog(t.server, t.wanted()); err == nil {
+			// A replica cluster logs a transaction later than its commit time, and only then can it be archived.
+			if t.server.Standby != nil && !b.since.IsZero() && b.since.Before(t.caughtUp) {
+				b.since = t.caughtUp
+			}
 			t.backlog = b
 		}
 	}

@@ -111,6 +111,8 @@ type world struct {
 	events     map[string][]byte
 	// stores are by the path and the encryption key of a destination.
 	stores map[string]*storetest.Memory
+	// standby is set while the Cluster follows a source.
+	standby *Standby
 }
 
 // simulate runs a test with n instances, of which the first is the primary.
@@ -348,7 +350,7 @@ func (n *node) commit(size int, replicas ...*node) gtid.Set {
 func (n *node) heartbeat() { n.log(n.w.newTransaction(flavor.HeartbeatSource, 10)) }
 
 func (n *node) server() Server {
-	return Server{UUID: n.uuid, Executed: n.executed, Purged: n.purged, ReadAt: time.Now()}
+	return Server{UUID: n.uuid, Executed: n.executed, Purged: n.purged, ReadAt: time.Now(), Standby: n.w.standby}
 }
 
 func (n *node) view(live bool) (v View) {
@@ -376,7 +378,7 @@ func (n *node) Fetch(ctx context.Context, name string, want gtid.Set) (io.ReadCl
 	var peer node
 	n.w.locked(func() {
 		p := n.w.nodes[slices.IndexFunc(n.w.nodes, func(p *node) bool { return p.name == name })]
-		peer = node{uuid: p.uuid, dir: p.dir, executed: p.executed, purged: p.purged, down: p.down, hangs: p.hangs, cutAfter: p.cutAfter}
+		peer = node{w: &world{}, uuid: p.uuid, dir: p.dir, executed: p.executed, purged: p.purged, down: p.down, hangs: p.hangs, cutAfter: p.cutAfter}
 	})
 	if peer.hangs {
 		<-ctx.Done()

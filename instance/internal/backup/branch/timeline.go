@@ -87,7 +87,7 @@ func (t Timeline) handoff(i int, domain uint32) run {
 // author finds the latest entry that can have written a transaction; -1 if there is none.
 func (t Timeline) author(tip run) int {
 	for i, e := range slices.Backward(t) {
-		if e.ServerID == tip.server && t.handoff(i, tip.domain).last < tip.last {
+		if (e.ServerID == tip.server || e.ServerID == anyServer) && t.handoff(i, tip.domain).last < tip.last {
 			return i
 		}
 	}

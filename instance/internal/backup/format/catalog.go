@@ -24,6 +24,8 @@ type Catalog struct {
 	LastStored time.Time
 	// Unreadable are the manifests that are damaged or of an unknown format. They are reported and never deleted.
 	Unreadable []Unreadable
+	// Standby is set by the archiver of a replica cluster. It is not stored.
+	Standby bool
 }
 
 // Unreadable is a base backup whose manifest cannot be used.
@@ -86,8 +88,8 @@ func common(bases []Manifest) gtid.Set {
 	return set
 }
 
-// stored is every transaction in a chunk or a base backup.
-func (c Catalog) stored() gtid.Set {
+// Stored is every transaction in a chunk or a base backup.
+func (c Catalog) Stored() gtid.Set {
 	var set gtid.Set
 	for _, s := range c.index().Spans {
 		set = set.Union(s.GTIDs)
@@ -99,17 +101,21 @@ func (c Catalog) stored() gtid.Set {
 }
 
 // Forked reports whether the store still holds a dead branch.
-func (c Catalog) Forked() bool { return overlaps(c.stored(), c.index().Disowned) }
+func (c Catalog) Forked() bool { return overlaps(c.Stored(), c.index().Disowned) }
 
 // Disown returns the dead branches as the current primary sees them. executed must have been read after the catalog.
 //
 // The primary's own transactions are never newly disowned: a replica, and so a backup, can hold one that still waits
 // for a semi-sync acknowledgement and is not in the primary's gtid_executed yet. Nor are a group's: a secondary may
-// commit first, and WithGroup deals with those that a group has lost.
+// commit first, and WithGroup deals with those that a group has lost. Nor is anything while the primary of a replica
+// cluster is only behind: its source still has those transactions.
 func (c Catalog) Disown(executed gtid.Set, serverUUID string) gtid.Set {
-	known := c.stored()
+	known := c.Stored()
 	for _, s := range c.index().Spans {
 		known = known.Union(s.Before)
+	}
+	if c.Standby && known.Contains(executed) {
+		return c.index().Disowned.Minus(executed)
 	}
 	if g := c.index().Group; g != nil {
 		known = known.WithoutSource(g.Name)

@@ -130,6 +130,8 @@ type Chunk struct {
 	Recipient string `json:"recipient,omitempty"`
 	// Mark is the end of the chunk in the writer's own binary log.
 	Mark *Mark `json:"mark,omitempty"`
+	// Position is set by a MariaDB replica cluster, whose names lack the server: it has the last GTID of each domain.
+	Position gtid.Set `json:"position,omitzero"`
 }
 
 // Seen bounds the commit times of a chunk's transactions, from the one with the index From up to the next entry's.
@@ -169,6 +171,8 @@ type Span struct {
 	Dead gtid.Set `json:"dead,omitzero"`
 	// Unobserved is a time range in which the bounds of MariaDB's commit times are too wide for a target.
 	Unobserved protocol.Window `json:"unobserved,omitzero"`
+	// Position is as in Chunk.
+	Position gtid.Set `json:"position,omitzero"`
 
 	// Fault is why this reader cannot read the chunks. It is not stored.
 	Fault *protocol.Failure `json:"-"`
@@ -253,7 +257,9 @@ type ExpiredSpan struct {
 // Transaction is what planning needs to know of one archived transaction.
 type Transaction struct {
 	// GTID is named as in the chunk's header.
-	GTID   gtid.Set
+	GTID gtid.Set
+	// Logged is the GTID in its event. For a transaction that spans chunks, it is Chunk.Position.
+	Logged gtid.Set
 	Commit time.Time
 	// Earliest is set if the commit time is only known to lie between it and Commit.
 	Earliest time.Time

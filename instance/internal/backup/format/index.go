@@ -28,7 +28,7 @@ func (x *Index) Append(c Chunk) {
 	span := Span{
 		Writer: c.Writer, First: c.Number, Last: c.Number, Before: c.Before, GTIDs: c.GTIDs,
 		FirstCommit: c.FirstCommit, LastCommit: c.LastCommit, Until: c.Until, DataSize: c.DataSize,
-		Recipient: c.Recipient, Unobserved: c.unobserved(),
+		Recipient: c.Recipient, Unobserved: c.unobserved(), Position: c.Position,
 	}
 	if c.Continued {
 		span.First, span.DataSize = x.Next, c.DataSize+x.partialSize
@@ -65,7 +65,7 @@ func (s Span) continuesWith(next Span) bool {
 func (s Span) join(next Span) Span {
 	s.Last, s.GTIDs, s.DataSize = next.Last, s.GTIDs.Union(next.GTIDs), s.DataSize+next.DataSize
 	s.LastCommit, s.Until = later(s.LastCommit, next.LastCommit), later(s.Until, next.Until)
-	s.Unobserved = widen(s.Unobserved, next.Unobserved)
+	s.Unobserved, s.Position = widen(s.Unobserved, next.Unobserved), s.Position.Union(next.Position)
 	if next.FirstCommit.Before(s.FirstCommit) {
 		s.FirstCommit = next.FirstCommit
 	}

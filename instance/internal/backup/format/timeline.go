@@ -41,7 +41,7 @@ func (c Catalog) Following(t branch.Timeline) Catalog {
 		return c
 	}
 	x := c.index()
-	x.Timeline = c.Timeline().Extend(t)
+	x.Timeline = c.Timeline().Resume(t)
 	c.Index = &x
 	return c.Named()
 }

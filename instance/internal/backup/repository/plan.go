@@ -161,7 +161,7 @@ func (r *Repository) Last(ctx context.Context, s format.Span, of gtid.Set) (last
 // transactions lists those that end in a chunk.
 func (r *Repository) transactions(ctx context.Context, c format.Chunk) ([]format.Transaction, error) {
 	if c.Continued {
-		return []format.Transaction{c.Timed(0, format.Transaction{GTID: c.GTIDs, Commit: c.FirstCommit})}, nil
+		return []format.Transaction{c.Timed(0, format.Transaction{GTID: c.GTIDs, Logged: c.Position, Commit: c.FirstCommit})}, nil
 	}
 	e, err := r.events(ctx, c.Writer, c.Number)
 	if err != nil {
@@ -173,7 +173,7 @@ func (r *Repository) transactions(ctx context.Context, c format.Chunk) ([]format
 	for err == nil {
 		var t binlog.Transaction
 		if t, err = scanner.Next(); err == nil {
-			list = append(list, c.Timed(len(list), format.Transaction{GTID: line.Last(t.GTID), Commit: t.Commit}))
+			list = append(list, c.Timed(len(list), format.Transaction{GTID: line.Last(t.GTID), Logged: t.GTID, Commit: t.Commit}))
 		}
 	}
 	if !errors.Is(err, io.EOF) {

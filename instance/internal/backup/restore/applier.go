@@ -6,13 +6,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
@@ -108,13 +105,9 @@ func (a *applier) split(ctx context.Context, b batch, left gtid.Set) error {
 
 // run creates a channel whose only relay log is the batch, runs its applier, and removes the channel with its files.
 func (a *applier) run(ctx context.Context, b batch) (*stopped, error) {
-	base := filepath.Join(a.dir, relayName+"-"+flavor.RecoveryChannel)
-	file := base + firstFile
 	// The server deletes its link, and may do so before it has applied everything.
-	if err := link(b.path, file); err != nil {
-		return nil, err
-	}
-	if err := os.WriteFile(base+".index", []byte(file+"\n"), 0o640); err != nil {
+	file, err := Install(a.dir, func(file string) error { return link(b.path, file) })
+	if err != nil {
 		return nil, err
 	}
 	var ignored [][2]string
@@ -171,7 +164,7 @@ func (a *applier) await(ctx context.Context, b batch) (*stopped, error) {
 			return nil, nil
 		}
 		a.report(b, b.gtids.Count()-left.Count())
-		busy, stop, err := a.state(ctx, b)
+		busy, stop, err := Channel{SQL: a.server.SQL, Rows: a.server.Rows}.state(ctx, b.end)
 		if stop != nil || err != nil {
 			return stop, err
 		}
@@ -180,42 +173,6 @@ func (a *applier) await(ctx context.Context, b batch) (*stopped, error) {
 		}
 	}
 	return nil, protocol.Failf(protocol.CauseReplayFailed, "the applier is idle and has not applied %.300s", branch.Text(left))
-}
-
-// state reports whether a transaction is being applied, or why the applier has stopped.
-func (a *applier) state(ctx context.Context, b batch) (busy bool, stop *stopped, err error) {
-	status, err := a.server.Rows(ctx, a.server.SQL.Status)
-	if err != nil || len(status) != 1 {
-		return false, nil, fmt.Errorf("reading the applier's status: %w", cmp.Or(err, os.ErrNotExist))
-	}
-	s := status[0]
-	at, _ := strconv.ParseInt(s["Relay_Log_Pos"], 10, 64)
-	busy = at < b.end && filepath.Ext(s["Relay_Log_File"]) == firstFile
-	if a.server.SQL.Workers != "" {
-		if busy, stop, err = a.workers(ctx); stop != nil || err != nil {
-			return false, stop, err
-		}
-	}
-	if s[a.server.SQL.Running] != "Yes" {
-		// The statement follows the error. MariaDB logs passwords in account statements as the client sent them.
-		reason, _, _ := strings.Cut(s["Last_SQL_Error"], " Query: ")
-		return false, stoppedWith(s["Last_SQL_Errno"], reason), nil
-	}
-	return busy, nil, nil
-}
-
-func (a *applier) workers(ctx context.Context) (busy bool, stop *stopped, err error) {
-	workers, err := a.server.Rows(ctx, a.server.SQL.Workers)
-	if err != nil {
-		return false, nil, fmt.Errorf("reading the applier's status: %w", err)
-	}
-	for _, w := range workers {
-		if w["LAST_ERROR_NUMBER"] != "0" {
-			return false, stoppedWith(w["LAST_ERROR_NUMBER"], w["LAST_ERROR_MESSAGE"]), nil
-		}
-		busy = busy || w["APPLYING_TRANSACTION"] != ""
-	}
-	return busy, nil, nil
 }
 
 func stoppedWith(number, message string) *stopped {

@@ -66,6 +66,8 @@ type batcher struct {
 	// left is what no emitted batch holds.
 	left gtid.Set
 	emit func(context.Context, batch) error
+	// check may refuse a transaction. It can be nil.
+	check func(binlog.Transaction) error
 
 	count   int
 	current batch
@@ -112,6 +114,11 @@ func (b *batcher) copy(ctx context.Context, c format.Chunk, skip gtid.Set, body 
 			return err
 		case !b.left.Contains(one) || skip.Contains(one) || b.current.gtids.Contains(one):
 			continue
+		}
+		if b.check != nil {
+			if err := b.check(t); err != nil {
+				return err
+			}
 		}
 		if err := b.prepare(ctx, c, t, b.classify(scanner)); err != nil {
 			return err

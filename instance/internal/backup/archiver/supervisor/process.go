@@ -71,9 +71,9 @@ type Process struct {
 	// RunDir holds the socket, StoreDir the mounted settings of the store.
 	RunDir, StoreDir string
 	Reaper           *mysqld.Reaper
-	// Writable reports whether the server accepts writes.
-	Writable func() bool
-	Log      logr.Logger
+	// Leads reports whether the server serves as the primary.
+	Leads func() bool
+	Log   logr.Logger
 
 	// checks belongs to the goroutine of Run.
 	checks  preconditions
@@ -92,7 +92,7 @@ func (p *Process) Run(ctx context.Context) error {
 	for p.Command != nil && clock.Sleep(ctx, backoff.Duration) && p.finishedAt.Load() == nil {
 		c := p.Cluster()
 		generation := p.generation(c)
-		if generation == 0 || !p.Writable() {
+		if generation == 0 || !p.Leads() {
 			p.resetChecks()
 			backoff = first
 			continue

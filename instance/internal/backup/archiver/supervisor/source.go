@@ -36,6 +36,10 @@ type Source struct {
 	BinlogDir func() string
 	// Version is the running server's version text. It may be nil.
 	Version func() string
+	// ReadOnlyPrimary reports whether the instance serves as the primary of a replica cluster. AppliedUntil is then a time
+	// up to which it has every commit of its source, or zero. Both may be nil.
+	ReadOnlyPrimary func() bool
+	AppliedUntil    func() time.Time
 	// Changed is called when Status may have changed.
 	Changed func()
 
@@ -89,20 +93,20 @@ func (a *Source) peers(c *api.Cluster) []string {
 	return slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool { return name == a.Instance })
 }
 
-func (a *Source) readServer(ctx context.Context, c *api.Cluster) (s archiver.Server, writable bool, err error) {
-	started := time.Now()
+func (a *Source) readServer(ctx context.Context, c *api.Cluster) (s archiver.Server, leads bool, err error) {
+	started, standby := time.Now(), a.standby(c)
 	m, err := a.Read(ctx)
 	if err != nil {
 		return s, false, err
 	}
-	s = archiver.Server{UUID: m.ServerUUID, Executed: m.Executed, Purged: m.Purged, ReadAt: started}
+	s = archiver.Server{UUID: m.ServerUUID, Executed: m.Executed, Purged: m.Purged, ReadAt: started, Standby: standby}
 	if a.Version != nil {
 		program := format.ServerOf(a.Version())
 		s.Flavor, s.Version = program.Flavor, program.Version
 	}
-	var timeline gtid.Timeline
+	var timeline branch.Timeline
 	if c != nil {
-		timeline = protocol.TimelineOf(&c.Status)
+		timeline = protocol.ArchiveTimeline(&c.Status)
 	}
 	if m.Group != nil {
 		if s.Group, err = groupOf(c, m.Group.Name); err != nil {
@@ -110,8 +114,20 @@ func (a *Source) readServer(ctx context.Context, c *api.Cluster) (s archiver.Ser
 		}
 		s.Received, s.Member = m.Group.Received, m.Group.Serves()
 	}
-	s, err = (&archiver.Log{Dir: a.BinlogDir()}).Complete(ctx, s, a.Dialect, timeline.Entries(), a.Ask)
-	return s, m.Writable(), err
+	s, err = (&archiver.Log{Dir: a.BinlogDir()}).Complete(ctx, s, a.Dialect, timeline, a.Ask)
+	readOnlyPrimary := c != nil && c.Status.ReadOnly() && a.ReadOnlyPrimary != nil && a.ReadOnlyPrimary()
+	return s, m.Writable() || readOnlyPrimary && m.Closed(), err
+}
+
+// standby is nil unless the Cluster follows a source. Call it before the server is read.
+func (a *Source) standby(c *api.Cluster) *archiver.Standby {
+	switch {
+	case c == nil || !c.Status.FollowsSource():
+		return nil
+	case a.AppliedUntil == nil:
+		return &archiver.Standby{}
+	}
+	return &archiver.Standby{Until: a.AppliedUntil()}
 }
 
 // groupOf returns the group with the recoveries that the Cluster records.
@@ -130,12 +146,12 @@ func groupOf(c *api.Cluster, name string) (*format.Group, error) {
 	return g, nil
 }
 
-// withServer is the view, with the server if it is the writable primary. A server that is down is not a failure of
+// withServer is the view, with the server if it serves as the primary. A server that is down is not a failure of
 // archiving, and is reported elsewhere.
 func (a *Source) withServer(ctx context.Context, c *api.Cluster) archiver.View {
 	v := a.viewOf(c)
 	if v.Generation != 0 {
-		if s, writable, err := a.readServer(ctx, c); err == nil && writable {
+		if s, leads, err := a.readServer(ctx, c); err == nil && leads {
 			v.Server = &s
 		}
 	}
