@@ -43,6 +43,9 @@ func TestMain(m *testing.M) {
 	if os.Getenv(beArchiver) != "" {
 		os.Exit(archiverMain())
 	}
+	if os.Getenv(beArchiveReader) != "" {
+		os.Exit(archiveReaderMain())
+	}
 	if os.Getenv(mysqltest.RootVariable) == "" || os.Getuid() != 0 {
 		os.Exit(m.Run())
 	}

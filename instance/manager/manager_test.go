@@ -56,6 +56,7 @@ type cluster struct {
 	authority *pkitest.Authority
 	mode      api.ReplicationMode
 	ports     map[string]uint16
+	uid       string
 }
 
 // made counts the Clusters of this process.
@@ -63,7 +64,7 @@ var made atomic.Int32
 
 func newCluster(t *testing.T, semiSync bool) *cluster {
 	t.Helper()
-	c := &cluster{t: t, root: mysqltest.Root(t), number: int(made.Add(1))}
+	c := &cluster{t: t, root: mysqltest.Root(t), number: int(made.Add(1)), uid: "u"}
 	if c.number > clusters {
 		t.Fatalf("there are host names for %d Clusters", clusters)
 	}
@@ -140,7 +141,7 @@ func (c *cluster) start(n int) *member {
 		c.write(filepath.Join(p.Credentials, account), "password", account+"-secret")
 	}
 	e := Config{
-		Cluster: "c", Namespace: c.namespace(), ClusterUID: "u", Instance: name, PodUID: uuid.NewString(), Paths: p, Listen: address, Mode: c.mode, ports: c.ports,
+		Cluster: "c", Namespace: c.namespace(), ClusterUID: c.uid, Instance: name, PodUID: uuid.NewString(), Paths: p, Listen: address, Mode: c.mode, ports: c.ports,
 		Mysqld: func(args ...string) mysqld.Command {
 			return mysqltest.MysqldWith(root, append(args, "--bind-address="+address)...)
 		},
@@ -150,6 +151,9 @@ func (c *cluster) start(n int) *member {
 		},
 		Archiver: func() mysqld.Command {
 			return mysqld.Command{Args: []string{"/proc/self/exe"}, Env: []string{beArchiver + "=1", "GOMAXPROCS=1", "GOMEMLIMIT=32MiB"}}
+		},
+		ArchiveReader: func() mysqld.Command {
+			return mysqld.Command{Args: []string{"/proc/self/exe"}, Env: []string{beArchiveReader + "=1", "GOMAXPROCS=1", "GOMEMLIMIT=32MiB"}}
 		},
 	}
 	c.api.SetPod(metav1.ObjectMeta{Name: name, UID: types.UID(e.PodUID)})
