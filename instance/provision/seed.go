@@ -3,6 +3,7 @@ package provision
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"database/sql"
 	"errors"
 	"fmt"
@@ -205,14 +206,38 @@ func (m *provisioner) dumpSource(ctx context.Context, host scratch.Host, request
 	if err != nil {
 		return nil, err
 	}
-	err = m.p.Seeding.Dump(ctx, db, s.DB, func(percent int32) {
-		m.copyProgress(protocol.Provision{Step: protocol.StepDumping, Percent: percent})
-	})
+	if err = m.reserveRoots(ctx, request.Access, s); err == nil {
+		err = m.p.Seeding.Dump(ctx, db, s.DB, func(percent int32) {
+			m.copyProgress(protocol.Provision{Step: protocol.StepDumping, Percent: percent})
+		})
+	}
 	if err != nil {
 		defer s.Kill()
 		return nil, s.Explain(ctx, err)
 	}
 	return s, nil
+}
+
+// reserveRoots creates the source's other root accounts, locked. A dump does not copy them, but they may be the definers
+// of views and routines, and replicated statements may name them.
+func (m *provisioner) reserveRoots(ctx context.Context, a protocol.SourceAccess, s *scratch.Server) error {
+	d := m.p.Dialect.Accounts
+	var statements []string
+	err := askSource(ctx, a, d.Hosts("root"), func(rows *sql.Rows) error {
+		var host string
+		err := rows.Scan(&host)
+		if root := user("root", host); host != "localhost" {
+			statements = append(append(statements, d.ResetRoot(root, rand.Text())...), d.LockRoot(root, rand.Text()))
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if err := s.Exec(ctx, statements...); err != nil {
+		return fmt.Errorf("creating the source's root accounts: %w", err)
+	}
+	return nil
 }
 
 // takeOverSource gives a copy this Cluster's root and internal accounts, and removes the source's channels. Unlike a

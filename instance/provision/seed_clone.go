@@ -2,6 +2,7 @@ package provision
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"os"
@@ -70,7 +71,7 @@ func (l Layout) replaceData(dir string) error {
 func (m *provisioner) cloneAside(ctx context.Context, host scratch.Host, request SeedRequest) error {
 	a, clone := request.Access, m.p.Dialect.Clone
 	var collation, filesystem string
-	if err := querySource(ctx, a, clone.Charsets, &collation, &filesystem); err != nil {
+	if err := askSource(ctx, a, clone.Charsets, func(r *sql.Rows) error { return r.Scan(&collation, &filesystem) }); err != nil {
 		return err
 	}
 	donor := flavor.Source{
@@ -111,19 +112,31 @@ func (m *provisioner) cloneAside(ctx context.Context, host scratch.Host, request
 	return err
 }
 
-// querySource reads one row from the source.
-func querySource(ctx context.Context, a protocol.SourceAccess, query string, into ...any) error {
+// askSource runs a query on the source, and calls scan for each row.
+func askSource(ctx context.Context, a protocol.SourceAccess, query string, scan func(*sql.Rows) error) (err error) {
+	defer func() {
+		if err != nil {
+			err = &source.Error{Problems: []protocol.SourceProblem{source.Problem(a, err)}}
+		}
+	}()
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	db, err := source.Open(a)
-	if err == nil {
-		defer db.Close()
-		err = db.QueryRowContext(ctx, query).Scan(into...)
-	}
 	if err != nil {
-		return &source.Error{Problems: []protocol.SourceProblem{source.Problem(a, err)}}
+		return err
 	}
-	return nil
+	defer db.Close()
+	rows, err := db.QueryContext(ctx, query)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		if err := scan(rows); err != nil {
+			return err
+		}
+	}
+	return rows.Err()
 }
 
 // watchScratchClone reports the progress of a clone until ctx ends or the clone stalls.
@@ -149,7 +162,7 @@ func (m *provisioner) streamSource(ctx context.Context, host scratch.Host, reque
 	m.report(protocol.StepCloning, 0)
 	// The Services do not expose the control port, so the request goes to the instance that the address routes to.
 	a := request.Access
-	if err := querySource(ctx, request.Access, "SELECT @@global.report_host", &a.Host); err != nil {
+	if err := askSource(ctx, request.Access, "SELECT @@global.report_host", func(r *sql.Rows) error { return r.Scan(&a.Host) }); err != nil {
 		return nil, err
 	}
 	if err := m.p.Layout.wipeData(); err != nil {

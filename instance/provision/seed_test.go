@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"fmt"
 	"io"
 	"net/http/httptest"
 	"os"
@@ -19,7 +18,10 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/accounts/declared"
+	"cnmsql.co/operator/instance/internal/async/follower"
 	"cnmsql.co/operator/instance/internal/backup/mariabackup"
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/control/sourceaccess"
 	"cnmsql.co/operator/instance/internal/dump"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mycnf"
@@ -58,25 +60,20 @@ func seedPlan(t *testing.T, s *mysqltest.Server, method api.SeedMethod, ca strin
 	return p, told
 }
 
-// follow replicates from a source on a named channel, as a replica cluster's primary does.
-func follow(t *testing.T, s *mysqltest.Server, a protocol.SourceAccess) {
+// fixedAccess is a follower.Access.
+type fixedAccess struct{ protocol.SourceAccess }
+
+func (a fixedAccess) Current() (protocol.SourceAccess, bool) { return a.SourceAccess, true }
+func (fixedAccess) Files() sourceaccess.Files                { return sourceaccess.Files{} }
+
+// follow starts the source channel of a replica cluster's primary.
+func follow(t *testing.T, s *mysqltest.Server, a protocol.SourceAccess) *follower.Connection {
 	t.Helper()
-	options := fmt.Sprintf("SOURCE_HOST = '127.0.0.1', SOURCE_PORT = %d, SOURCE_USER = %s, SOURCE_SSL = 1", a.Port, flavor.Quote(a.User))
-	statements := slices.Concat(
-		[]string{"CHANGE REPLICATION SOURCE TO " + options + ", SOURCE_AUTO_POSITION = 1, SOURCE_PASSWORD = " + flavor.Quote(a.Password) + " FOR CHANNEL 'outside'"},
-		s.SQL.Dialect().Accounts.SkipLocal("outside"), []string{"START REPLICA FOR CHANNEL 'outside'"})
-	if !mysqltest.IsMySQL(t) {
-		statements = []string{
-			"CHANGE MASTER 'outside' TO " + strings.ReplaceAll(options, "SOURCE", "MASTER") +
-				", MASTER_SSL_VERIFY_SERVER_CERT = 0, MASTER_USE_GTID = slave_pos, MASTER_PASSWORD = " + flavor.Quote(a.Password),
-			"START SLAVE 'outside'",
-		}
-	}
-	for _, statement := range slices.Concat([]string{flavor.SetGlobal(mysqltest.Flavor(t).SemiSync.ReplicaEnabled, "OFF")}, statements) {
-		if err := s.SQL.Execute(t.Context(), statement); err != nil {
-			t.Fatal(err)
-		}
-	}
+	a.SSLMode = api.SSLRequired
+	g, c := gomega.NewWithT(t), follower.NewConnection(follower.ConnectionOptions{Server: s.SQL, Access: fixedAccess{a}, Clock: clock.Boot{}})
+	g.Expect(s.SQL.SetSemiSync(t.Context(), false, false, 0)).To(gomega.Succeed())
+	g.Expect(c.Start(t.Context(), follower.StartOptions{})).To(gomega.Succeed())
+	return c
 }
 
 func awaitSameGTIDs(t *testing.T, s *mysqltest.Server, a protocol.SourceAccess) {
@@ -111,6 +108,7 @@ func TestSeedByDumpWithAHostedServicesPrivileges(t *testing.T) {
 	g, from := gomega.NewWithT(t), startPlainServer(t)
 	from.prepare(t)
 	from.exec(t, append(shop, hourly("early", "ENABLE"), hourly("paused", "ENABLE"),
+		"CREATE DEFINER = root@'%' VIEW app.v AS SELECT id FROM app.t", "CREATE TABLE mysql.rds_heartbeat2 (id INT PRIMARY KEY)",
 		"GRANT SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO migration")...)
 	if !mysqltest.IsMySQL(t) {
 		from.exec(t, "GRANT SLAVE MONITOR ON *.* TO migration")
@@ -145,8 +143,13 @@ func TestSeedByDumpWithAHostedServicesPrivileges(t *testing.T) {
 
 	from.exec(t, "INSERT INTO app.t VALUES (3)", hourly("late", "ENABLE"), hourly("off", "DISABLE"), "ALTER EVENT app.paused DISABLE",
 		"ALTER USER shop IDENTIFIED BY 'new'", "ALTER USER root@'%' PASSWORD EXPIRE NEVER")
+	if mysqltest.IsMySQL(t) {
+		from.exec(t, "INSERT INTO mysql.rds_heartbeat2 VALUES (1)")
+	}
 	follow(t, s, from.access)
 	awaitSameGTIDs(t, s, from.access)
+	g.Expect(s.Query(t, "SELECT SUM(id) FROM app.v")).To(gomega.Equal("6"))
+	g.Expect(mysql.EventsUnrecorded(t.Context(), s.SQL)).To(gomega.BeTrue())
 
 	events, err := source.ReadEvents(t.Context(), openSource(t, from.access))
 	g.Expect(err).NotTo(gomega.HaveOccurred())
@@ -229,6 +232,28 @@ func TestSeedByCopyFromAMariaDBCluster(t *testing.T) {
 	awaitSameGTIDs(t, s, access)
 }
 
+func TestAMariaDBSourcesMonitorAccountReplicatesAfterADump(t *testing.T) {
+	mysqltest.Extended(t)
+	mysqltest.OnlyMariaDB(t, "a source channel without a filter")
+	g := gomega.NewWithT(t)
+	a, access := instanceAsSource(t)
+	a.Exec(t, "GRANT SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES ON *.* TO regions")
+	applier := declared.New(declared.Options{Server: a.SQL, ControlUser: mysqltest.Accounts.Control.User, Primary: func() (int64, bool) { return 1, true }})
+	monitor := protocol.DeclaredAccount{
+		Name: api.AccountMonitor, Host: "localhost", Password: "first", Grants: []protocol.DeclaredGrant{{Privileges: []string{"SELECT"}, On: "`app`.*"}},
+	}
+	g.Expect(applier.EnsureInternal(t.Context(), monitor)).To(gomega.Succeed())
+	s := mysqltest.New(t, "b-1", mysqltest.Options{})
+	p, _ := seedPlan(t, s, api.SeedDump, "", func() protocol.SourceAccess { return access })
+	ensure(t, p)
+	expectSeeded(t, s, access)
+	follow(t, s, access)
+	monitor.Password, monitor.Grants = "second", nil
+	g.Expect(applier.EnsureInternal(t.Context(), monitor)).To(gomega.Succeed())
+	awaitSameGTIDs(t, s, access)
+	g.Expect(s.SQL.Login(t.Context())).To(gomega.Succeed())
+}
+
 // changeOwnAccounts rotates, drops and recreates accounts on a writable primary as its manager does.
 func changeOwnAccounts(t *testing.T, s *mysqltest.Server, password string) {
 	t.Helper()
@@ -267,9 +292,14 @@ func TestTwoMySQLClustersKeepTheirOwnAccounts(t *testing.T) {
 	p.Origin = func(context.Context) (provision.Origin, error) { return provision.Join, nil }
 	p.Donor = func(context.Context) (mysql.Source, error) { return donor, nil }
 	ensure(t, p)
-	g.Expect(replica.Follow(t.Context(), donor)).To(gomega.Succeed())
 
-	follow(t, b, toA)
+	// A restart of the server removes the filter, and the next start of the channel sets it again.
+	channel := follow(t, b, toA)
+	g.Expect(b.Supervisor.Stop(t.Context())).To(gomega.Succeed())
+	b.Run(t)
+	g.Expect(b.SQL.SetSemiSync(t.Context(), false, false, 0)).To(gomega.Succeed())
+	g.Expect(channel.Start(t.Context(), follower.StartOptions{})).To(gomega.Succeed())
+	g.Expect(replica.Follow(t.Context(), donor)).To(gomega.Succeed())
 	changeOwnAccounts(t, a, "of-a")
 	for _, s := range []*mysqltest.Server{b, replica} {
 		awaitSameGTIDs(t, s, toA)
@@ -278,7 +308,7 @@ func TestTwoMySQLClustersKeepTheirOwnAccounts(t *testing.T) {
 	}
 
 	ofA := a.Query(t, own)
-	b.Exec(t, "STOP REPLICA", "RESET REPLICA ALL")
+	g.Expect(channel.Remove(t.Context())).To(gomega.Succeed())
 	g.Expect(a.SQL.SetReadOnly(t.Context())).To(gomega.Succeed())
 	g.Expect(b.SQL.OpenWrites(t.Context())).To(gomega.Succeed())
 	follow(t, a, toB)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 )
 
@@ -55,7 +56,12 @@ func matchesUser(patterns []string, user string) bool {
 }
 
 func (a account) reserved() bool {
-	return matchesUser(builtinUsers, a.user) || matchesUser(providerUsers, a.user)
+	return a.builtin() || matchesUser(providerUsers, a.user)
+}
+
+// builtin excludes a source Cluster's monitor account: the target has none, and replicated statements name it.
+func (a account) builtin() bool {
+	return a.user != api.AccountMonitor && matchesUser(builtinUsers, a.user)
 }
 
 func listAccounts(ctx context.Context, s *session, d dialect) ([]account, error) {
@@ -139,7 +145,7 @@ func (c *copier) createAccounts(ctx context.Context) ([]account, error) {
 	for _, a := range c.catalog.accounts {
 		switch {
 		case a.public():
-		case matchesUser(builtinUsers, a.user):
+		case a.builtin():
 			continue
 		case a.reserved():
 			c.skip(Skipped{SkippedAccount, a.String(), "it belongs to the source's provider or installation"})
