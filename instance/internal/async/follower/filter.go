@@ -1,6 +1,14 @@
 package follower
 
-import "context"
+import (
+	"context"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// skipProviderTables skips the heartbeats and the bookkeeping that hosted services write to their own tables in the
+// schema mysql. A dump does not copy those tables.
+var skipProviderTables = "CHANGE REPLICATION FILTER REPLICATE_WILD_IGNORE_TABLE = ('mysql.rds%', 'mysql.heartbeat') FOR CHANNEL " + flavor.Quote(ChannelName)
 
 // skipLocal makes the channel skip a source Cluster's statements about its root and internal accounts. It must precede
 // every start of the applier, because the server forgets the filter when it restarts. A running applier has it already.
@@ -12,7 +20,7 @@ func (c *Connection) skipLocal(ctx context.Context) error {
 	if s, err := c.status(ctx); s == nil || s.Applying {
 		return err
 	}
-	return c.run(ctx, filter...)
+	return c.run(ctx, append(filter, skipProviderTables)...)
 }
 
 // runFiltered runs statements that start the applier.
