@@ -36,10 +36,10 @@ func (m *manager) metrics() server.OptionalTLS {
 func (m *manager) newQueries() *customqueries.Runner {
 	return customqueries.New(customqueries.Options{
 		Dialect: m.Dialect, Socket: m.paths().Socket(), EnsureAccount: m.declared.EnsureInternal, State: m.queryState,
-		ControlPassword: m.data.controlPassword,
-		Interval:        func() time.Duration { return m.monitored().MetricsQueriesTTL() },
-		Changed:         func() { m.reporter.Wake() },
-		Log:             m.log.WithName("queries"),
+		ControlPassword: m.data.controlPassword, RestorePassword: m.restoreMonitorPassword,
+		Interval: func() time.Duration { return m.monitored().MetricsQueriesTTL() },
+		Changed:  func() { m.reporter.Wake() },
+		Log:      m.log.WithName("queries"),
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/mariabackup"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/customqueries"
@@ -98,4 +99,14 @@ func cannotCopy(address string, cause error) error {
 func (m *manager) dumpSource(ctx context.Context, from, to *sql.DB, progress func(percent int32)) error {
 	_, err := dump.Copy(ctx, dump.Options{Source: from, Target: to, Dialect: m.Dialect.OrDefault(), Progress: progress, Log: m.log.WithName("dump")})
 	return err
+}
+
+// restoreMonitorPassword undoes a source's change of the monitor account's password, unlogged. Only MariaDB needs it,
+// because its source channel skips nothing. The grants stay the source's, so that its later statements still apply.
+func (m *manager) restoreMonitorPassword(ctx context.Context, password string) error {
+	d := m.server.Dialect().Accounts
+	if !d.LocalRepair || m.monitored().Status.Replica == nil {
+		return errors.New("only the writable primary changes it")
+	}
+	return m.server.ChangeAccountsLocally(ctx, d.ResetOwner(flavor.Account(api.AccountMonitor, "localhost"), password)...)
 }

@@ -5,10 +5,13 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"reflect"
 	"slices"
 	"strings"
 	"time"
+
+	driver "github.com/go-sql-driver/mysql"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
@@ -73,4 +76,20 @@ func (k *accountSync) apply(ctx context.Context, want protocol.DeclaredAccount) 
 	if k.next = time.Now().Add(accountRecheck); k.err != nil {
 		k.next = time.Now().Add(accountRetry)
 	}
+}
+
+// restorePassword reports whether a query that failed with err should run again.
+func (r *Runner) restorePassword(ctx context.Context, err error) bool {
+	refusal, refused := errors.AsType[*driver.MySQLError](err)
+	if !refused || refusal.Number != flavor.ErrnoAccessDenied || r.o.RestorePassword == nil {
+		return false
+	}
+	password, err := r.client.password()
+	if err == nil {
+		err = r.o.RestorePassword(ctx, password)
+	}
+	if err != nil {
+		r.o.Log.V(1).Info("cannot restore the monitor account's password", "error", err.Error())
+	}
+	return err == nil
 }

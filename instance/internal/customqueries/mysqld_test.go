@@ -73,6 +73,7 @@ func TestCustomQueriesOnARealServer(t *testing.T) {
 	t.Run("the server refuses writes and other databases", f.refusals)
 	t.Run("a query that is given up is killed", f.limits)
 	t.Run("the previous password serves until the account is changed", f.rotation)
+	t.Run("a password that replication has replaced is restored", f.restored)
 	t.Run("the server refuses the metrics certificate", f.certificate)
 	t.Run("the account goes with the last query", f.dropped)
 	t.Run("a query does not delay a step-down", f.stepDown)
@@ -145,6 +146,21 @@ func (f *fixture) rotation(t *testing.T) {
 	g.Expect(c.run(t.Context(), q)).Error().NotTo(HaveOccurred())
 	c.password = func() (string, error) { return Password("rotated"), nil }
 	g.Expect(c.run(t.Context(), q)).Error().NotTo(HaveOccurred())
+}
+
+func (f *fixture) restored(t *testing.T) {
+	g, o := NewWithT(t), f.options
+	f.client(t)
+	o.State = func() State { return ReadOnly }
+	o.ControlPassword = func() (string, error) { return "of the replica cluster", nil }
+	o.RestorePassword = func(ctx context.Context, password string) error {
+		return f.SQL.ChangeAccountsLocally(ctx, o.Dialect.Accounts.ResetOwner("cnmsql_monitor@localhost", password)...)
+	}
+	r, before := New(o), f.executed(t)
+	g.Expect(r.Replace(setOf(gauge("q", "", "SELECT 1 AS v")))).To(Succeed())
+	g.Expect(r.step(t.Context())).To(BeTrue())
+	g.Expect(scrape(t, r)).To(ContainElement("cnmsql_custom_q_v 1"))
+	g.Expect(f.executed(t)).To(Equal(before))
 }
 
 func (f *fixture) dropped(t *testing.T) {

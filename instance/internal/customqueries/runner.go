@@ -49,6 +49,9 @@ type Options struct {
 	Interval func() time.Duration
 	// EnsureAccount makes an account on the writable primary match its declaration, in logged statements.
 	EnsureAccount func(context.Context, protocol.DeclaredAccount) error
+	// RestorePassword gives the monitor account its password back after the server has refused it while read-only. It may
+	// be nil.
+	RestorePassword func(ctx context.Context, password string) error
 	// Changed is called when Report has changed.
 	Changed func()
 	Log     logr.Logger
@@ -160,6 +163,9 @@ func (r *Runner) step(ctx context.Context) bool {
 		return false
 	}
 	rows, err := r.client.run(ctx, e.query)
+	if state == ReadOnly && r.restorePassword(ctx, err) {
+		rows, err = r.client.run(ctx, e.query)
+	}
 	var metrics []prometheus.Metric
 	if err == nil {
 		metrics, err = series(e.query, rows, limit)
