@@ -16,6 +16,11 @@ func (m *manager) newEventHeir() *scheduler.Heir {
 		Inherit: func(ctx context.Context, enabled [][2]string) error {
 			return mysql.InheritEvents(ctx, m.server, enabled)
 		},
+		Unrecorded: func(ctx context.Context) (bool, error) { return mysql.EventsUnrecorded(ctx, m.server) },
+		Promoted: func() bool {
+			c := m.watcher.Cluster()
+			return c != nil && c.Status.Replica != nil && !c.Status.ReadOnly() && c.Spec.ReplicaSource() != nil && !c.Spec.FollowsArchive()
+		},
 		Follows: func() bool {
 			c := m.watcher.Cluster()
 			return c != nil && c.Status.FollowsSource() && !c.Spec.FollowsArchive()

@@ -28,3 +28,14 @@ func InheritEvents(ctx context.Context, s *Server, enabled [][2]string) error {
 	s.o.Log.Info("took over the source's scheduled events", "enabled", all-len(disabled), "disabled", disabled)
 	return nil
 }
+
+// EventsUnrecorded reports whether replication has disabled events, and no record shows which of them should run.
+func EventsUnrecorded(ctx context.Context, s *Server) (bool, error) {
+	store := eventStore{s}
+	_, _, replicated, err := store.events(ctx)
+	if err != nil || len(replicated) == 0 {
+		return false, err
+	}
+	record, err := store.eventRecord(ctx)
+	return !record.exists, err
+}

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +17,8 @@ const (
 	// sourceEvery is how often a replica cluster's primary reads the source's events, sourceTimeout how long that may take.
 	sourceEvery   = 10 * time.Second
 	sourceTimeout = 5 * time.Second
+	// sourceGrace is how long a promoted primary without a reading retries. The replicated events then stay disabled.
+	sourceGrace = time.Minute
 )
 
 // Heir gives a promoted replica cluster the scheduled events of a source that is not a Cluster. Replication disables
@@ -25,6 +28,10 @@ type Heir struct {
 	// Current returns the current report. Follows reports whether the Cluster follows a source through a connection.
 	Current func() protocol.Report
 	Follows func() bool
+	// Promoted reports whether the Cluster has been promoted, and its spec still names the connection to the source.
+	Promoted func() bool
+	// Unrecorded is mysql.EventsUnrecorded.
+	Unrecorded func(context.Context) (bool, error)
 	// Read reads the source.
 	Read func(context.Context) (source.Events, error)
 	// Keep is mysql.Server's KeepEvents, and Inherit is mysql.InheritEvents.
@@ -35,6 +42,9 @@ type Heir struct {
 	// followed is true from this primary's following of a source until it has taken over the events.
 	followed atomic.Bool
 	last     atomic.Pointer[source.Events]
+	// settled is true once KeepEvents has dealt with a promotion. Until then it retries up to deadline.
+	settled  bool
+	deadline time.Time
 }
 
 // Run reads the source's events while this instance is the primary of a replica cluster, until ctx is done.
@@ -71,19 +81,36 @@ func (h *Heir) forget() {
 	h.last.Store(nil)
 }
 
-// KeepEvents is the Scheduler's keep. It runs only on a writable primary.
+// KeepEvents is the Scheduler's keep. It runs only on a writable primary, and its calls do not overlap.
 func (h *Heir) KeepEvents(ctx context.Context) error {
-	if !h.followed.Load() {
-		return h.Keep(ctx)
+	if h.followed.Load() || !h.settled && h.Promoted() {
+		if err := h.inherit(ctx); err != nil {
+			return err
+		}
+		h.forget()
+		h.settled, h.deadline = true, time.Time{}
+	}
+	return h.Keep(ctx)
+}
+
+// inherit also serves a primary that restarted or was elected during the promotion, and has no reading of its own.
+func (h *Heir) inherit(ctx context.Context) error {
+	unrecorded, err := h.Unrecorded(ctx)
+	if err != nil || !unrecorded && !h.followed.Load() {
+		return err
 	}
 	if last := h.last.Load(); last == nil || !last.Managed {
 		h.read(ctx)
 	}
-	if last := h.last.Load(); last != nil && !last.Managed {
-		if err := h.Inherit(ctx, last.Enabled); err != nil {
-			return err
-		}
+	if h.deadline.IsZero() {
+		h.deadline = time.Now().Add(sourceGrace)
 	}
-	h.forget()
-	return h.Keep(ctx)
+	switch last := h.last.Load(); {
+	case last == nil && unrecorded && time.Now().Before(h.deadline):
+		return errors.New("the former source does not report which of its events are enabled")
+	case last == nil || last.Managed:
+		return nil
+	default:
+		return h.Inherit(ctx, last.Enabled)
+	}
 }

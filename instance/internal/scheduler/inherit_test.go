@@ -36,6 +36,7 @@ func TestAPromotedPrimaryInheritsTheSourcesEvents(t *testing.T) {
 				h := &Heir{
 					Current: func() protocol.Report { mu.Lock(); defer mu.Unlock(); return report },
 					Follows: func() bool { return true }, Log: logr.Discard(),
+					Promoted: func() bool { return true }, Unrecorded: func(context.Context) (bool, error) { return false, nil },
 					Read: func(context.Context) (source.Events, error) {
 						mu.Lock()
 						defer mu.Unlock()
@@ -60,6 +61,31 @@ func TestAPromotedPrimaryInheritsTheSourcesEvents(t *testing.T) {
 					t.Errorf("inherited %q, kept %d times: %v", got, kept, err)
 				}
 			})
+		})
+	}
+}
+
+func TestARestartedPrimaryRetriesTheSourceForALimitedTime(t *testing.T) {
+	for _, returns := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			down, inherited, kept := errors.New("unreachable"), 0, 0
+			h := &Heir{
+				Promoted: func() bool { return true }, Unrecorded: func(context.Context) (bool, error) { return true, nil },
+				Read:    func(context.Context) (source.Events, error) { return source.Events{}, down },
+				Keep:    func(context.Context) error { kept++; return nil },
+				Inherit: func(context.Context, [][2]string) error { inherited++; return nil }, Log: logr.Discard(),
+			}
+			if h.KeepEvents(t.Context()) == nil || kept != 0 {
+				t.Fatal("the events were recorded as disabled without a reading of the source")
+			}
+			if returns {
+				down = nil
+			} else {
+				time.Sleep(sourceGrace)
+			}
+			if err := errors.Join(h.KeepEvents(t.Context()), h.KeepEvents(t.Context())); err != nil || kept != 2 || (inherited == 1) != returns {
+				t.Errorf("the source returns: %t; inherited %d times, kept %d times: %v", returns, inherited, kept, err)
+			}
 		})
 	}
 }
