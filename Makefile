@@ -33,7 +33,7 @@ SATURATION ?= 2m
 HISTORIES ?= 100000
 # make test-all and make e2e: one of FEATURES, or empty for all.
 FEATURE  ?=
-FEATURES := cluster failover maintenance security operator backup mariadb operations group
+FEATURES := cluster failover maintenance security operator backup mariadb operations group replica
 ifneq ($(filter-out $(FEATURES),$(FEATURE))$(word 2,$(FEATURE)),)
 $(error FEATURE must be one of: $(FEATURES))
 endif

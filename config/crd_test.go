@@ -114,7 +114,7 @@ func merge(into, patch map[string]any) {
 
 func TestAnAPIServerAcceptsTheSamples(t *testing.T) {
 	c := loadCRD(t)
-	for _, file := range []string{"", "_full", "_single", "_backup", "_recovery", "_group"} {
+	for _, file := range []string{"", "_full", "_single", "_backup", "_recovery", "_group", "_migration", "_standby", "_standby_archive"} {
 		file = "samples/mysql_v1alpha1_cluster" + file + ".yaml"
 		if errs := c.update(t.Context(), nil, object(t, string(read(t, file)))); len(errs) > 0 {
 			t.Errorf("%s: %v", file, errs.ToAggregate())

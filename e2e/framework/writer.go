@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 )
@@ -21,19 +22,58 @@ const (
 // when necessary.
 type Writer struct {
 	Ledger *Ledger
-	db     *sql.DB
 	table  string
+	retry  time.Duration
 	cancel context.CancelFunc
 	done   sync.WaitGroup
+	// writing is read-locked while a write is in flight.
+	writing sync.RWMutex
+
+	mu    sync.Mutex
+	turns []string
 }
 
 // StartWriter recreates the table and starts writing. It returns after the first acknowledged write.
 func (d *Database) StartWriter(ctx context.Context, table string) (*Writer, error) {
-	db, err := d.Service("rw")
-	if err != nil {
+	return d.StartWriterOn(ctx, table, d.cluster.Name+"-rw")
+}
+
+// StartWriterOn is StartWriter for an application that keeps trying to write to every host, whether or not it exists
+// yet. The first host must be writable.
+func (d *Database) StartWriterOn(ctx context.Context, table string, hosts ...string) (*Writer, error) {
+	if err := d.recreate(ctx, hosts[0], table); err != nil {
 		return nil, err
 	}
-	db.SetMaxOpenConns(1)
+	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	w := &Writer{Ledger: NewLedger(), table: table, retry: retryAfter, cancel: cancel}
+	if len(hosts) > 1 {
+		w.retry = calmEvery // some host always refuses
+	}
+	for _, host := range hosts {
+		db, err := d.Open(host)
+		if err != nil {
+			w.Stop()
+			return nil, err
+		}
+		db.SetMaxOpenConns(1)
+		w.done.Go(func() {
+			defer db.Close()
+			w.write(running, host, db)
+		})
+	}
+	if err := w.AwaitAcknowledged(ctx, time.Now(), time.Minute); err != nil {
+		w.Stop()
+		return nil, err
+	}
+	return w, nil
+}
+
+func (d *Database) recreate(ctx context.Context, host, table string) error {
+	db, err := d.Open(host)
+	if err != nil {
+		return err
+	}
+	defer db.Close()
 	for _, statement := range []string{
 		"DROP TABLE IF EXISTS " + table,
 		"CREATE TABLE IF NOT EXISTS " + table + " (id BIGINT PRIMARY KEY, written TIMESTAMP(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6))",
@@ -45,38 +85,57 @@ func (d *Database) StartWriter(ctx context.Context, table string) (*Writer, erro
 			return err == nil, fmt.Sprint(err), nil
 		})
 		if err != nil {
-			_ = db.Close()
-			return nil, err
+			return err
 		}
 	}
-	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	w := &Writer{Ledger: NewLedger(), db: db, table: table, cancel: cancel}
-	w.done.Go(func() { w.write(running) })
-	if err := w.AwaitAcknowledged(ctx, time.Now(), time.Minute); err != nil {
-		w.Stop()
-		return nil, err
-	}
-	return w, nil
+	return nil
 }
 
-func (w *Writer) write(ctx context.Context) {
+func (w *Writer) write(ctx context.Context, host string, db *sql.DB) {
 	insert, begin := "INSERT INTO "+w.table+" (id) VALUES (?)", time.Now()
 	for ctx.Err() == nil {
 		key, wait := w.Ledger.Next(), writeEvery
 		if time.Since(begin) > eager {
 			wait = calmEvery
 		}
-		if _, err := w.db.ExecContext(ctx, insert, key); err != nil {
+		w.writing.RLock()
+		_, err := db.ExecContext(ctx, insert, key)
+		w.writing.RUnlock()
+		if err != nil {
 			w.Ledger.Failed(key, err)
-			wait = retryAfter
+			wait = w.retry
 		} else {
-			w.Ledger.Acknowledged(key, time.Now())
+			w.acknowledged(key, host)
 		}
 		select {
 		case <-ctx.Done():
 		case <-time.After(wait):
 		}
 	}
+}
+
+func (w *Writer) acknowledged(key int64, host string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.Ledger.Acknowledged(key, time.Now())
+	if n := len(w.turns); n == 0 || w.turns[n-1] != host {
+		w.turns = append(w.turns, host)
+	}
+}
+
+// Turns lists the hosts that acknowledged writes, in order, with one entry for each change. Two hosts that are writable
+// at once alternate in it.
+func (w *Writer) Turns() []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.turns)
+}
+
+// BetweenWrites calls do while no write is in flight.
+func (w *Writer) BetweenWrites(do func()) {
+	w.writing.Lock()
+	defer w.writing.Unlock()
+	do()
 }
 
 // AwaitAcknowledged waits until a write was acknowledged after t.
@@ -91,7 +150,6 @@ func (w *Writer) AwaitAcknowledged(ctx context.Context, t time.Time, limit time.
 func (w *Writer) Stop() {
 	w.cancel()
 	w.done.Wait()
-	_ = w.db.Close()
 }
 
 // Keys are the ids of a table's rows as one server sees them, in ascending order.

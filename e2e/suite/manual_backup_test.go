@@ -71,6 +71,8 @@ func backupPage() manualPage {
 
 // createDemoWithOrders creates one instance instead of the quick start's three, because each recovery copies that number.
 func createDemoWithOrders(t *testing.T, r *pageRun) {
+	r.provideKeygen(t)
+	r.provideBucket(t)
 	must(t, r.e.Client.Create(t.Context(), tested.SmallCluster(r.key("demo"), 1)))
 	explainFailure(t, r.e, r.key("demo"))
 	ready(t, r.e, r.key("demo"))

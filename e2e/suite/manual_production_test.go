@@ -45,6 +45,8 @@ func productionPage() manualPage {
 
 // labelDedicatedZones makes each node a zone. It omits the optional taint, which would leave no node for other Pods.
 func labelDedicatedZones(t *testing.T, r *pageRun) {
+	r.provideKeygen(t)
+	r.provideBucket(t)
 	r.kubectlAtEnd(t, "delete", "priorityclass", "mysql", "--ignore-not-found")
 	r.kubectlAtEnd(t, "label", "nodes", "--all", corev1.LabelTopologyZone+"-", "dedicated-")
 	nodes := &corev1.NodeList{}

@@ -3,6 +3,7 @@ package suite
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -38,6 +39,10 @@ type pageStep struct {
 	fails  bool
 	// notRun is the reason to skip it.
 	notRun string
+	// otherRun leaves it to another run of the same page.
+	otherRun bool
+	// onServer names the plain server that runs the block, which is SQL.
+	onServer string
 	// before brings about the situation that the page describes. after checks the effect.
 	before, after func(*testing.T, *pageRun)
 }
@@ -58,7 +63,7 @@ func manualPages() []manualPage { return []manualPage{backupPage(), productionPa
 
 // This test needs no lab, so a page that outgrows its steps fails in make test.
 func TestManualPagesHaveAStepForEachBlock(t *testing.T) {
-	for _, p := range manualPages() {
+	for _, p := range append(manualPages(), replicaPages()...) {
 		t.Run(p.file, func(t *testing.T) {
 			text := strings.Join(p.blocks(t), "\n")
 			for _, s := range p.substitutions {
@@ -75,13 +80,26 @@ func TestManualPagesRunAsWritten(t *testing.T) {
 			onlyMySQL(t, "the page describes MySQL")
 			e := environment(t)
 			t.Parallel()
-			blocks, r := p.blocks(t), newPageRun(t, e, p)
-			p.prepare(t, r)
-			for n, step := range p.steps {
-				r.step(t, step, blocks[n])
-			}
+			p.run(t, e)
 		})
 	}
+}
+
+func (p manualPage) run(t *testing.T, e *framework.Environment) {
+	t.Helper()
+	blocks, r := p.blocks(t), newPageRun(t, e, p)
+	p.prepare(t, r)
+	for n, step := range p.steps {
+		r.step(t, step, blocks[n])
+	}
+}
+
+// stepsIf returns the steps, marked as not run unless they belong to this run of the page.
+func stepsIf(selected bool, steps ...pageStep) []pageStep {
+	for n := range steps {
+		steps[n].otherRun = steps[n].otherRun || !selected
+	}
+	return steps
 }
 
 // blocks returns the page's commands and manifests, and fails unless they match the steps one to one.
@@ -155,7 +173,7 @@ func TestCodeBlocksFindsEveryKindOfBlock(t *testing.T) {
 	}))
 }
 
-// pageRun is a reader with an empty directory, an empty namespace, a bucket and age-keygen.
+// pageRun is a reader with an empty directory and an empty namespace.
 type pageRun struct {
 	e      *framework.Environment
 	page   manualPage
@@ -164,29 +182,43 @@ type pageRun struct {
 	dir    string
 	// values fill the substitutions.
 	values map[string]string
+	// servers are the reader's servers outside the operator, by name.
+	servers map[string]*framework.PlainServer
 	// output is that of the last command.
 	output string
 }
 
 func newPageRun(t *testing.T, e *framework.Environment, p manualPage) *pageRun {
 	t.Helper()
-	r := &pageRun{e: e, page: p, dir: t.TempDir()}
+	r := &pageRun{e: e, page: p, dir: t.TempDir(), servers: map[string]*framework.PlainServer{}, values: map[string]string{"image": tested.Image}}
+	must(t, e.FreshNamespace(t.Context(), p.namespace, enforced))
+	t.Cleanup(func() { must(t, e.DeleteNamespace(context.Background(), p.namespace)) })
+	var err error
+	r.shell, err = e.Shell(t.Context(), p.namespace, t.TempDir())
+	must(t, err)
+	return r
+}
+
+// provideKeygen puts age-keygen in the reader's PATH.
+func (r *pageRun) provideKeygen(t *testing.T) {
+	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(r.dir, "bin")+"/", "filippo.io/age/cmd/age-keygen").CombinedOutput()
 	if err != nil {
 		t.Fatalf("building age-keygen: %v\n%s", err, out)
 	}
-	must(t, e.FreshNamespace(t.Context(), p.namespace, enforced))
-	t.Cleanup(func() { must(t, e.DeleteNamespace(context.Background(), p.namespace)) })
-	r.shell, err = e.Shell(t.Context(), p.namespace, t.TempDir())
-	must(t, err)
+}
+
+// provideBucket creates the bucket that storeSubstitutions name.
+func (r *pageRun) provideBucket(t *testing.T) {
+	t.Helper()
+	e, p := r.e, r.page
 	r.bucket = newBucket(t, p.namespace, "manual")
 	access := &corev1.Secret{}
 	must(t, e.Client.Get(t.Context(), r.key(r.bucket.Name), access))
-	r.values = map[string]string{
-		"image": tested.Image, "bucket": r.bucket.Name, "endpoint": r.bucket.Store().ObjectStore.Endpoint,
+	maps.Copy(r.values, map[string]string{
+		"bucket": r.bucket.Name, "endpoint": r.bucket.Store().ObjectStore.Endpoint,
 		"access key": string(access.Data[framework.KeyAccessKeyID]), "secret key": string(access.Data[framework.KeySecretAccessKey]),
-	}
-	return r
+	})
 }
 
 func (r *pageRun) key(name string) client.ObjectKey {
@@ -198,6 +230,9 @@ var manifestName = regexp.MustCompile(`^# ([a-z-]+\.yaml)\n`)
 
 func (r *pageRun) step(t *testing.T, s pageStep, block string) {
 	t.Helper()
+	if s.otherRun {
+		return
+	}
 	if s.notRun != "" {
 		t.Logf("not run, because %s: %s", s.notRun, block)
 		return
@@ -210,7 +245,12 @@ func (r *pageRun) step(t *testing.T, s pageStep, block string) {
 		must(t, os.WriteFile(filepath.Join(r.dir, name[1]), []byte(r.substitute(block)+"\n"), 0o600))
 		return
 	}
-	err := r.run(t, r.substitute(block))
+	var err error
+	if s.onServer != "" {
+		r.output, err = r.servers[s.onServer].SQL(t.Context(), r.substitute(block))
+	} else {
+		err = r.run(t, r.substitute(block))
+	}
 	t.Logf("%.1f s: %s\n%s", time.Since(begun).Seconds(), block, r.output)
 	if (err != nil) != s.fails {
 		t.Fatalf("%s: got the error %v; expected one: %t", s.starts, err, s.fails)

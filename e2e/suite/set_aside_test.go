@@ -122,6 +122,7 @@ func onAClusterOfTwo(t *testing.T) {
 		{"a restart switches over before it deletes the primary's Pod", restartSwitchesOverFirst, quick(featureMaintenance)},
 		{"a partitioned primary stops before another starts", partitionedPrimaryStopsFirst, extended(featureFailover)},
 		{"an accepted loss allows the failover", acceptedLossAllowsFailover, extended(featureFailover)},
+		{"a replica cluster takes over", aReplicaClusterTakesOver, quick(featureReplica)},
 	}, func(d disturbance) bool { return !d.tier.selected() })
 	if len(all) == 0 {
 		t.Skip("no test on this Cluster is selected")

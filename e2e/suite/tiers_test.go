@@ -18,6 +18,7 @@ const (
 	featureMariaDB     feature = "mariadb"     // what only MariaDB has, whatever FLAVOR is
 	featureOperations  feature = "operations"  // rollouts, upgrades, volumes, accounts, monitoring
 	featureGroup       feature = "group"       // the mode groupReplication
+	featureReplica     feature = "replica"     // replica clusters, external replicas
 )
 
 // tier decides when a test runs.
