@@ -57,14 +57,23 @@ func (c channel) start(ctx context.Context) (size int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	// The filter goes between the statements that create and start the channel.
-	statements := slices.Insert(c.sql().Apply(file), 1, c.server.Dialect().Accounts.SkipLocal(flavor.RecoveryChannel)...)
-	for _, statement := range statements {
+	for _, statement := range c.startStatements(file) {
 		if err := c.server.Execute(ctx, statement); err != nil {
 			return 0, fmt.Errorf("starting the applier: %w", err)
 		}
 	}
 	return info.Size(), nil
+}
+
+// startStatements are those of a recovery, adapted to a server that replicates in parallel and has accounts of its own.
+func (c channel) startStatements(file string) []string {
+	d, apply := c.server.Dialect(), c.sql().Apply(file)
+	create, start := apply[0], apply[1]
+	if d.Facts.Positions != nil {
+		// MariaDB's parallel applier crashes the server if the source's log file has no name.
+		create += ", MASTER_LOG_FILE = 'relay-log-replay.000000', MASTER_LOG_POS = 4"
+	}
+	return slices.Concat([]string{create}, d.Accounts.SkipLocal(flavor.RecoveryChannel), []string{start})
 }
 
 func (c channel) busy(ctx context.Context, size int64) (bool, error) {
