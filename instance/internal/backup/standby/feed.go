@@ -17,8 +17,8 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// readPatience is how long Read waits for a download to end before it returns the poll from before that download.
-const readPatience = 3 * time.Second
+// staleAfter is the age at which a poll no longer shows that nothing is missing.
+const staleAfter = 10 * time.Second
 
 // Archive answers requests, one at a time; see Reader.
 type Archive interface {
@@ -63,9 +63,9 @@ type Feed struct {
 	last     Reply
 	polledAt time.Time
 	polled   chan struct{}
-	// readAt is the last call of Read.
-	readAt      time.Time
-	downloading bool
+	// readAt is when the last Read returned.
+	readAt               time.Time
+	reading, downloading bool
 }
 
 var _ follower.Feed = (*Feed)(nil)
@@ -84,6 +84,12 @@ func (f *Feed) locked(do func()) {
 	do()
 }
 
+// publish records a poll and wakes Read. It is called with the mutex held.
+func (f *Feed) publish(reply Reply, began time.Time) {
+	close(f.polled)
+	f.last, f.polledAt, f.polled = reply, began, make(chan struct{})
+}
+
 // Version implements follower.Feed. New settings of the same source's store take effect with the next poll.
 func (f *Feed) Version() protocol.SourceAccessVersion {
 	if c := f.o.Cluster(); c != nil && c.Spec.Replica != nil {
@@ -92,27 +98,29 @@ func (f *Feed) Version() protocol.SourceAccessVersion {
 	return ""
 }
 
-// Read implements follower.Feed. It waits for the next poll that reaches the end of the archive.
+// Read implements follower.Feed. It waits for the next poll that reaches the end of the archive, because a forced promotion
+// applies only what one Read returns. If a download outlasts ctx, the store works, and the poll before it counts.
 func (f *Feed) Read(ctx context.Context) (protocol.SourceState, *protocol.SourceProblem) {
 	began := time.Now()
-	f.locked(func() { f.readAt = began })
+	f.locked(func() { f.reading = true })
+	defer f.locked(func() { f.reading, f.readAt = false, time.Now() })
 	f.wake.Set()
 	for {
 		f.mu.Lock()
 		last, polled := f.last, f.polled
-		fresh := f.polledAt.After(began) && !last.More || f.downloading && time.Since(began) >= readPatience
+		fresh := f.polledAt.After(began) && !last.More || f.downloading && ctx.Err() != nil
 		f.mu.Unlock()
 		switch {
 		case fresh && last.Read:
 			return protocol.SourceState{Archive: true, Executed: last.Archived}, nil
 		case fresh:
 			return protocol.SourceState{}, last.Problem
+		case ctx.Err() != nil:
+			return protocol.SourceState{}, &protocol.SourceProblem{Reason: api.ReasonSourceUnreachable, Message: "the source's store does not answer in time"}
 		}
 		select {
 		case <-polled:
-		case <-time.After(readPatience):
 		case <-ctx.Done():
-			return protocol.SourceState{}, &protocol.SourceProblem{Reason: api.ReasonSourceUnreachable, Message: "the source's store does not answer in time"}
 		}
 	}
 }
@@ -144,7 +152,7 @@ func (f *Feed) state() *role.Channel {
 	switch {
 	case !f.last.Oldest.IsZero():
 		c.Lag = new(max(time.Since(f.last.Oldest), 0))
-	case f.last.Read && f.last.Problem == nil:
+	case f.last.Read && f.last.Problem == nil && time.Since(f.polledAt) < staleAfter:
 		c.Lag = new(time.Duration(0))
 	}
 	return c

@@ -52,7 +52,7 @@ func (w *worker) close() {
 	}
 	w.open = false
 	w.o.Archive.Close()
-	w.locked(func() { w.last = Reply{} })
+	w.locked(func() { w.last, w.polledAt = Reply{}, time.Time{} })
 	if err := removeFiles(w.channel.download()); err != nil {
 		w.o.Log.Error(err, "removing an unused download")
 	}
@@ -62,7 +62,7 @@ func (w *worker) close() {
 func (w *worker) round(ctx context.Context) time.Duration {
 	c, state := w.o.Cluster(), w.state()
 	var wanted bool
-	w.locked(func() { wanted = w.applying || time.Since(w.readAt) < unusedAfter })
+	w.locked(func() { wanted = w.applying || w.reading || time.Since(w.readAt) < unusedAfter })
 	if !wanted || c == nil || !c.Spec.FollowsArchive() {
 		w.close()
 		return time.Minute
@@ -127,8 +127,7 @@ func (w *worker) poll(ctx context.Context, q *Request) (reply Reply) {
 			w.undelivered = nil
 		}
 		reply.Held = reply.Held && q.Delay == w.delay
-		close(w.polled)
-		w.last, w.polledAt, w.polled = reply, began, make(chan struct{})
+		w.publish(reply, began)
 	})
 	w.o.Changed()
 	return reply
