@@ -8,7 +8,9 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -24,6 +26,9 @@ import (
 
 // copyConnectTimeout bounds the TCP and the TLS handshake with the source's instance manager.
 const copyConnectTimeout = 10 * time.Second
+
+// maxSkipped is how many of the things that a dump left out its warning names.
+const maxSkipped = 8
 
 // seeding connects the seeding of a replica cluster to the Cluster and to the source's credentials.
 func (m *manager) seeding() *provision.Seeding {
@@ -96,9 +101,35 @@ func cannotCopy(address string, cause error) error {
 			"A clone needs that address, and the source's replication certificate and replication password.", address, cause)}}}
 }
 
-func (m *manager) dumpSource(ctx context.Context, from, to *sql.DB, progress func(percent int32)) error {
-	_, err := dump.Copy(ctx, dump.Options{Source: from, Target: to, Dialect: m.Dialect.OrDefault(), Progress: progress, Log: m.log.WithName("dump")})
-	return err
+func (m *manager) dumpSource(ctx context.Context, from, to *sql.DB, progress func(percent int32)) (string, error) {
+	var skipped []dump.Skipped
+	_, err := dump.Copy(ctx, dump.Options{
+		Source: from, Target: to, Dialect: m.Dialect.OrDefault(), Progress: progress, Log: m.log.WithName("dump"),
+		Skipped: func(s dump.Skipped) { skipped = append(skipped, s) },
+	})
+	return describeSkipped(skipped, m.Instance), err
+}
+
+// describeSkipped returns the warning for what a dump left out. Passwords come first, because they lock applications out.
+// The accounts of a provider or an installation need no attention.
+func describeSkipped(skipped []dump.Skipped, instance string) string {
+	var passwords, others []string
+	for _, s := range skipped {
+		switch text := fmt.Sprintf("%.300s", s); {
+		case s.Kind == dump.SkippedPassword:
+			passwords = append(passwords, text)
+		case s.Kind != dump.SkippedAccount:
+			others = append(others, text)
+		}
+	}
+	all := slices.Concat(passwords, others)
+	if len(all) == 0 {
+		return ""
+	}
+	if more := len(all) - maxSkipped; more > 0 {
+		all = append(all[:maxSkipped], fmt.Sprintf("and %d more in the log of %s", more, instance))
+	}
+	return "The dump did not copy: " + strings.Join(all, "; ") + "."
 }
 
 // restoreMonitorPassword undoes a source's change of the monitor account's password, unlogged. Only MariaDB needs it,

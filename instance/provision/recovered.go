@@ -14,8 +14,8 @@ import (
 
 const recoveredFile = "recovered.json"
 
-// ReadRecovered reads the outcome of the recovery that created this volume's data. It is nil if the data came from
-// elsewhere or is not complete yet.
+// ReadRecovered reads the outcome of the recovery that created this volume's data. Of a dump it has only the warning.
+// It is nil if the data came from elsewhere or is not complete yet.
 func ReadRecovered(stateDir string) (*protocol.Recovered, error) {
 	if s, err := ReadState(stateDir); err != nil || s == nil || s.Stage != Complete {
 		return nil, err

@@ -24,8 +24,8 @@ import (
 type Seeding struct {
 	// Request returns the present request. It must not block.
 	Request func() SeedRequest
-	// Dump copies the source's rows, accounts and GTID position into an empty server.
-	Dump func(ctx context.Context, source, target *sql.DB, progress func(percent int32)) error
+	// Dump copies the source's rows, accounts and GTID position into an empty server. The warning names what it left out.
+	Dump func(ctx context.Context, source, target *sql.DB, progress func(percent int32)) (warning string, err error)
 	// Copy fills the empty data directory with a physical copy of the source, for a flavor without CLONE.
 	Copy func(ctx context.Context, a protocol.SourceAccess, progress func(protocol.Provision)) error
 	// MonitorPassword derives the password of the custom queries' account from the control password.
@@ -206,10 +206,14 @@ func (m *provisioner) dumpSource(ctx context.Context, host scratch.Host, request
 	if err != nil {
 		return nil, err
 	}
+	var warning string
 	if err = m.reserveRoots(ctx, request.Access, s); err == nil {
-		err = m.p.Seeding.Dump(ctx, db, s.DB, func(percent int32) {
+		warning, err = m.p.Seeding.Dump(ctx, db, s.DB, func(percent int32) {
 			m.copyProgress(protocol.Provision{Step: protocol.StepDumping, Percent: percent})
 		})
+	}
+	if err == nil && warning != "" {
+		err = writeRecovered(m.p.Layout.State, protocol.Recovered{Warning: warning})
 	}
 	if err != nil {
 		defer s.Kill()

@@ -46,9 +46,9 @@ func seedPlan(t *testing.T, s *mysqltest.Server, method api.SeedMethod, ca strin
 		Request: func() provision.SeedRequest {
 			return provision.SeedRequest{Access: access(), CA: ca, Want: source.Requirements{Seed: method, Instances: 1}}
 		},
-		Dump: func(ctx context.Context, from, to *sql.DB, progress func(int32)) error {
+		Dump: func(ctx context.Context, from, to *sql.DB, progress func(int32)) (string, error) {
 			_, err := dump.Copy(ctx, dump.Options{Source: from, Target: to, Dialect: p.Dialect, Progress: progress, Log: p.Log})
-			return err
+			return "left out", err
 		},
 		MonitorPassword: func(string) string { return "monitor" },
 	}
@@ -129,17 +129,18 @@ func TestSeedByDumpWithAHostedServicesPrivileges(t *testing.T) {
 		return a
 	})
 	copyAll := p.Seeding.Dump
-	p.Seeding.Dump = func(ctx context.Context, from, to *sql.DB, progress func(int32)) error {
-		if err := copyAll(ctx, from, to, progress); err != nil || interrupted.Swap(true) {
-			return err
+	p.Seeding.Dump = func(ctx context.Context, from, to *sql.DB, progress func(int32)) (string, error) {
+		if warning, err := copyAll(ctx, from, to, progress); err != nil || interrupted.Swap(true) {
+			return warning, err
 		}
 		g.Expect(stage(t, s)).To(gomega.Equal(provision.Initialising))
-		return errors.New("the test interrupted the copy")
+		return "", errors.New("the test interrupted the copy")
 	}
 	ensure(t, p)
 	g.Expect(told.names()).To(gomega.ContainElements(protocol.StepCheckingSource, protocol.StepDumping))
 	g.Expect(told.last()).To(gomega.Equal(protocol.Provision{Step: protocol.StepRestarting, Percent: 100}))
 	expectSeeded(t, s, from.access)
+	g.Expect(provision.ReadRecovered(s.Layout.State)).To(gomega.HaveField("Warning", "left out"))
 
 	from.exec(t, "INSERT INTO app.t VALUES (3)", hourly("late", "ENABLE"), hourly("off", "DISABLE"), "ALTER EVENT app.paused DISABLE",
 		"ALTER USER shop IDENTIFIED BY 'new'", "ALTER USER root@'%' PASSWORD EXPIRE NEVER")
@@ -163,7 +164,7 @@ func TestSeedByDumpWithAHostedServicesPrivileges(t *testing.T) {
 
 func TestSeedByCloneFromAPlainServer(t *testing.T) {
 	mysqltest.Extended(t)
-	mysqltest.OnlyMySQL(t, "the clone plugin")
+	mysqltest.OnlyMySQL(t, "clone plugin")
 	g, from := gomega.NewWithT(t), startPlainServer(t)
 	from.prepare(t)
 	from.exec(t, append(shop, "GRANT BACKUP_ADMIN, SELECT, EVENT, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO migration",

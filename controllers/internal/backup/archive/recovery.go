@@ -76,7 +76,8 @@ func recordRecovery(f *facts, next *api.ClusterStatus) {
 		return
 	}
 	for _, instance := range f.cluster.Status.InstanceNames {
-		if report := f.reports[instance]; report != nil && report.Recovered != nil {
+		// The outcome of a replica cluster's dump names no backup.
+		if report := f.reports[instance]; report != nil && report.Recovered != nil && report.Recovered.BackupID != "" {
 			r := report.Recovered
 			next.Recovery = &api.RecoveryStatus{ArchiveID: r.ArchiveID, BackupID: r.BackupID, EndGTID: r.End.String(), Warning: r.Warning}
 			if !r.EndTime.IsZero() {

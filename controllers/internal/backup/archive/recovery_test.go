@@ -73,7 +73,7 @@ func TestTheConditionRecoveredNamesWhatBlocksARecovery(t *testing.T) {
 		{"the source is missing", protocol.Report{}, gone, "False/BackupNotFound"},
 		{"the source goes during the replay", protocol.Report{Provision: &protocol.Provision{Step: protocol.StepReplaying}}, gone, "False/Provisioning"},
 		{"the plan fails", protocol.Report{Provision: &protocol.Provision{Cause: protocol.CauseTargetInGap}}, nil, "False/TargetInGap"},
-		{"complete", protocol.Report{Recovered: &protocol.Recovered{}}, gone, "True/RecoveryCompleted"},
+		{"complete", protocol.Report{Recovered: &protocol.Recovered{BackupID: "base"}}, gone, "True/RecoveryCompleted"},
 	} {
 		f := healthy()
 		f.cluster.Status = api.ClusterStatus{InstanceNames: []string{"c1-1"}}
@@ -89,7 +89,7 @@ func TestTheWarningOfARecoveryOutlastsTheRecoveredInstance(t *testing.T) {
 	const warning = "Recovery disabled scheduled events."
 	g, f := NewWithT(t), healthy()
 	recovers(f.cluster, api.RecoveryConfiguration{Source: "old"})
-	f.reports["c1-1"] = &protocol.Report{Recovered: &protocol.Recovered{Warning: warning}}
+	f.reports["c1-1"] = &protocol.Report{Recovered: &protocol.Recovered{BackupID: "base", Warning: warning}}
 	recordRecovery(f, &f.cluster.Status)
 	delete(f.reports, "c1-1")
 	s := f.step(0)
@@ -104,4 +104,15 @@ func TestAnEstablishedClusterWithoutARecoveryOutcomeIsNotBlockedAndArchives(t *t
 	s := f.step(0)
 	g.Expect(shown(s, api.ConditionRecovered)).To(BeEmpty())
 	g.Expect(parentKnown(f, s)).To(BeTrue())
+}
+
+func TestADumpIsNotRecordedAsARecovery(t *testing.T) {
+	f := facts{
+		cluster: &api.Cluster{Status: api.ClusterStatus{InstanceNames: []string{"c1-1"}}},
+		reports: map[string]*protocol.Report{"c1-1": {Recovered: &protocol.Recovered{Warning: "left out"}}},
+	}
+	var next api.ClusterStatus
+	if recordRecovery(&f, &next); next.Recovery != nil {
+		t.Errorf("status.recovery is %+v", next.Recovery)
+	}
 }

@@ -112,7 +112,12 @@ func judgeFollowing(p *plan.Plan) verdict {
 	if f == nil || f.Source == nil || !f.Streaming {
 		return verdict{reason: api.ReasonSourceNotChecked, message: fmt.Sprintf("the Cluster is read-only, and does not follow %s yet: %s", source, whyUnchecked(p))}
 	}
-	return verdict{reason: api.ReasonFollowing, message: "the Cluster is read-only, and follows " + source}
+	v := verdict{reason: api.ReasonFollowing, message: "the Cluster is read-only, and follows " + source}
+	// After a demotion, the data's origin no longer matters.
+	if r := seeder(p).Report; r != nil && r.Recovered != nil && r.Recovered.Warning != "" && p.Status.Replica.FinalGTIDSet == "" {
+		v.message += ". " + r.Recovered.Warning
+	}
+	return v
 }
 
 func judgePromotion(p *plan.Plan) verdict {

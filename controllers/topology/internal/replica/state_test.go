@@ -44,6 +44,10 @@ func TestStateFollowsTheSpecAndThePrimary(t *testing.T) {
 		{"a copy fails", seeding(protocol.Provision{Step: protocol.StepDumping, LastError: "disk full"}), api.ReplicaSeeding, api.ReasonSeedingFailed, HasMessage("disk full")},
 		{"the first instance is the primary", with(Standby(), func(w *World) { w.Cluster.Status.Replica.State = api.ReplicaSeeding }), api.ReplicaFollowing, api.ReasonFollowing, nil},
 		{"following", Standby(), api.ReplicaFollowing, api.ReasonFollowing, HasPhase(api.PhaseReady, api.ReasonHealthy, "read-only", "east")},
+		{
+			"the dump left something out", with(Standby(), func(w *World) { w.Inst(1).Report.Recovered = &protocol.Recovered{Warning: "shop@%"} }),
+			api.ReplicaFollowing, api.ReasonFollowing, HasPhase(api.PhaseReady, api.ReasonHealthy, "shop@%"),
+		},
 		{"the source is not read yet", with(Standby(), func(w *World) { w.Following().Source = nil }), api.ReplicaFollowing, api.ReasonSourceNotChecked, nil},
 		{
 			"the source is lost", Standby().SourceProblem(api.ReasonSourceUnreachable, "no route"), api.ReplicaFollowing, api.ReasonSourceUnreachable,
