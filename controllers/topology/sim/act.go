@@ -132,6 +132,8 @@ func (o *operator) do(a core.Action, then func(error)) {
 		call(func() bool { w.api.annotate(a.Record.Annotations()); return true })
 	case core.ClearAcceptLoss:
 		call(func() bool { return w.api.clearAnnotation(api.AnnotationAcceptLoss, a.Value) })
+	case core.ClearForcePromotion:
+		call(func() bool { return w.api.clearAnnotation(api.AnnotationForcePromotion, a.Value) })
 	case core.RewriteReinit:
 		call(func() bool { return w.api.clearAnnotation(api.AnnotationReinit, a.Value) })
 	case core.DeleteVolume:
@@ -172,7 +174,9 @@ func (o *operator) label(a core.Action, then func(error)) {
 			if p := w.api.pods[i]; p != nil && p.generation != a.Seen && !w.rules.LabelLate {
 				return false
 			}
-			return w.api.patchPod(i, a.PodUID, func(p *podObject) { p.role, p.routable, p.generation = a.Role, a.Routable, a.Generation })
+			return w.api.patchPod(i, a.PodUID, func(p *podObject) {
+				p.role, p.routable, p.neverPromote, p.generation = a.Role, a.Routable, a.NeverPromote, a.Generation
+			})
 		}, then)
 	}
 	if a.Role != api.RolePrimary {

@@ -10,6 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/role"
 )
 
 // stored is one immutable version of the Cluster.
@@ -19,6 +20,7 @@ type stored struct {
 	// promoted is status.promotionGTIDExecuted.
 	promoted *gtid.Set
 	timeline gtid.Timeline
+	replica  *role.ReplicaIntent
 	// revisions caches World.revisionOf.
 	revisions [MaxInstances]string
 }
@@ -58,6 +60,8 @@ type podObject struct {
 	ended    string
 	role     string
 	routable bool
+	// neverPromote is the label of that name.
+	neverPromote bool
 	// generation is the primary's generation in which role and routable were last written.
 	generation int64
 	// revision is the annotation, and built the revision that the Pod was created from. Like createdAt and restarts, they
@@ -108,6 +112,8 @@ func (a *apiServer) init(w *World) {
 	if n := int32(w.cfg.SemiSync); n > 0 && !w.cfg.Unwaited { // #nosec G115 -- at most five
 		st.SemiSync = &api.SemiSyncStatus{Configured: n, Effective: n, Active: true, Ackers: names[1:w.cfg.Instances]}
 	}
+	withNeverPromote(c, w.cfg.NeverPromote)
+	w.withSource(c)
 	if w.cfg.Rollouts {
 		a.initRollouts(c)
 	}

@@ -54,6 +54,7 @@ func (m *manager) askPeers(mo *moment, then func()) {
 				t, resolved := mo.intent.Timeline, *answer
 				resolved.MySQL = answer.MySQL.Resolved(t)
 				p, _ := role.PeerOf(&resolved, t.Resolve(marked(&mo.cluster.c.Status, answer.Instance)))
+				p.Excluded = mo.cluster.c.Status.Excluded(p.Instance)
 				answers = append(answers, p)
 			} else {
 				silent = append(silent, name(n))

@@ -43,7 +43,7 @@ func (o *operator) decide(asked *answers) core.Decision {
 // chosen checks a transition that has just been decided.
 //
 // C1: the target is not marked as diverged. In a failover, it holds every transaction of the instances that were read,
-// except those marked as errant.
+// except those marked as errant. For an instance that neverPromote excludes, see passedOver.
 func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus) {
 	t := st.PrimaryTransition
 	if slices.Contains(st.DivergedInstances, t.To) {
@@ -61,7 +61,11 @@ func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus) {
 		if i.Report == nil || i.Report.MySQL == nil || !slices.Contains(st.InstanceNames, i.Name) {
 			continue
 		}
-		if more := i.Report.MySQL.Held().Minus(s.Timeline.Resolve(marked(st, i.Name))).Minus(winner.MySQL.Held()); !more.IsEmpty() {
+		switch more := i.Report.MySQL.Held().Minus(s.Timeline.Resolve(marked(st, i.Name))).Minus(winner.MySQL.Held()); {
+		case more.IsEmpty():
+		case st.Excluded(i.Name):
+			w.passedOver(ordinal(i.Name), ordinal(t.To))
+		default:
 			w.breach("C1", "%s is elected, and %s holds more: %s", t.To, i.Name, more)
 		}
 	}
@@ -102,7 +106,7 @@ func (w *World) claims(f *role.Facts, t *role.Transition) {
 		w.breach("C3", "%s claims the role and has queried no peer since it acquired the lease", f.Instance)
 	default:
 		for _, p := range f.Peers.Answers {
-			if more := p.Held.Minus(p.Errant).Minus(m.Executed); !more.IsEmpty() {
+			if more := p.Held.Minus(p.Errant).Minus(m.Executed); !more.IsEmpty() && !p.Excluded {
 				w.breach("C3", "%s claims the role, and %s holds more: %s", f.Instance, p.Instance, more)
 			}
 		}

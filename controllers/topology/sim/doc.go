@@ -7,6 +7,7 @@
 //   - clocks with different rates and offsets
 //   - links that fail in one direction, requests and responses that are late or lost, and watches that stall
 //   - servers with a binary log, a relay log and semi-synchronous acknowledgements
+//   - the source of a replica cluster: an external server, or a second such world
 //
 // The invariants in invariants.go are checked after every event, and the contracts in contracts.go for every decision.
 // A Plan is a configuration, a list of faults and a seed. The same Plan always runs the same way, so the Plan alone is

@@ -86,6 +86,8 @@ type Fault struct {
 	At, For time.Duration
 	Kind    FaultKind
 	A, B    int
+	// Peer aims the fault at the other Cluster of a plan with a PeerCluster.
+	Peer bool
 }
 
 // ofTwo reports whether the kind also affects instance B.
@@ -93,6 +95,9 @@ func (k FaultKind) ofTwo() bool { return k == CutInstances || k == CutOneWay }
 
 func (f Fault) String() string {
 	text := fmt.Sprintf("%s %s: %s", clock(f.At), name(f.A), f.Kind)
+	if f.Peer {
+		text = fmt.Sprintf("%s %s%s: %s", clock(f.At), peerPrefix, name(f.A), f.Kind)
+	}
 	if f.Kind.ofTwo() {
 		text += " (" + name(f.B) + ")"
 	}
@@ -136,6 +141,8 @@ func (w *World) strike(f Fault) (repair func()) {
 		i.srv.hangs = i.srv.hangs || f.Kind == HangDisk
 		i.srv.fill()
 		return func() { w.inst[f.A].srv.empty() }
+	case ListNeverPromote:
+		return w.listNeverPromote(f.A)
 	case Hibernate:
 		return w.hibernate()
 	case AdmitOutsider:
@@ -326,7 +333,7 @@ func (s *server) flushTables() {
 	if !s.p.alive || !s.ready || s.p.paused || !s.readOnly || s.full || s.sourceOn || s.w.api.cluster.c.Status.CurrentPrimary == name(s.n) {
 		return
 	}
-	if id, ok := s.w.led.fresh(); ok {
+	if id, ok := s.w.fresh(); ok {
 		s.w.led.strays[id] = s.w.t
 		s.append(entry{id: id, source: s.id(), number: s.numbers(s.log)[s.id()] + 1})
 		s.kick()

@@ -217,7 +217,7 @@ func (s *server) catchUp() {
 	if !s.owesUnknown && s.owed.IsEmpty() || s.truncatedAt() != nil {
 		return
 	}
-	if s.receives() && s.upstream.accepting() && s.goalOf != s.upstream {
+	if s.receives() && s.upstream.leads() && s.goalOf != s.upstream {
 		s.goalOf, s.goal, s.goalNumbers = s.upstream, len(s.upstream.log), s.numbers(s.upstream.log)
 	}
 	holds := s.held().contains(s.goalNumbers)
@@ -225,7 +225,7 @@ func (s *server) catchUp() {
 		holds = s.queued.number >= s.goal
 	}
 	reached := s.connected > 0 && s.goalOf == s.upstream && (holds || s.w.rules.ClearDebtEarly)
-	if reached || s.accepting() || !s.owesUnknown && s.w.sets.at(positionOf(s.log)).Contains(s.owed) {
+	if reached || s.leads() || !s.owesUnknown && s.w.sets.at(positionOf(s.log)).Contains(s.owed) {
 		s.owed, s.owesUnknown, s.goalOf, s.forgot, s.truncation = gtid.Set{}, false, nil, content{}, nil
 	}
 }

@@ -89,7 +89,7 @@ func (m *manager) adopt() {
 	m.list()
 	if m.n == 0 {
 		m.leaseHolder.acquire("", func(bool) { m.wake() })
-		m.srv().readOnly = false
+		m.srv().readOnly = m.w.api.cluster.c.Status.FollowsSource()
 	}
 }
 
@@ -303,7 +303,7 @@ func ready(r *protocol.Report, primary string) bool {
 	case m == nil || r.Server.State != protocol.ServerRunning || m.Offline:
 		return false
 	case r.Instance == primary:
-		return m.Writable()
+		return r.Leads()
 	case m.Writable() || m.Replication == nil:
 		return false
 	}
@@ -429,10 +429,10 @@ func (m *manager) shutdown() {
 	})
 }
 
-// mayWrite reports whether the server is not confirmed to be read-only or stopped.
+// mayWrite reports whether the server is not confirmed to be read-only or stopped, or leads a replica cluster.
 func (m *manager) mayWrite() bool {
 	s := m.srv()
-	return s.p.alive && s.ready && (s.p.paused || !s.readOnly)
+	return s.p.alive && s.ready && (s.p.paused || !s.readOnly || m.follower.memory.Leading() || m.follower.engaged)
 }
 
 func (m *manager) until(deadline time.Duration, so func() bool, then func()) {

@@ -11,8 +11,8 @@ import (
 
 // Violation is a violated invariant, and the time of the violation.
 type Violation struct {
-	// Invariant is the name: I1 to I7, A1 for the archive, F1 and F2 for fencing, R1 to R4 for rollouts, W1 and W2
-	// for rewinds, or C1 to C5 for a contract.
+	// Invariant is the name: I1 to I7, A1 for the archive, F1 and F2 for fencing, N1 to N4 for neverPromote,
+	// S1 to S6 for replica clusters, R1 to R4 for rollouts, W1 and W2 for rewinds, or C1 to C5 for a contract.
 	Invariant string
 	At        time.Duration
 	Text      string
@@ -129,11 +129,11 @@ func (w *World) awaited(st *api.ClusterStatus) {
 
 // holders counts the Cluster's replicas that hold a transaction. One that lost it in a node crash counts until it stops
 // reporting the possible loss, because elections do not rely on it meanwhile. The same goes for one that is being
-// re-cloned.
+// re-cloned. One that neverPromote excludes does not count.
 func (w *World) holders(id txn, st *api.ClusterStatus) int {
 	n := 0
 	for _, i := range w.inst {
-		if name(i.n) == st.CurrentPrimary || !slices.Contains(st.InstanceNames, name(i.n)) {
+		if name(i.n) == st.CurrentPrimary || !slices.Contains(st.InstanceNames, name(i.n)) || st.Excluded(name(i.n)) {
 			continue
 		}
 		if held := i.srv.contents(); held.has(id) || i.srv.forgot.has(id) || i.srv.blank && i.srv.discarded.has(id) {
@@ -178,14 +178,20 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	a, b := &before.Status, &after.Status
 	if t := b.PrimaryTransition; t != nil && (a.PrimaryTransition == nil || a.PrimaryTransition.Attempt != t.Attempt) {
 		w.led.givenUp, w.led.decided, w.led.risk = w.away(b, a.LastElection), w.led.looked, w.led.writtenRisk
+		w.targeted(after)
 		if t.Kind == api.TransitionFailover {
 			w.roll.failovers++
 		}
 	}
 	w.rolloutWritten(before, after)
+	if w.cfg.Source != NoSource {
+		w.replicaWritten(a, b)
+	}
+	w.countReplicaCases(a, b)
 	w.revocations.written(a, b)
 	w.noteChecked(b)
 	w.removed(a, b)
+	w.excluded(a, b)
 	w.published(a, b)
 	if a.CurrentPrimary == b.CurrentPrimary && a.CurrentPrimaryGeneration == b.CurrentPrimaryGeneration {
 		return
@@ -215,6 +221,9 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 		}
 	}
 	errant, unseen := held.minus(&w.led.lineage), w.led.unseen(w.led.decided)
+	if b.FollowsSource() {
+		errant = errant.minus(&w.follow.imported)
+	}
 	if errant = errant.minus(&unseen); !errant.empty() {
 		w.violate("I4", "%s was promoted in generation %d with transactions that the previous primary never had: %v", name(n), b.CurrentPrimaryGeneration, errant.list())
 	}
@@ -258,6 +267,7 @@ func (e *execution) checkAction(a core.Action) {
 // I2, for a primary that resumes: it holds every acknowledged transaction.
 func (w *World) opened(n int) {
 	w.say(name(n), "is made writable")
+	w.openedAfterPromotion(n)
 	st := &w.api.cluster.c.Status
 	if st.CurrentPrimary == name(n) {
 		w.led.openedIn[n] = st.CurrentPrimaryGeneration

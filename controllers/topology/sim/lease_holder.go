@@ -296,7 +296,10 @@ func (k *leaseHolder) tryFence(fence int) {
 		k.tick()
 		return
 	}
-	k.m.demote(pace.FenceDrain, 5*time.Second, role.FenceKillsBlocked(k.m.cluster.cluster()), func(ok bool) {
+	demote := func(done func(bool)) {
+		k.m.demote(pace.FenceDrain, 5*time.Second, role.FenceKillsBlocked(k.m.cluster.cluster()), done)
+	}
+	k.m.withdraw(demote, func(ok bool) {
 		switch {
 		case k.fence != fence:
 		case ok:

@@ -9,7 +9,6 @@ import (
 // ledger records the clients' writes and their results.
 type ledger struct {
 	initial []entry
-	next    int
 	// acked are the acknowledged commits, and lastAck is the time of the latest.
 	acked   content
 	lastAck time.Duration
@@ -40,28 +39,37 @@ type ledger struct {
 	writtenRisk, risk core.Risk
 }
 
-func (l *ledger) init(*World) {
+func (l *ledger) init(w *World) {
+	var author uint8
+	if w.cfg.Source != NoSource {
+		author = sourceBase
+	}
 	for n := range uint8(3) {
-		e := entry{id: txn(n), number: n + 1}
+		e := entry{id: txn(n), source: author, number: n + 1}
 		l.initial = append(l.initial, e)
 		l.acked.add(e.id)
 		l.lineage.add(e.id)
 	}
-	l.next = len(l.initial)
+	w.txns = len(l.initial)
 	l.openedIn[0] = 1
 	l.lastAck = -1
 }
 
 // start returns the transactions that every instance has at the start.
-func (l *ledger) start() numbers { return numbers{3} }
+func (l *ledger) start() numbers {
+	var n numbers
+	last := l.initial[len(l.initial)-1]
+	n[last.source] = last.number
+	return n
+}
 
 // fresh returns a new transaction; false if none is left.
-func (l *ledger) fresh() (txn, bool) {
-	if l.next >= maxTxns-1 { // a server's sequence numbers start at 1
+func (s *shared) fresh() (txn, bool) {
+	if s.txns >= maxTxns-1 { // a server's sequence numbers start at 1
 		return 0, false
 	}
-	l.next++
-	return txn(l.next - 1), true
+	s.txns++
+	return txn(s.txns - 1), true
 }
 
 // unseen returns the errant transactions that were created after this time, or too shortly before it for the operator

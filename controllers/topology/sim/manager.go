@@ -94,6 +94,8 @@ type manager struct {
 	// probe watches the primary, and blocked is the reported SemiSync.Blocked.
 	probe   probe
 	blocked bool
+
+	follower follower
 }
 
 // moment is the input of one decision.
@@ -224,7 +226,7 @@ func (m *manager) moment(facts *protocol.MySQL) moment {
 		ServerGone: !s.p.alive && !s.lingers, ServerRunning: facts != nil, PurgesRelayLog: m.w.cfg.MariaDB && !mariadbCapabilities.KeepsRelayLog,
 	}
 	m.resolve(&mo, &f)
-	f.Lease = m.leaseFacts()
+	f.Lease, f.Source = m.leaseFacts(), m.sourceFacts(facts, mo.intent.Replica)
 	switch {
 	case facts == nil || !facts.Replication.Broken():
 		m.retryAt = 0
@@ -298,6 +300,7 @@ func (m *manager) intentOf(c *stored) role.Intent {
 	i := role.Intent{
 		Known: true, CurrentPrimary: s.CurrentPrimary, Generation: s.CurrentPrimaryGeneration,
 		Diverged: slices.Contains(s.DivergedInstances, m.me()), Leaving: s.Leaves(m.me()), Fenced: slices.Contains(s.FencedInstances, m.me()), AckCount: c.c.AckCount(),
+		NonAcker: s.NonAcker(m.me()).Generation, Replica: c.replica,
 	}
 	if s := c.c.Spec.MySQL.SemiSync; s != nil {
 		i.AckTimeoutMillis, i.AcksBeginWith = s.TimeoutMillis, c.c.AcksBeginWith()
@@ -338,6 +341,7 @@ func (m *manager) decide(mo *moment, round int) {
 			m.decide(mo, round+1)
 		})
 	default:
+		m.sourceDecided(d)
 		m.publish(d)
 		if d.Step.Kind == role.Rest || d.Step.Kind == role.Wait {
 			m.idle(d)

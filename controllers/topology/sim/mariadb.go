@@ -85,9 +85,9 @@ type mariadbVolume struct {
 // serverID is what identifies the server of an instance in GTIDs.
 func (w *World) serverID(n int) string {
 	if w.cfg.MariaDB {
-		return strconv.Itoa(n + 1)
+		return strconv.Itoa(int(w.base) + n + 1)
 	}
-	return uuid[n]
+	return uuid[int(w.base)+n]
 }
 
 // heldSet is what the server reports to hold, unresolved.

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -120,10 +121,28 @@ func (o *operator) sawCluster(c *stored) {
 	if concernsAcks(before.c, c.c) {
 		o.wakeAcks()
 	}
+	if userEdited(before.c, c.c) || replicaMoved(before.c.Status.Replica, c.c.Status.Replica) {
+		o.wake()
+		o.wakeAcks()
+	}
 	a, b := &before.c.Status, &c.c.Status
 	if lapsed(a) != lapsed(b) || a.Acknowledgements() != b.Acknowledgements() || before.c.Spec.Instances != c.c.Spec.Instances || a.CurrentPrimary != b.CurrentPrimary || a.CurrentPrimaryGeneration != b.CurrentPrimaryGeneration || a.TargetPrimary != b.TargetPrimary || !slices.Equal(a.FencedInstances, b.FencedInstances) {
 		o.wake()
 	}
+}
+
+// userEdited reports whether the user has changed failoverPolicy.neverPromote or spec.replica, or forced a promotion.
+func userEdited(a, b *api.Cluster) bool {
+	return !slices.Equal(a.Spec.FailoverPolicy.NeverPromote, b.Spec.FailoverPolicy.NeverPromote) || a.Spec.WantsReplica() != b.Spec.WantsReplica() ||
+		a.Annotations[api.AnnotationForcePromotion] != b.Annotations[api.AnnotationForcePromotion]
+}
+
+// replicaMoved reports whether status.replica has changed in a way that wakes the reconcilers.
+func replicaMoved(a, b *api.ReplicaStatus) bool {
+	if a == nil || b == nil {
+		return a != b
+	}
+	return a.State != b.State || a.Attempt != b.Attempt || a.Forced != b.Forced
 }
 
 func (o *operator) sawLease(l *leaseObject) {

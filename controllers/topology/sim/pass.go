@@ -125,6 +125,7 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) snapshot.I
 		return in
 	}
 	in.Pod = &snapshot.Pod{UID: pod.uid, Terminating: pod.terminating, Ready: pod.ready, Running: pod.running, Role: pod.role, Routable: pod.routable, RoleGeneration: pod.generation, Cordoned: o.cordoned[i]}
+	in.Pod.NeverPromote = pod.neverPromote
 	if pod.ended != "" {
 		in.Pod.EndedBoots = []string{pod.ended}
 	}

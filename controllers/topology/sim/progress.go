@@ -13,6 +13,14 @@ import (
 // I7: after the repair, there is a writable and routed primary within a bounded time, or the status says that it waits
 // for the user.
 func (w *World) lacks() string {
+	if w.cfg.Source != NoSource {
+		return w.lacksWithSource(false)
+	}
+	return w.lacksAlone()
+}
+
+// lacksAlone is lacks for a Cluster that accepts writes.
+func (w *World) lacksAlone() string {
 	st := &w.api.cluster.c.Status
 	n := ordinal(st.CurrentPrimary)
 	s := w.inst[n].srv
@@ -62,7 +70,7 @@ func (w *World) undrained(primary int) bool {
 		return false
 	}
 	for n, p := range w.api.pods {
-		if n != primary && p != nil && p.ready && w.isClean(n) && !w.cutOff(n) && !w.refuses(n) && !w.nodes[n].cordoned {
+		if n != primary && p != nil && p.ready && w.isClean(n) && !w.cutOff(n) && !w.refuses(n) && !w.nodes[n].cordoned && !w.listed(n) {
 			return true
 		}
 	}
@@ -74,7 +82,7 @@ func (w *World) undrained(primary int) bool {
 func (w *World) lost() int {
 	n := 0
 	for i := range w.inst {
-		if (w.nodes[i].lost || w.unreadable(i) || w.inst[i].srv.relayLogLost() || w.ruined(i)) && w.member(i) {
+		if (w.nodes[i].lost || w.unreadable(i) || w.inst[i].srv.relayLogLost() || w.ruined(i)) && w.member(i) && !w.api.cluster.c.Status.Excluded(name(i)) {
 			n++
 		}
 	}
@@ -85,7 +93,7 @@ func (w *World) lost() int {
 func (w *World) clean(primary int) int {
 	n := 0
 	for i := range w.inst {
-		if i != primary && w.isClean(i) {
+		if i != primary && w.isClean(i) && !w.listed(i) {
 			n++
 		}
 	}
@@ -115,7 +123,7 @@ func (w *World) removable(primary int) bool {
 		}
 	}
 	left := w.clean(primary)
-	if w.isClean(w.nextToLeave(primary)) {
+	if next := w.nextToLeave(primary); w.isClean(next) && !w.listed(next) {
 		left--
 	}
 	return left >= max(w.cfg.SemiSync, 1)
@@ -142,18 +150,30 @@ func (w *World) nextToLeave(primary int) int {
 //   - It lacks a transaction of an instance that is partitioned or may not be promoted.
 //   - It holds a transaction that no primary had.
 func (w *World) excused() bool {
+	if w.cfg.Source != NoSource {
+		return w.lacksWithSource(true) == ""
+	}
+	return w.excusedAlone()
+}
+
+// excusedAlone is excused for one Cluster.
+func (w *World) excusedAlone() bool {
 	if n := w.primaryNow(); (w.nodes[n].lost || w.unreadable(n) || w.ruined(n)) && w.cfg.SemiSync > 0 && !w.cfg.Preferred && w.lost() > max(w.api.cluster.c.Status.Acknowledgements(), 1) {
 		return true
 	}
 	kept := w.keptBack()
 	for n, i := range w.inst {
-		if w.nodes[n].lost || w.cutOff(n) || w.refuses(n) || !w.member(n) || i.srv.blank || w.ruined(n) {
+		if w.nodes[n].lost || w.cutOff(n) || w.refuses(n) || !w.member(n) || i.srv.blank || w.ruined(n) || w.listed(n) && n != w.primaryNow() {
 			continue
 		}
 		held := i.srv.contents()
 		lost, errant, behind := w.led.acked.minus(&held), held.minus(&w.led.lineage), kept.minus(&held)
 		if w.cfg.Preferred {
 			lost = lost.minus(&w.led.forgotten)
+		}
+		behind = behind.plus(w.follow.required.minus(&held))
+		if w.api.cluster.c.Status.FollowsSource() {
+			errant = errant.minus(&w.follow.imported)
 		}
 		if errant.empty() && behind.empty() && (lost.empty() || w.cfg.SemiSync == 0) && !w.lacksLapse(i.srv) {
 			return false
@@ -168,6 +188,10 @@ const bootWait = 10 * time.Minute
 // mayAwaitBoot reports whether the operator cannot distinguish lost nodes from ones that are still booting: several are
 // lost, and a surviving replica has received nothing from a primary since its own server started.
 func (w *World) mayAwaitBoot() bool {
+	return w.mayAwaitBootAlone() || w.peer != nil && w.peer.mayAwaitBootAlone()
+}
+
+func (w *World) mayAwaitBootAlone() bool {
 	if !w.cfg.Preferred || w.lost() < 2 {
 		return false
 	}

@@ -61,6 +61,9 @@ func (w *World) step(until time.Duration) bool {
 	w.events++
 	e.do()
 	w.check()
+	if w.cfg.Source != NoSource {
+		w.checkWithSource()
+	}
 	return true
 }
 

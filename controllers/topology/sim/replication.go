@@ -145,6 +145,7 @@ func (s *server) acknowledge(source *server) {
 		return
 	}
 	w, pos := s.w, s.pos
+	w.acknowledging(s)
 	w.after(source.p, w.hop(), func() {
 		if s.reaches(source) {
 			source.acked[s.n] = max(source.acked[s.n], pos)

@@ -27,7 +27,9 @@ type outline struct {
 	attempt                       string
 	leaseHeld, vouching, full     bool
 	relayLogLost, forked          bool
+	nonAcker                      int64
 	config                        configOutline
+	following                     followingOutline
 	// These are set only with fencing by acknowledgements.
 	revoked                      api.RevocationID
 	specGeneration, silentMillis int64
@@ -49,7 +51,7 @@ var (
 )
 
 // revokes are the capabilities of a manager in a world without rollouts. They are never modified.
-var revokes = []protocol.Capability{protocol.CapabilityRevocation}
+var revokes = []protocol.Capability{protocol.CapabilityRevocation, protocol.CapabilityReplicaCluster}
 
 // noAttempt is reported by a manager that knows of no transition. It is never modified.
 var noAttempt = new("")
@@ -78,6 +80,7 @@ func (m *manager) draft() protocol.Report {
 		Role: protocol.Role{
 			Name: d.Role, Doing: d.Why, ResumeRefused: d.ResumeRefused, PromotionRefused: d.PromotionRefused,
 			PromotionRefusedAttempt: d.PromotionRefusedAttempt, Errant: d.Errant, Revoked: d.Revoked, SpecGeneration: d.SpecGeneration,
+			NonAcker: d.NonAcker,
 		},
 		Lease: protocol.Lease{Held: m.leaseHolder.state.InForce(m.now()), Vouching: m.leaseHolder.state.Vouching(m.startedAt, m.now())},
 	}
@@ -122,6 +125,7 @@ func (m *manager) draft() protocol.Report {
 			r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.lapseUnrecorded()
 		}
 	}
+	m.reportFollowing(&r)
 	m.reportConfiguration(&r)
 	s.reportDamage(&r.Server)
 	return r
@@ -134,7 +138,8 @@ func outlineOf(r *protocol.Report) outline {
 	o := outline{
 		state: r.Server.State, role: r.Role.Name, generation: r.Role.Generation,
 		refusedResume: r.Role.ResumeRefused, refusedTo: r.Role.PromotionRefusedAttempt, attempt: *r.Role.Attempt, leaseHeld: r.Lease.Held, vouching: r.Lease.Vouching,
-		full: r.Volumes[0].Trouble() != "", revoked: r.Role.Revoked, specGeneration: r.Role.SpecGeneration,
+		full: r.Volumes[0].Trouble() != "", revoked: r.Role.Revoked, specGeneration: r.Role.SpecGeneration, nonAcker: r.Role.NonAcker,
+		following: followingOutlineOf(r),
 	}
 	if c := r.PrimaryContact; c != nil {
 		o.silentMillis = c.SilentMillis

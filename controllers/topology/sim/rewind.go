@@ -27,7 +27,7 @@ func (s *server) id() uint8 {
 	if s.renamed != 0 {
 		return s.renamed
 	}
-	return uint8(s.n) // #nosec G115 -- at most five
+	return s.w.base + uint8(s.n) // #nosec G115 -- at most five
 }
 
 // leavePrepared records what a crash leaves prepared: the commits that wait, and the last completed ones, because InnoDB

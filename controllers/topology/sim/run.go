@@ -55,6 +55,8 @@ type Result struct {
 	Revocations *Revocations
 	// Reclones counts the automatic re-clones.
 	Reclones int
+	// Replica is what the run reached of replica clusters and of neverPromote.
+	Replica ReplicaCases
 	// Excused is true if no instance was left that may be promoted, so that having no primary is correct.
 	Excused bool
 	// Recovery is the time from the repair of all faults until clients could write.
@@ -74,7 +76,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 		}
 		end = max(end, f.At+f.lasts())
 		w.after(nil, f.At, func() {
-			repair := w.strike(f)
+			repair := w.aim(f)
 			if repair == nil || f.For == ForGood {
 				return
 			}
@@ -108,7 +110,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo, Flush: w.flush,
 		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered, Reclones: w.reclones,
 	}
-	r.Revocations = new(w.revocations)
+	r.Revocations, r.Replica = new(w.revocations), w.cases
 	if recovered {
 		r.Recovery = recovery
 	}

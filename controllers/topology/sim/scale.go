@@ -19,7 +19,7 @@ func (w *World) scaleDown() (repair func()) {
 		c.Spec.Instances += by
 		w.api.store(&c)
 	}
-	if int(w.api.cluster.c.Spec.Instances)-1 <= max(w.cfg.SemiSync, 1) {
+	if w.spareInstances() <= 0 {
 		return nil
 	}
 	scale(-1)
@@ -58,7 +58,7 @@ func (m *manager) clone() {
 		}
 		if m.cluster != nil {
 			donor := m.w.named(ordinal(m.cluster.c.Status.CurrentPrimary)).srv
-			if donor.accepting() && m.w.net.both(m.n, donor.n) {
+			if donor.leads() && m.w.net.both(m.n, donor.n) {
 				m.say("has cloned its data from %s", name(donor.n))
 				s.copy(donor)
 				m.startServer()

@@ -71,6 +71,18 @@ func (c Config) String() string {
 	if c.Choice > 0 {
 		text += fmt.Sprintf(", primary rather c1-%d", c.Choice)
 	}
+	return text + c.topology()
+}
+
+// topology is the end of String.
+func (c Config) topology() string {
+	text := ""
+	if c.NeverPromote > 0 {
+		text += fmt.Sprintf(", never promote c1-%d", c.NeverPromote)
+	}
+	if c.Source != NoSource {
+		text += ", follows " + string(c.Source)
+	}
 	return text
 }
 
@@ -149,10 +161,13 @@ func readHead(line string) (c Config, from, to uint64, err error) {
 		c.Kept = c.Kept || part == "lease not renewed"
 		c.Rollouts = c.Rollouts || part == "rollouts"
 		c.RestartPrimary = c.RestartPrimary || part == "primary restarted in place"
+		if source, ok := strings.CutPrefix(part, "follows "); ok && slices.Contains([]SourceKind{ExternalServer, PeerCluster}, SourceKind(source)) {
+			c.Source = SourceKind(source)
+		}
 		for format, value := range map[string]any{
 			"%d instances": &c.Instances, "semi-sync %d": &c.SemiSync, "acknowledgements within %d s": &c.AckTimeout, "clocks off by %d ppm": &c.Drift, "failover delay %d s": &c.FailoverDelay,
 			"switchovers within %d s": &c.SwitchoverDelay, "failovers %d s apart": &c.Brake, "primary rather c1-%d": &c.Choice,
-			"re-clones after %d s": &c.ReinitAfter,
+			"re-clones after %d s": &c.ReinitAfter, "never promote c1-%d": &c.NeverPromote,
 		} {
 			_, _ = fmt.Sscanf(part, format, value)
 		}
@@ -171,6 +186,7 @@ func readFault(line string, instances int) (f Fault, err error) {
 	who, rest, _ := strings.Cut(rest, ": ")
 	what, length, _ := strings.Cut(rest, ", for ")
 	what, peersToAsk, two := strings.Cut(strings.TrimSuffix(what, ")"), " (")
+	who, f.Peer = strings.CutPrefix(who, peerPrefix)
 	f.Kind, f.A, f.For = FaultKind(what), ordinal(who), ForGood
 	if two {
 		f.B = ordinal(peersToAsk)
@@ -183,7 +199,7 @@ func readFault(line string, instances int) (f Fault, err error) {
 			return f, fmt.Errorf("reading for how long: %w", err)
 		}
 	}
-	if !slices.Contains(slices.Concat(Kinds, RolloutKinds, []FaultKind{TearDisk, DamageRelayLog, ChangeFlush, LosePower, DamageFiles}), f.Kind) {
+	if !slices.Contains(slices.Concat(Kinds, RolloutKinds, ReplicaKinds, []FaultKind{ListNeverPromote, TearDisk, DamageRelayLog, ChangeFlush, LosePower, DamageFiles}), f.Kind) {
 		return f, fmt.Errorf("there is no fault %q", what)
 	}
 	if min(f.A, f.B) < 0 || max(f.A, f.B) >= instances || two != f.Kind.ofTwo() {

@@ -8,7 +8,7 @@ import (
 // Each random schedule is written, read and replayed to the same story, and so is the story itself.
 func TestAWrittenScheduleReplaysToTheSameStory(t *testing.T) {
 	for seed := range uint64(60) {
-		for _, p := range []Plan{Random(seed, nil), Lasting(seed, nil)} {
+		for _, p := range []Plan{Random(seed, nil), []func(uint64, *Rules) Plan{Lasting, Lasting, Listing, Following}[seed%4](seed, nil)} {
 			story, _ := Tell(p)
 			for _, text := range []string{p.String(), "# found by chance\n\n" + story} {
 				plans, err := Read(text)

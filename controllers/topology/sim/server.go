@@ -40,6 +40,7 @@ type volume struct {
 	flushVolume
 	rewindVolume
 	recloneVolume
+	channel sourceChannel
 }
 
 // server is an instance's mysqld with its volume.
@@ -80,6 +81,8 @@ type server struct {
 	done     uint64
 	// skipsFlush is set while sync_relay_log is not 1.
 	skipsFlush bool
+	// handoverLock is true while the manager holds protocol.HandoverLock.
+	handoverLock bool
 	// bare is true if the server has no semi-sync plugins.
 	bare bool
 	// attached is when the manager last started the receiver.
@@ -117,11 +120,15 @@ func (s *server) established() {
 	s.waitFor, s.timeout = max(1, w.cfg.SemiSync), ackTimeout(w.api.cluster.c)
 	s.skipsFlush, s.marked, s.markedBy = w.cfg.Background, w.cfg.Background && s.n > 0, s.pod.pageCache()
 	if s.n == 0 {
-		s.sourceOn = waits
+		s.readOnly = w.api.cluster.c.Status.FollowsSource()
+		s.sourceOn = waits && !s.readOnly
+		if s.readOnly {
+			s.applied = positionOf(s.log)
+		}
 		return
 	}
 	s.readOnly = true
-	s.replicaOn = waits
+	s.replicaOn = waits && !w.listed(s.n)
 	s.applied, s.queued = positionOf(s.log), positionOf(s.log)
 	s.configured, s.source, s.io, s.sql = true, 0, true, true
 	s.connect()
@@ -132,7 +139,9 @@ func (s *server) accepting() bool {
 	return s.p.alive && s.ready && !s.p.paused && !s.readOnly && !s.closing
 }
 
-func (s *server) numbers(log []entry) numbers {
+func (*server) numbers(log []entry) numbers { return numbersOf(log) }
+
+func numbersOf(log []entry) numbers {
 	var n numbers
 	for _, e := range log {
 		n[e.source] = max(n[e.source], e.number)
@@ -175,7 +184,7 @@ func (s *server) write() {
 		source = foreign
 	}
 	next := s.numbers(s.log)[source] + 1
-	id, ok := s.w.led.fresh()
+	id, ok := s.w.fresh()
 	if !ok {
 		return
 	}
@@ -231,7 +240,8 @@ func (s *server) crash(lost int) {
 	}
 	s.p.kill()
 	s.ready, s.closing, s.applying, s.stuck = false, false, false, false
-	s.waiting, s.clients, s.connected = 0, 0, 0
+	s.waiting, s.clients, s.connected, s.handoverLock = 0, 0, 0, false
+	s.channel.stop()
 	s.log = s.log[:len(s.log)-min(lost, len(s.log))]
 	s.tail = max(s.tail-lost, 0)
 	if lost > 0 && !s.w.cfg.MariaDB || s.w.rules.LoseRelayLog {

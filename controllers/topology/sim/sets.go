@@ -52,8 +52,12 @@ func (c *content) count() int {
 }
 
 // numbers is a GTID set: the last sequence number of each server. A server sends its log in order, so there are no
-// gaps. After the instances come a server outside the Cluster, and the new identities of rewound servers.
-type numbers [MaxInstances + 1 + spareUUIDs]uint8
+// gaps. After the instances come a server outside the Cluster, and the new identities of rewound servers, and
+// the servers of a replica cluster's source.
+type numbers [sourceBase + MaxInstances]uint8
+
+// sourceBase is the index of the source's first server.
+const sourceBase = MaxInstances + 1 + spareUUIDs
 
 // spareUUIDs is how many rewinds a run can have.
 const spareUUIDs = 4
@@ -89,6 +93,11 @@ var uuid = [len(numbers{})]string{
 	"bbbbbbbb-0000-4000-8000-000000000002",
 	"bbbbbbbb-0000-4000-8000-000000000003",
 	"bbbbbbbb-0000-4000-8000-000000000004",
+	"cccccccc-0000-4000-8000-000000000001",
+	"cccccccc-0000-4000-8000-000000000002",
+	"cccccccc-0000-4000-8000-000000000003",
+	"cccccccc-0000-4000-8000-000000000004",
+	"cccccccc-0000-4000-8000-000000000005",
 }
 
 // Sets converts numbers to GTID sets. It caches them, because a set is immutable. It is not safe for concurrent use.

@@ -42,7 +42,12 @@ func (m *manager) take(mo *moment, d role.Decision) {
 	switch d.Step.Kind {
 	case role.Demote:
 		m.closing.opened = 0
-		m.demote(pace.StepDownDrain, pace.DemoteTimeout, role.DemoteKillsBlocked(mo.facts, mo.intent, mo.cluster.cluster()), done)
+		m.demote(pace.StepDownDrain, pace.DemoteTimeout, role.DemoteKillsBlocked(mo.facts, mo.intent, mo.cluster.cluster()), func(ok bool) {
+			s.offline = s.offline && (!ok || !d.ReadOnlyPrimary)
+			done(ok)
+		})
+	case role.Lead, role.SemiSyncOff, role.TakeHandover, role.DropHandover, role.StartSource, role.DrainSource, role.StopSource, role.RemoveSource:
+		m.sourceStep(mo, d.Step, done)
 	case role.AcquireLease:
 		m.leaseHolder.acquire(d.Step.LeaseVersion, done)
 	case role.ReleaseLease:
@@ -63,7 +68,7 @@ func (m *manager) take(mo *moment, d role.Decision) {
 		}, done)
 	case role.Follow:
 		m.follow(d, done)
-	case role.TuneSemiSync, role.SourceSemiSync, role.EndWait, role.Acknowledge, role.ReplicaSemiSync:
+	case role.TuneSemiSync, role.SourceSemiSync, role.EndWait, role.Acknowledge, role.StopAcks, role.ReplicaSemiSync:
 		m.statement(pace.StepTimeout, func() bool { s.take(mo, d.Step.Kind); return true }, done)
 	case role.StopServer, role.KillServer, role.StartServer:
 		m.keepStopped(d.Step.Kind)
@@ -95,8 +100,10 @@ func (s *server) take(mo *moment, step role.StepKind) {
 		s.setSemiSync(false, s.replicaOn, 0)
 	case role.Acknowledge:
 		s.setSemiSync(s.sourceOn, true, 0)
+	case role.StopAcks:
+		s.setSemiSync(s.sourceOn, false, 0)
 	default:
-		s.setSemiSync(false, mo.facts.SemiSync || s.replicaOn, 0)
+		s.setSemiSync(false, role.AcksAsReplica(mo.facts, mo.intent) || s.replicaOn && mo.intent.NonAcker == 0, 0)
 	}
 }
 

@@ -27,6 +27,9 @@ func moved(a, b *api.ClusterStatus) string {
 	if s, t := fmt.Sprint(a.DivergedInstances), fmt.Sprint(b.DivergedInstances); s != t {
 		all = append(all, "diverged="+t)
 	}
+	if s, t := replicaState(a), replicaState(b); s != t {
+		all = append(all, "replica="+t)
+	}
 	if a.LeavingInstance != b.LeavingInstance {
 		all = append(all, "leaving="+b.LeavingInstance)
 	}
@@ -46,6 +49,14 @@ func moved(a, b *api.ClusterStatus) string {
 		all = append(all, "election: "+e.Verdict)
 	}
 	return strings.Join(all, " ")
+}
+
+func replicaState(s *api.ClusterStatus) string {
+	r := s.Replica
+	if r == nil {
+		return "none"
+	}
+	return fmt.Sprintf("%s (attempt %q, handover %t, forced %t)", r.State, r.Attempt, r.Handover, r.Forced)
 }
 
 func transition(s *api.ClusterStatus) string {

@@ -17,7 +17,7 @@ func unresolved(text string) gtid.Set {
 
 // newStored is a version of the Cluster with what every reader derives from it.
 func (w *World) newStored(version int, c *api.Cluster, before *stored) *stored {
-	s := &stored{version: version, c: c, timeline: w.rules.Timeline(&c.Status)}
+	s := &stored{version: version, c: c, timeline: w.rules.Timeline(&c.Status), replica: role.ReplicaIntentOf(c)}
 	if before != nil && !w.cfg.MariaDB && c.Status.PromotionGTIDExecuted == before.c.Status.PromotionGTIDExecuted {
 		s.promoted = before.promoted
 	} else {

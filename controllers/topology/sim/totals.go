@@ -25,6 +25,7 @@ type Totals struct {
 	// Revoking are the schedules with fencing by acknowledgements, and Revocations is what that did in them.
 	Revoking    int
 	Revocations Revocations
+	Replica     ReplicaCases
 	// Slowest is the longest time from the repair of all faults until clients could write, and Seed is that schedule's.
 	Slowest time.Duration
 	Seed    uint64
@@ -42,6 +43,7 @@ func (t *Totals) Add(p Plan, r Result) {
 	t.Promotions += r.Promotions
 	t.Rewinds += r.Rewinds
 	t.Reclones += r.Reclones
+	t.Replica.add(r.Replica)
 	for _, f := range p.Faults {
 		t.Faults[f.Kind]++
 	}
@@ -82,7 +84,7 @@ func (t *Totals) String() string {
 		violations += n
 	}
 	fmt.Fprintf(&b, "schedules %d, faults injected %d, violations %d\n", t.Schedules, faults, violations)
-	for _, k := range slices.Concat(Kinds, RolloutKinds, []FaultKind{ChangeFlush, LosePower, DamageFiles}) {
+	for _, k := range slices.Concat(Kinds, RolloutKinds, ReplicaKinds, []FaultKind{ListNeverPromote, ChangeFlush, LosePower, DamageFiles}) {
 		fmt.Fprintf(&b, "  %8d  %s\n", t.Faults[k], k)
 	}
 	fmt.Fprintf(&b, "promotions %d, decisions of the operator %d, of instances %d, events %d\n", t.Promotions, t.Passes, t.Turns, t.Events)
@@ -94,7 +96,7 @@ func (t *Totals) String() string {
 	for _, cause := range slices.Sorted(maps.Keys(t.Revocations.Fallbacks)) {
 		fmt.Fprintf(&b, "  %8d  fell back to the lease: %s\n", t.Revocations.Fallbacks[cause], cause)
 	}
-	fmt.Fprintf(&b, "automatic re-clones %d\n", t.Reclones)
+	fmt.Fprintf(&b, "automatic re-clones %d\n%s\n", t.Reclones, &t.Replica)
 	fmt.Fprintf(&b, "longest from the last repair to a writable primary: %s (seed %d); schedules that left no eligible instance: %d", t.Slowest.Round(time.Millisecond), t.Seed, t.Excused)
 	var names []string
 	for n := range t.Violations {

@@ -55,22 +55,43 @@ type Config struct {
 	Rollouts, RestartPrimary bool
 	// ReinitAfter enables failoverPolicy.autoReinit for diverged and damaged replicas, with this delay in seconds.
 	ReinitAfter int
+	// Source makes the Cluster a replica cluster of this kind of source.
+	Source SourceKind
+	// NeverPromote is the number of the instance that failoverPolicy.neverPromote lists at the start; 0 for none.
+	NeverPromote int
 	// Rules are the shipped ones, or a mutation of them.
 	Rules *Rules
 }
 
-// World is one run.
-type World struct {
-	cfg   Config
-	rules *Rules
-	rng   *rand.Rand
-	sets  *Sets
+// shared is what the Clusters of one run have in common.
+type shared struct {
 	// t is the world time. No process can read it.
 	t      time.Duration
 	q      timed.Queue[event]
 	seq    int
 	events int
-	tell   func(at time.Duration, who, what string)
+	// txns counts the transactions, and rewinds the cuts of MySQL binary logs.
+	txns, rewinds int
+	// forced is true once the user has forced the promotion of a replica cluster.
+	forced bool
+	cases  ReplicaCases
+
+	violation *Violation
+	// breached is the first contract that a decision broke.
+	breached *Violation
+	// healedAt is when everything was repaired.
+	healedAt time.Duration
+}
+
+// World is one run. With a PeerCluster, each of the two Clusters has a World.
+type World struct {
+	*shared
+
+	cfg   Config
+	rules *Rules
+	rng   *rand.Rand
+	sets  *Sets
+	tell  func(at time.Duration, who, what string)
 
 	// nodes are the machines of the instances by number, then the operator's.
 	nodes [MaxInstances + 1]node
@@ -86,19 +107,18 @@ type World struct {
 	pvcs      [MaxInstances]claim
 	// reclones counts the deleted PVCs.
 	reclones int
+	// base is the index in uuid of the first instance.
+	base uint8
+	// peer is the other Cluster, and external the source that is no Cluster. At most one is set.
+	peer     *World
+	external *externalSource
+	follow   following
 
-	violation *Violation
-	// breached is the first contract that a decision broke.
-	breached *Violation
-	// healedAt is when everything was repaired.
-	healedAt time.Duration
-	passes   int
-	turns    int
+	passes int
+	turns  int
 	// letGo counts the acknowledged transactions that a promotion lost and reported.
 	letGo int
 	flush FlushCases
-	// rewinds counts the cuts of MySQL binary logs.
-	rewinds int
 	// revocations counts what fencing by acknowledgements did.
 	revocations Revocations
 	// replays is the server through which the user replays another server's log, until it exits or is no longer the
@@ -156,12 +176,19 @@ func newWorld(cfg Config, rng *rand.Rand, sets *Sets, tell func(time.Duration, s
 	if cfg.MariaDB {
 		cfg.SemiSync = min(cfg.SemiSync, 1)
 	}
-	w := &World{cfg: cfg, rules: cfg.Rules, rng: rng, sets: sets, tell: tell}
+	w := &World{shared: &shared{}, cfg: cfg, rules: cfg.Rules, rng: rng, sets: sets, tell: tell}
 	if w.rules == nil {
 		w.rules = Shipped()
 	}
 	w.q.Grow(128)
-	n := cfg.Instances
+	w.addSource()
+	w.establish()
+	return w
+}
+
+// establish creates the Cluster's machines, objects and processes.
+func (w *World) establish() {
+	n := w.cfg.Instances
 	w.net.init()
 	for i := range n {
 		w.newNode(i)
@@ -175,7 +202,6 @@ func newWorld(cfg Config, rng *rand.Rand, sets *Sets, tell func(time.Duration, s
 	w.all = slices.Clone(w.inst)
 	w.op = newOperator(w)
 	w.begin()
-	return w
 }
 
 // newNode initializes a machine with its own clock.

@@ -76,6 +76,8 @@ var generators = []generator{
 	{"recloning", sim.Recloning, "make instances diverge or damage them in each schedule, with automatic re-clones"},
 	{"flushing", sim.Flushing, "crash nodes in each schedule while replicas have unflushed relay logs"},
 	{"rewinding", sim.Rewinding, "kill or partition the primary in each schedule while its commits wait"},
+	{"listing", sim.Listing, "list instances in failoverPolicy.neverPromote in each schedule"},
+	{"following", sim.Following, "make the Cluster a replica cluster in each schedule, and promote and demote it"},
 }
 
 // generatorFlags defines a flag for each generator. Once they are parsed, chosen returns the first that is set, or nil.
