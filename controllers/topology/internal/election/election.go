@@ -69,8 +69,8 @@ type Result struct {
 }
 
 // Elect chooses the instance that holds every transaction of every other instance, eligible or not, since the last
-// acknowledged commit may exist only on an ineligible one, unless it is excluded by neverPromote. The snapshot must be fresh: the GTID sets were read after
-// the old primary could no longer write.
+// acknowledged commit may exist only on an ineligible one; see disregarded for the exception. The snapshot must be
+// fresh: the GTID sets were read after the old primary could no longer write.
 func Elect(view *plan.View) Result {
 	e := Result{Reason: api.ReasonNoSafeCandidate}
 	known, problem := health.PrimaryHistory(view)
@@ -102,7 +102,7 @@ func Elect(view *plan.View) Result {
 	for n := range e.candidates {
 		c := &e.candidates[n]
 		more := c.held.Minus(e.candidates[best].held)
-		if n == best || c.unread || view.Status.Excluded(c.name) {
+		if n == best || c.unread || disregarded(view, c.name) {
 			continue
 		}
 		if c.ineligible != "" {

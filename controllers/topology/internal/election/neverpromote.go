@@ -17,11 +17,18 @@ func listed(view *plan.View, i *snapshot.Instance) bool {
 	return view.Cluster.Spec.NeverPromotes(i.Name) && i.Name != view.Status.CurrentPrimary
 }
 
+// disregarded reports whether a winner may lack what an instance holds, because neverPromote excludes it. Required
+// durability allows that only if every commit has waited for an acknowledgement. Otherwise clients may have seen those
+// transactions succeed, even if no lapse is recorded yet.
+func disregarded(view *plan.View, name string) bool {
+	return view.Status.Excluded(name) && (!view.SemiSync() || !durabilityRequired(view) || health.AckDoubt(view) == "")
+}
+
 // confirmedOnExcluded returns what the excluded replicas hold if clients may have seen it succeed without any
-// acknowledgement. These replicas block no election, but a winner that lacks their transactions loses them.
+// acknowledgement. A winner that lacks these transactions loses them.
 func confirmedOnExcluded(view *plan.View) gtid.Set {
 	var held gtid.Set
-	if health.AckCount(view) > 0 && !health.Lapsed(view) {
+	if health.AckDoubt(view) == "" {
 		return held
 	}
 	for _, entry := range view.Status.NeverPromote {

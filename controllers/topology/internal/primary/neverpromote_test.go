@@ -18,8 +18,18 @@ func neverPromote(w *World, name string, state api.NonAckerState) *World {
 
 func TestNeverPromoteChoosesThePrimary(t *testing.T) {
 	failed := func(state api.NonAckerState) *World {
-		return neverPromote(FailedPrimary().SemiSync(1, api.DurabilityRequired), "c1-2", state)
+		w := neverPromote(FailedPrimary().SemiSync(1, api.DurabilityRequired), "c1-2", state)
+		w.Cluster.Status.SemiSync.Active = true
+		return w
 	}
+	// With a timeout, clients may have seen commits succeed that only the excluded replica has.
+	timingOut := func(durability api.DataDurability, held, received string) *World {
+		w := failed(api.NonAckerExcluded).Holds(2, held, received)
+		w.Cluster.Spec.MySQL.SemiSync.DataDurability, w.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = durability, 1000
+		return w
+	}
+	timedOutAndLimited := timingOut(api.DurabilityPreferred, "1:1-105", "1:90-105")
+	timedOutAndLimited.Cluster.Spec.FailoverPolicy.MaxTransactionsBehind = new(int64(4))
 	asked := neverPromote(Healthy(), "c1-2", api.NonAckerExcluded)
 	asked.Cluster.Status.TargetPrimary = "c1-2"
 	limited := neverPromote(FailedPrimary(), "c1-2", api.NonAckerExcluded).Holds(2, "1:1-105", "1:90-105")
@@ -30,6 +40,10 @@ func TestNeverPromoteChoosesThePrimary(t *testing.T) {
 	}{
 		"a listed replica loses a tie":                 {failed(api.NonAckerExcluded), "c1-3"},
 		"an excluded replica holds more":               {failed(api.NonAckerExcluded).Holds(2, "1:1-105", "1:90-105"), "c1-3"},
+		"it holds more, with a timeout":                {timingOut(api.DurabilityRequired, "1:1-105", "1:90-105"), ""},
+		"it holds no more, with a timeout":             {timingOut(api.DurabilityRequired, "1:1-100", "1:90-100"), "c1-3"},
+		"it holds more, with a timeout and preferred":  {timingOut(api.DurabilityPreferred, "1:1-105", "1:90-105"), "c1-3"},
+		"its timed-out commits exceed a loss limit":    {timedOutAndLimited, ""},
 		"an excluded replica is unreachable":           {failed(api.NonAckerExcluded).Unreachable(2), "c1-3"},
 		"a former acker holds more":                    {failed(api.NonAckerStopping).Holds(2, "1:1-105", "1:90-105"), ""},
 		"a former acker is unreachable":                {failed(api.NonAckerStopping).Unreachable(2), ""},
