@@ -15,13 +15,18 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func (m *member) asRoot(statements ...string) {
+func (m *member) rootDB() *sql.DB {
 	m.c.t.Helper()
 	config := driver.NewConfig()
 	config.Net, config.Addr, config.User, config.Passwd = "unix", m.paths().Socket(), "root", "root-secret"
 	connector, err := driver.NewConnector(config)
 	m.c.must(err)
-	db := sql.OpenDB(connector)
+	return sql.OpenDB(connector)
+}
+
+func (m *member) asRoot(statements ...string) {
+	m.c.t.Helper()
+	db := m.rootDB()
 	defer db.Close()
 	for _, statement := range statements {
 		_, err := db.ExecContext(m.c.t.Context(), statement)

@@ -420,7 +420,7 @@ var preconditions = map[role.StepKind]func(role.Facts, role.Intent, role.Decisio
 		if f.MySQL.Offline {
 			return "at rest while clients are refused"
 		}
-		if f.MySQL.Writable() {
+		if f.MySQL.Writable() || f.Source != nil && f.Source.Leading && (f.Source.Channel.Streams() || f.Source.Held) {
 			return ""
 		}
 		if r := f.MySQL.Replication; r == nil || !r.IORunning || !r.SQLRunning {
