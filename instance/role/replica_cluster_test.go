@@ -282,3 +282,25 @@ func TestReadIsEvidenceOnlyIfItBeganAfterTheLockWasDropped(t *testing.T) {
 		}
 	}
 }
+
+func TestRejectedLoginsAreRetriedSlowlyUntilTheAccessChanges(t *testing.T) {
+	for reason, slow := range map[protocol.SourceReason]bool{
+		api.ReasonSourceTLS: true, api.ReasonSourceAccessDenied: true, api.ReasonSourceUnreachable: false,
+	} {
+		var memory role.SourceMemory
+		replica := &role.ReplicaIntent{State: api.ReplicaPromoting, Attempt: "p1"}
+		memory.Decided(role.Decision{ReadOnlyPrimary: true}, 0)
+		memory.Facts(role.SourceObservation{Access: "1"}, replica)
+		for range 50 {
+			ticket, _ := memory.BeginRead(0)
+			memory.EndRead(ticket, protocol.SourceState{}, &protocol.SourceProblem{Reason: reason})
+		}
+		if pause := memory.ReadPause(); (pause > time.Second) != slow || pause > time.Minute {
+			t.Errorf("%s: a pause of %s", reason, pause)
+		}
+		memory.Facts(role.SourceObservation{Access: "2"}, replica)
+		if !memory.ReadDue() || memory.ReadPause() > time.Second {
+			t.Errorf("%s: a new access waits for %s", reason, memory.ReadPause())
+		}
+	}
+}

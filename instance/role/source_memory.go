@@ -14,6 +14,8 @@ const (
 	// sourcePoll is the pause between two reads of the source, and cutoverPoll the same during a cutover.
 	sourcePoll  = time.Second
 	cutoverPoll = 50 * time.Millisecond
+	// quickRejections is how many logins or TLS handshakes may fail in a row before the pause grows.
+	quickRejections = 3
 	// readLasts is the maximum age of a read that starts the channel or completes a promotion.
 	readLasts = 10 * time.Second
 	// The pause between two starts of the channel doubles from firstRestart to pace.RetryBroken. It is reset once the
@@ -65,7 +67,7 @@ type SourceMemory struct {
 	validFrom, evidenceFrom, brokenFrom uint64
 	read                                *finishedRead
 	problem                             *protocol.SourceProblem
-	failures                            int
+	failures, rejections                int
 	goal                                *ForcedGoal
 
 	restarts restarts
@@ -119,7 +121,7 @@ func (m *SourceMemory) noteScope(o SourceObservation, replica *ReplicaIntent) {
 	}
 	if !m.leading || !replica.FollowsSource() || o.Access != m.access {
 		m.validFrom, m.evidenceFrom, m.brokenFrom = m.next(), 0, 0
-		m.read, m.problem, m.failures, m.restarts = nil, nil, 0, restarts{}
+		m.read, m.problem, m.failures, m.rejections, m.restarts = nil, nil, 0, 0, restarts{}
 	}
 	proves := m.leading && replica.Promoting() && !o.Locked
 	if !proves || now.Attempt != m.replica.Attempt || now.Forced != m.replica.Forced {
@@ -215,11 +217,14 @@ func (m *SourceMemory) EndRead(t ReadTicket, state protocol.SourceState, failure
 	}
 	if failure != nil {
 		news = m.problem == nil || m.replica.Forced
-		m.problem, m.failures = failure, m.failures+1
+		m.problem, m.failures, m.rejections = failure, m.failures+1, m.rejections+1
+		if failure.Reason != api.ReasonSourceTLS && failure.Reason != api.ReasonSourceAccessDenied {
+			m.rejections = 0
+		}
 		return news
 	}
 	news = m.problem != nil || m.read == nil || m.read.epoch != t.epoch || !sameSource(m.read.state, state)
-	m.read, m.problem, m.failures = &finishedRead{t, state}, nil, 0
+	m.read, m.problem, m.failures, m.rejections = &finishedRead{t, state}, nil, 0, 0
 	return news
 }
 
@@ -231,6 +236,11 @@ func sameSource(a, b protocol.SourceState) bool {
 
 // ReadPause returns the pause before the next read.
 func (m *SourceMemory) ReadPause() time.Duration {
+	if m.rejections > quickRejections {
+		// A source blocks a host after max_connect_errors failed handshakes, and can lock an account after failed logins.
+		// A new access is read at once.
+		return min(time.Duration(m.rejections)*sourcePoll, pace.RetryBroken)
+	}
 	if !m.polls() || !m.replica.Handover && !m.replica.Promoting() || m.read != nil && m.read.state.Archive {
 		return sourcePoll
 	}
