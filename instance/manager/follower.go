@@ -2,17 +2,23 @@ package manager
 
 import (
 	"context"
+	"path/filepath"
 	"time"
 
 	"cnmsql.co/operator/instance/agent"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/async/follower"
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/role"
 )
 
 // newFollower creates the part that follows the source of a replica cluster.
 func (a *async) newFollower() *follower.Follower {
 	m := a.m
-	connection := follower.NewConnection(follower.ConnectionOptions{Server: m.server, Access: m.sourceAccess, Clock: clock.Boot{}})
+	connection := follower.NewConnection(follower.ConnectionOptions{
+		Server: m.server, Access: m.sourceAccess, Clock: clock.Boot{},
+		Final: m.finalGTIDSet, LossFile: filepath.Join(m.paths().Layout().State, "source-loss.json"),
+	})
 	return follower.New(follower.Options{
 		Server: m.server, Feeds: []follower.Feed{connection, m.archiveFeed},
 		Feed: func() follower.Feed {
@@ -27,6 +33,14 @@ func (a *async) newFollower() *follower.Follower {
 		HoldsLease: func() bool { return a.holder.Remaining() > 0 },
 		Changed:    func() { a.Wake() }, Clock: clock.Boot{},
 	})
+}
+
+// finalGTIDSet returns what the Cluster had executed at its last demotion.
+func (m *manager) finalGTIDSet() gtid.Set {
+	if c := m.watcher.Cluster(); c != nil && c.Status.Replica != nil {
+		return role.ReplicaIntentOf(c).Final
+	}
+	return gtid.Set{}
 }
 
 // fencer also ends the role of a read-only primary.

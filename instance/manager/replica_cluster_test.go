@@ -93,6 +93,10 @@ func (c *cluster) useSource(source *member, members ...*member) {
 			Version: protocol.SourceAccessVersion(host), Name: "other", Host: host, Port: api.PortMySQL,
 			User: "follow", Password: sourcePassword, SSLMode: api.SSLVerifyIdentity, CA: string(source.c.authority.Certificate),
 		}))
+		m.await("aware of its source", replicaWait, func(protocol.Report) bool {
+			_, known := m.sourceAccess.Current()
+			return known
+		})
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	driver "github.com/go-sql-driver/mysql"
@@ -44,6 +45,10 @@ type ConnectionOptions struct {
 	Server *mysql.Server
 	Access Access
 	Clock  clock.Clock
+	// Final returns status.replica.finalGTIDSet, unresolved; nil for none.
+	Final func() gtid.Set
+	// LossFile records that the source has lost transactions. If it is empty, only this Connection remembers that.
+	LossFile string
 }
 
 // Connection is the Feed that replicates from a server, on the channel ChannelName.
@@ -54,11 +59,16 @@ type Connection struct {
 	// pool is for the access poolOf. Only Read and Close use them.
 	pool   *sql.DB
 	poolOf protocol.SourceAccessVersion
+	losses lossWatch
+	// refused is true if the source has refused the channel, with its present settings, for transactions that it lacks.
+	refused atomic.Bool
 
 	mu sync.Mutex
 	// configured is the access that this process last gave the channel. It is empty if the channel may have other settings.
 	configured  protocol.SourceAccessVersion
 	unconnected clock.Since
+	// sourceExecuted is from the last successful read.
+	sourceExecuted gtid.Set
 }
 
 // NewConnection returns a Connection without connecting.
@@ -106,6 +116,12 @@ func (c *Connection) Read(ctx context.Context) (protocol.SourceState, *protocol.
 	if err != nil {
 		return protocol.SourceState{}, new(source.Problem(a, err))
 	}
+	if p := c.checkLoss(ctx, a, state); p != nil {
+		return protocol.SourceState{}, p
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.sourceExecuted = state.Executed
 	return state, nil
 }
 
@@ -113,6 +129,7 @@ func (c *Connection) Read(ctx context.Context) (protocol.SourceState, *protocol.
 func (c *Connection) Observe(ctx context.Context) (*role.Channel, error) {
 	s, err := c.status(ctx)
 	if s == nil {
+		c.refused.Store(false)
 		return nil, err
 	}
 	a, known := c.o.Access.Current()
@@ -120,6 +137,7 @@ func (c *Connection) Observe(ctx context.Context) (*role.Channel, error) {
 	defer c.mu.Unlock()
 	s.Outdated = known && a.Version != c.configured
 	s.Problem, s.ApplierFailed = c.sql.problemOf(s), s.applier.errno != 0
+	c.refused.Store(!s.Outdated && s.Problem != nil && s.Problem.Reason == api.ReasonSourceDiverged)
 	if c.unconnected.Track(s.Receiving && !s.Connected, c.o.Clock.Now()) >= connectBound && s.Problem == nil {
 		s.Problem = problem(api.ReasonSourceUnreachable, "The receiver has no connection to the source. It reconnects once the source responds.")
 	}
@@ -143,6 +161,9 @@ func (c *Connection) Start(ctx context.Context, o StartOptions) error {
 	}
 	if p := c.sql.unusablePassword(a.Password); p != nil {
 		return &ProblemError{*p}
+	}
+	if err := c.checkOwnWrites(ctx); err != nil {
+		return err
 	}
 	s, err := c.status(ctx)
 	if err != nil {

@@ -35,6 +35,8 @@ type pair struct {
 	access      protocol.SourceAccess
 	files       sourceaccess.Files
 	versions    int
+	final       gtid.Set
+	lossFile    string
 }
 
 func (p *pair) Current() (protocol.SourceAccess, bool) { return p.access, true }
@@ -59,10 +61,20 @@ func newPair(t *testing.T) *pair {
 	}
 	p.source.Exec(t, `CREATE USER follow IDENTIFIED BY 's''e"c\\ret;#%'`, "GRANT REPLICATION SLAVE, "+monitor+" ON *.* TO follow",
 		"CREATE DATABASE app", "CREATE TABLE app.t (id BIGINT AUTO_INCREMENT PRIMARY KEY)")
-	p.feed = follower.NewConnection(follower.ConnectionOptions{Server: p.own.SQL, Access: p, Clock: clock.Boot{}})
-	t.Cleanup(func() { _ = p.feed.Close() })
+	p.lossFile = filepath.Join(t.TempDir(), "loss.json")
+	p.feed = p.connection(t)
 	p.use(t, api.SSLVerifyIdentity, p.source.PKI.CA)
 	return p
+}
+
+// connection returns the Connection of a manager that has just started.
+func (p *pair) connection(t *testing.T) *follower.Connection {
+	t.Helper()
+	c := follower.NewConnection(follower.ConnectionOptions{
+		Server: p.own.SQL, Access: p, Clock: clock.Boot{}, LossFile: p.lossFile, Final: func() gtid.Set { return p.final },
+	})
+	t.Cleanup(func() { _ = c.Close() })
+	return c
 }
 
 // use sets a new version of the access.
@@ -138,6 +150,8 @@ func TestSourceChannel(t *testing.T) {
 		{"a delayed relay log is applied without the source", delayedRelayLogIsDrained},
 		{"the channel is recreated after a crash", channelIsRecreatedAfterCrash},
 		{"a source with other history is refused", otherHistoryIsRefused},
+		{"a loss is remembered after its GTIDs are reused", lossOutlastsReuse},
+		{"a server that lost its own writes does not follow", lostOwnWritesAreNotSkipped},
 	} {
 		if !t.Run(part.name, func(t *testing.T) { part.test(t, p) }) {
 			return
@@ -345,4 +359,61 @@ func otherHistoryIsRefused(t *testing.T, p *pair) {
 	p.write(t)
 	p.start(t, 0)
 	p.awaitProblem(t, api.ReasonSourceDiverged)
+}
+
+// lossOutlastsReuse starts with a source that has lost its history and refuses the receiver.
+func lossOutlastsReuse(t *testing.T, p *pair) {
+	diverged := func(c *follower.Connection) bool {
+		t.Helper()
+		_, problem := c.Read(t.Context())
+		if problem != nil && problem.Reason != api.ReasonSourceDiverged {
+			t.Fatalf("%+v", problem)
+		}
+		return problem != nil
+	}
+	reuse := func() {
+		for own := executed(t, p.own); !executed(t, p.source).Contains(own); {
+			p.write(t)
+		}
+	}
+	if !diverged(p.feed) {
+		t.Error("the refusal is not taken as a loss")
+	}
+	reuse()
+	p.use(t, api.SSLRequired, p.source.PKI.CA)
+	if !diverged(p.connection(t)) {
+		t.Error("a restart or a new access forgets the loss")
+	}
+
+	p.final = executed(t, p.own)
+	restarted := p.connection(t)
+	if diverged(restarted) {
+		t.Error("the loss outlasts a demotion")
+	}
+	must(t, p.feed.Remove(t.Context()))
+	must(t, p.source.SQL.Execute(t.Context(), mysqltest.Flavor(t).ResetBinaryLogs))
+	if !diverged(restarted) {
+		t.Error("an executed set that shrinks is not taken as a loss")
+	}
+	reuse()
+}
+
+func lostOwnWritesAreNotSkipped(t *testing.T, p *pair) {
+	if mysqltest.IsMySQL(t) {
+		t.Skip("MySQL replicates them, with replicate_same_server_id")
+	}
+	own, err := p.own.SQL.Read(t.Context())
+	must(t, err)
+	// The source gets a transaction of the other server, which that server does not have.
+	p.source.Exec(t, "SET server_id = "+own.ServerUUID, "INSERT INTO app.t VALUES ()", "SET server_id = @@global.server_id")
+	p.final = executed(t, p.source)
+	p.write(t)
+	c := p.connection(t)
+	if _, problem := c.Read(t.Context()); problem != nil {
+		t.Fatalf("%+v", problem)
+	}
+	e, ok := errors.AsType[*follower.ProblemError](c.Start(t.Context(), follower.StartOptions{}))
+	if !ok || e.Problem.Reason != api.ReasonSourceReplicationFailed {
+		t.Errorf("starting the channel: %v", e)
+	}
 }

@@ -1,0 +1,155 @@
+package follower
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"strconv"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// loss records that a writable source has lost transactions of its own that this server has. The source gives their GTIDs
+// to its next transactions. After that, no comparison shows the difference, so the record must outlast a restart.
+type loss struct {
+	lossScope
+	GTIDs string `json:"gtids"`
+}
+
+// lossScope is what a loss applies to. It ends with another source address, and with the next demotion.
+type lossScope struct {
+	Address string `json:"address"`
+	Final   string `json:"finalGTIDSet"`
+}
+
+// lossWatch is the state for detecting a loss. Only Connection.Read uses it.
+type lossWatch struct {
+	loaded bool
+	known  *loss
+	// unsaved is true until known is in the file.
+	unsaved bool
+	// writable is the last read of a writable source, in scope.
+	writable protocol.SourceState
+	scope    lossScope
+}
+
+func (c *Connection) final() gtid.Set {
+	if c.o.Final == nil {
+		return gtid.Set{}
+	}
+	return c.o.Final()
+}
+
+// checkLoss returns a problem if the source has lost its own transactions, now or earlier.
+func (c *Connection) checkLoss(ctx context.Context, a protocol.SourceAccess, source protocol.SourceState) *protocol.SourceProblem {
+	w, scope := &c.losses, lossScope{net.JoinHostPort(a.Host, strconv.Itoa(a.Port)), c.final().String()}
+	if err := w.load(c.o.LossFile); err != nil {
+		return problem(api.ReasonSourceNotChecked, "Cannot read whether the source has lost transactions: %v", err)
+	}
+	if w.scope != scope {
+		w.scope, w.writable = scope, protocol.SourceState{}
+	}
+	if w.known == nil || w.known.lossScope != scope {
+		lost, err := c.lostBy(ctx, source)
+		if err != nil {
+			return problem(api.ReasonSourceNotChecked, "Cannot check whether the source has lost transactions: %v", err)
+		}
+		if lost.IsEmpty() {
+			if !source.ReadOnly {
+				w.writable = source
+			}
+			return nil
+		}
+		w.known, w.unsaved = &loss{scope, lost.String()}, true
+	}
+	p := problem(api.ReasonSourceDiverged, "The source has lost transactions that this Cluster has (%s), and reuses their GTIDs. "+
+		"Recreate the Cluster to seed it again, or keep them with kubectl cnmsql replica promote --force.", w.known.GTIDs)
+	if err := w.save(c.o.LossFile); err != nil {
+		p.Message += fmt.Sprintf(" Recording this failed, and is retried: %v", err)
+	}
+	return p
+}
+
+// lostBy returns the transactions of a writable source that this server has and the source has lost. A source sends
+// transactions before it has executed them, so only those count that an earlier read showed, unless it refuses the receiver.
+func (c *Connection) lostBy(ctx context.Context, source protocol.SourceState) (gtid.Set, error) {
+	var shown gtid.Set
+	if earlier := c.losses.writable; earlier.ServerUUID == source.ServerUUID {
+		shown = earlier.Executed
+	}
+	if source.ReadOnly || source.Executed.Contains(shown) && !c.refused.Load() {
+		return gtid.Set{}, nil
+	}
+	m, err := c.o.Server.Read(ctx)
+	if err != nil {
+		return gtid.Set{}, err
+	}
+	channel, err := c.Observe(ctx)
+	if err != nil {
+		return gtid.Set{}, err
+	}
+	held := m.Executed.Position()
+	if channel != nil {
+		held = held.Union(channel.Received)
+	}
+	if !c.refused.Load() {
+		held = held.Intersect(shown)
+	}
+	return gtid.Timeline{}.BySource(held, source.ServerUUID).Minus(source.Executed), nil
+}
+
+func (w *lossWatch) load(path string) error {
+	if w.loaded || path == "" {
+		return nil
+	}
+	text, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(text, &w.known)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	w.loaded = true
+	return nil
+}
+
+func (w *lossWatch) save(path string) error {
+	if !w.unsaved || path == "" {
+		return nil
+	}
+	text, err := json.Marshal(w.known)
+	if err == nil {
+		err = file.Replace(path, text, 0o600)
+	}
+	w.unsaved = err != nil
+	return err
+}
+
+// checkOwnWrites returns a problem if this server has lost transactions that it wrote before its Cluster was demoted, and
+// the source has them. MariaDB would skip them for their server_id, and apply the later ones without an error.
+func (c *Connection) checkOwnWrites(ctx context.Context) error {
+	final := c.final()
+	if final.IsEmpty() || !c.sql.positional() {
+		return nil
+	}
+	m, err := c.o.Server.Read(ctx)
+	if err != nil {
+		return err
+	}
+	c.mu.Lock()
+	source := c.sourceExecuted
+	c.mu.Unlock()
+	lost := gtid.Timeline{}.BySource(final, m.ServerUUID).Intersect(source).Minus(m.Executed.Position())
+	if lost.IsEmpty() {
+		return nil
+	}
+	return &ProblemError{*problem(api.ReasonSourceReplicationFailed, "The primary has lost transactions that it wrote before the demotion (%s), "+
+		"and cannot replicate its own. Switch over to another instance, or recreate the Cluster to seed it again.", lost)}
+}
