@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/instance/internal/async/contact"
 	"cnmsql.co/operator/instance/internal/async/follower"
 	"cnmsql.co/operator/instance/internal/async/holder"
+	"cnmsql.co/operator/instance/internal/async/verify"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/control/peers"
@@ -126,6 +127,7 @@ func (a *async) probes() *server.Probes {
 
 func (a *async) addRoutes(c *server.Control) {
 	c.Settings, c.Voter, c.Refused = a.Loop, a.holder, agent.ErrRefused
+	c.Verifier = &verify.Verifier{Server: a.m.server, Follower: a.follower, Access: a.m.sourceAccess.Current, Log: a.m.log.WithName("verify")}
 }
 
 // donor is the primary.

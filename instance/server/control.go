@@ -10,6 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/comparison"
 )
 
 const (
@@ -57,6 +58,8 @@ type Control struct {
 	Passwords Passwords
 	// SourceAccess may be nil; protocol.PathSource is then not served.
 	SourceAccess SourceAccess
+	// Verifier may be nil; comparison.Path is then not served.
+	Verifier Verifier
 	// Accounts may be nil; protocol.PathAccounts is then not served.
 	Accounts *Accounts
 	// Refused is the error by which Settings reports that it rejects a request, as opposed to failing to apply it.
@@ -87,6 +90,9 @@ func (c *Control) Handler() http.Handler {
 	}
 	if c.SourceAccess != nil {
 		mux.HandleFunc("PUT "+protocol.PathSource, c.operator(c.sourceAccess))
+	}
+	if c.Verifier != nil {
+		mux.HandleFunc("POST "+comparison.Path, c.operator(c.verify))
 	}
 	if c.Queries != nil {
 		mux.HandleFunc("PUT "+protocol.PathQueries, c.operator(c.queries))

@@ -193,7 +193,7 @@ func TestCompletionOffersTheNamesThatAVerbTakes(t *testing.T) {
 		"maintenance": {"set unset"}, "maintenance set": {"c1"}, "maintenance unset": {"c1"},
 		"group": {"recover status"}, "group recover": {"c1"}, "group status": {"c1"},
 		"password": {"rotate"}, "password rotate": {"c1"},
-		"replica": {"check demote promote"}, "replica check": {"c1"}, "replica demote": {"c1"}, "replica promote": {"c1"},
+		"replica": {"check demote promote verify"}, "replica verify": {"c1"}, "replica check": {"c1"}, "replica demote": {"c1"}, "replica promote": {"c1"},
 		"database": {"create drop list"}, "database create": {"c1"}, "database drop": {"c1"}, "database list": {"c1"},
 		"databaseuser": {"create drop list"}, "databaseuser create": {"c1"}, "databaseuser drop": {"c1"}, "databaseuser list": {"c1"},
 		"user": {"create drop list"}, "user create": {"c1"}, "user drop": {"c1"}, "user list": {"c1"},

@@ -13,6 +13,8 @@ const (
 	ExitFailed = 1
 	// ExitTimeUp means that --wait timed out. The operation continues.
 	ExitTimeUp = 2
+	// ExitDifferent means that replica verify found a table that differs.
+	ExitDifferent = 3
 	// ExitInterrupted means that the user interrupted the command. A submitted request continues.
 	ExitInterrupted = 130
 )
@@ -24,6 +26,9 @@ func ExitCode(err error) int {
 	}
 	if _, is := errors.AsType[timeUp](err); is {
 		return ExitTimeUp
+	}
+	if _, is := errors.AsType[tablesDiffer](err); is {
+		return ExitDifferent
 	}
 	if _, is := errors.AsType[interruption](err); is || errors.Is(err, context.Canceled) {
 		return ExitInterrupted
@@ -39,6 +44,9 @@ func Told(err error) bool {
 	_, is := errors.AsType[*exec.ExitError](err)
 	return is
 }
+
+// tablesDiffer is a comparison that found a difference.
+type tablesDiffer struct{ error }
 
 // timeUp is a --wait timeout.
 type timeUp struct{ error }

@@ -23,6 +23,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/pki"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/comparison"
 	"cnmsql.co/operator/internal/source"
 	"cnmsql.co/operator/plugin/control"
 )
@@ -55,7 +56,11 @@ type Options struct {
 
 	// checkSource checks the source of a replica cluster; nil is source.CheckThrough.
 	checkSource func(context.Context, protocol.SourceAccess, source.Requirements, source.Dialer) []protocol.SourceProblem
+	// verify compares a replica cluster with its source; nil is control.Verify.
+	verify verifyFunc
 }
+
+type verifyFunc func(context.Context, control.Dialer, pki.Identity, *corev1.Pod, func(comparison.Progress)) (comparison.Result, error)
 
 // New returns the root command.
 func New(o Options) *cobra.Command {
@@ -68,6 +73,9 @@ func New(o Options) *cobra.Command {
 	}
 	if o.Ask == nil {
 		o.Ask = control.Ask
+	}
+	if o.verify == nil {
+		o.verify = control.Verify
 	}
 	if o.Logs == nil {
 		o.Logs = func(ctx context.Context, pod client.ObjectKey, options *corev1.PodLogOptions) (io.ReadCloser, error) {
