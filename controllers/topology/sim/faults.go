@@ -301,7 +301,10 @@ func (w *World) hurryCommits() (repair func()) {
 		return nil
 	}
 	w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.TimeoutMillis = second })
-	return func() { w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.TimeoutMillis = was }) }
+	return func() {
+		w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.TimeoutMillis = was })
+		w.led.timeoutRemoved = ackTimeout(w.api.cluster.c) >= unseen
+	}
 }
 
 // specifyAcks changes mysql.semiSync.

@@ -126,8 +126,9 @@ func (w *World) acknowledging(s *server) {
 // excluded checks a write after which elections disregard a listed replica.
 //
 // N3: as many other replicas hold each acknowledged commit as must acknowledge one, or else as many as did before.
+// While the Cluster follows a source, its final set protects them instead; see S3.
 func (w *World) excluded(a, b *api.ClusterStatus) {
-	if !slices.ContainsFunc(b.NeverPromote, func(e api.NonAcker) bool { return b.Excluded(e.Instance) && !a.Excluded(e.Instance) }) {
+	if b.FollowsSource() || !slices.ContainsFunc(b.NeverPromote, func(e api.NonAcker) bool { return b.Excluded(e.Instance) && !a.Excluded(e.Instance) }) {
 		return
 	}
 	sure := w.led.acked.minus(&w.led.alone)
@@ -142,12 +143,15 @@ func (w *World) excluded(a, b *api.ClusterStatus) {
 // passedOver checks an election whose winner holds less than an excluded replica that was read.
 //
 // N4: with required durability, no client saw a commit succeed that the replica holds and the winner lacks, with or
-// without an acknowledgement.
+// without an acknowledgement. The operator cannot know of a commit that times out after the timeout was removed.
 func (w *World) passedOver(excluded, winner int) {
 	if c := w.api.cluster.c; w.cfg.Preferred || !c.SemiSyncEnabled() || c.Status.FollowsSource() {
 		return
 	}
-	theirs, held, confirmed := w.inst[excluded].srv.contents(), w.inst[winner].srv.contents(), w.led.acked.plus(w.led.alone)
+	theirs, held, confirmed := w.inst[excluded].srv.contents(), w.inst[winner].srv.contents(), w.led.acked
+	if !w.led.timeoutRemoved {
+		confirmed = confirmed.plus(w.led.alone)
+	}
 	more := theirs.minus(&held)
 	unconfirmed := more.minus(&confirmed)
 	if lost := more.minus(&unconfirmed); !lost.empty() {
