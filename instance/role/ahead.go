@@ -20,7 +20,7 @@ func errantOf(f Facts, i Intent, primary Peer) (errant gtid.Set, ahead bool) {
 	}
 	errant = extra.Minus(i.Timeline.Resolve(source.Executed)).Minus(i.Timeline.Resolve(i.Replica.Final))
 	if !source.ReadOnly {
-		errant = errant.WithoutSource(source.ServerUUID)
+		errant = errant.Minus(i.Timeline.Resolve(writtenBy(*source, f.MySQL.Held().Position())))
 	}
 	return errant, errant.IsEmpty()
 }

@@ -38,7 +38,8 @@ func SourceLacks(view *plan.View, i *snapshot.Instance, extra gtid.Set) gtid.Set
 	}
 	lacks := extra.Minus(t.Resolve(f.Source.Executed))
 	if !f.Source.ReadOnly && !f.Source.Archive {
-		lacks = lacks.Minus(t.BySource(i.Report.MySQL.Held(), f.Source.ServerUUID))
+		// A resolved MariaDB set does not tell the source's servers apart, but its position does.
+		lacks = lacks.Minus(t.Resolve(t.BySource(i.Report.MySQL.Held().Position(), f.Source.ServerUUID)))
 	}
 	return lacks.Union(reused)
 }

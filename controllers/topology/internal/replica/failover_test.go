@@ -157,6 +157,9 @@ func TestMariaDBStandby(t *testing.T) {
 	if n := *d.Status.Replica.MissingTransactions; n != 30 {
 		t.Errorf("%d transactions are missing, want 30", n)
 	}
+	// The source has written more since it was read, unless the GTID is that of a former primary.
+	WantDiverged(t, standby("0-901-130").Detached(2, "0-901-131").DecideResolved(t))
+	WantDiverged(t, standby("0-901-130").Detached(2, "0-900-131").DecideResolved(t), "c1-2")
 	WantDiverged(t, standby("0-901-130").Detached(2, "0-2-101").DecideResolved(t), "c1-2")
 	WantTarget(t, standby("0-901-130").Detached(3, "0-901-120").Crash(1).ExpireLease().DecideResolved(t), "c1-3")
 	WantTarget(t, standby("0-901-130").Detached(2, "0-2-101").Crash(1).ExpireLease().DecideResolved(t), "c1-3")
