@@ -56,7 +56,10 @@ func (x *regions) page(namespace string) manualPage {
 	const met, patched = "condition met", " patched"
 	return manualPage{
 		file: "second-region.md", namespace: namespace, prepare: x.prepare,
-		substitutions: slices.Concat(smallSubstitutions, storeSubstitutions, []pageSubstitution{{`\[BACKUP_ADMIN\]`, "[<privilege>]"}}),
+		substitutions: slices.Concat(smallSubstitutions, storeSubstitutions, []pageSubstitution{
+			{`\[BACKUP_ADMIN\]`, "[<privilege>]"},
+			{`# as in east's spec\.backup`, "\n      encryptionKey: {name: <bucket>, key: encryptionKey}"},
+		}),
 		steps: slices.Concat(
 			stepsIf(x.part != archiveOnly, []pageStep{
 				{starts: "kubectl create secret generic regions ", prints: "secret/regions created"},
