@@ -16,7 +16,7 @@ const maxSourceProblem = 2000
 func DescribeSourceProblems(problems []protocol.SourceProblem) string {
 	all := make([]string, 0, len(problems))
 	for _, problem := range problems {
-		text := problem.Message
+		text := strings.TrimSuffix(problem.Message, ".") // more clauses may follow
 		if len(text) > maxSourceProblem {
 			text = strings.ToValidUTF8(text[:maxSourceProblem], "") + "…"
 		}
