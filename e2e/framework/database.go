@@ -69,6 +69,14 @@ func (e *Environment) Database(ctx context.Context, cluster client.ObjectKey) (*
 	}, nil
 }
 
+// CopiedTo returns the same account on a Cluster that was seeded from this one, and has no Secret for it. It does not
+// verify certificates.
+func (d *Database) CopiedTo(cluster client.ObjectKey) *Database {
+	copied := *d
+	copied.cluster, copied.verify = cluster, nil
+	return &copied
+}
+
 // trustedCAs holds the CAs that a client trusts. Like a client with a mounted Secret, it rereads them if verification
 // fails.
 type trustedCAs struct {

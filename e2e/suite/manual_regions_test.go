@@ -46,6 +46,7 @@ type regions struct {
 	flavor framework.Flavor
 
 	app     *application
+	east    *framework.Database
 	volumes map[string]types.UID
 	// switchover is the write gap of an ordinary switchover, and begun is when the present cutover began.
 	switchover time.Duration
@@ -242,10 +243,11 @@ func (x *regions) measureArchiveLag(t *testing.T, r *pageRun) {
 func (x *regions) loseArchivingEast(t *testing.T, r *pageRun) {
 	setReplica(t, r.e, r.key("standby"), false)
 	awaitReplicaReason(t, r.e, r.key("standby"), api.ReasonSourceUnverifiable)
-	db, err := r.e.Database(t.Context(), r.key("east"))
+	var err error
+	x.east, err = r.e.Database(t.Context(), r.key("east"))
 	must(t, err)
 	x.app.BetweenWrites(func() {
-		must(t, r.e.AwaitArchived(t.Context(), db, replicaWithin))
+		must(t, r.e.AwaitArchived(t.Context(), x.east, replicaWithin))
 		remove(t, r.e, r.key("east"))
 	})
 }
@@ -256,9 +258,7 @@ func (x *regions) expectTakeover(name string) func(*testing.T, *pageRun) {
 		x.app.expectNothingLost(t, name+"-1", name+"-2")
 		must(t, r.e.AwaitUnharmed(t.Context(), r.key(name), replicaWithin, nil))
 		if x.part == archiveOnly {
-			db, err := r.e.Database(t.Context(), r.key(name))
-			must(t, err)
-			must(t, r.e.AwaitArchived(t.Context(), db, replicaWithin))
+			must(t, r.e.AwaitArchived(t.Context(), x.east.CopiedTo(r.key(name)), replicaWithin))
 			becomesTrue(t, r.e, r.key(name), api.ConditionRecoverable)
 		}
 	}
