@@ -70,8 +70,7 @@ const useForce = "accept a possible loss with kubectl cnmsql replica promote --f
 func sourceMayWrite(source protocol.SourceState) *protocol.SourceProblem {
 	switch {
 	case source.Archive:
-		return problem(api.ReasonSourceUnverifiable, "an archive cannot show that the source has stopped writing; "+
-			"add connectionParameters to the source, or "+useForce)
+		return problem(api.ReasonSourceUnverifiable, "an archive cannot show that the source has stopped writing; add connectionParameters to the source")
 	case !source.ReadOnly && source.Managed:
 		return problem(api.ReasonSourceWritable, "the source still accepts writes; demote it by setting its spec.replica")
 	case !source.ReadOnly:
