@@ -81,7 +81,7 @@ func (m *migration) page(namespace string) manualPage {
 				{starts: "kubectl wait mysql shop --for=condition=ReplicaReady", prints: "condition met"},
 				{starts: "kubectl wait mysql shop --for=condition=Ready", prints: "condition met"},
 				{starts: "kubectl cnmsql status shop", prints: "old", after: m.failOverWhileFollowing},
-				{starts: "kubectl cnmsql replica verify shop"},
+				{starts: "kubectl cnmsql replica verify shop", prints: "tables are equal"},
 				{starts: "kubectl cnmsql replica promote shop", after: m.expectPromotionToWait},
 			}...),
 			stepsIf(in && !maria, pageStep{starts: "SET GLOBAL super_read_only", onServer: "old"}),
