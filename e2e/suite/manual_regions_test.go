@@ -87,7 +87,7 @@ func (x *regions) page(namespace string) manualPage {
 				{starts: "kubectl wait mysql east", prints: met, after: x.expectMovesLostNothing},
 			}...),
 			stepsIf(x.part == lostRegion, []pageStep{
-				{starts: "kubectl patch mysql west", prints: patched, after: x.expectDelay},
+				{starts: "kubectl patch mysql west", before: x.restartWest, prints: patched, after: x.expectDelay},
 				{starts: "kubectl patch mysql west", prints: patched, after: x.expectFollowing},
 				{starts: "kubectl cnmsql replica promote west --force", before: x.loseEast},
 				{starts: "kubectl wait mysql west", prints: met},
@@ -202,6 +202,12 @@ func (x *regions) lagOf(ctx context.Context, host string) (time.Duration, error)
 	return 0, err
 }
 
+// restartWest replaces the standby's Pods, which must get the source's credentials again.
+func (x *regions) restartWest(t *testing.T, r *pageRun) {
+	plugin(t, r.e, r.key("west"), "restart", "west", "--yes", "--wait")
+	x.expectFollowing(t, r)
+}
+
 func (x *regions) expectDelay(t *testing.T, _ *pageRun) {
 	lag := func() (time.Duration, error) { return x.lagOf(t.Context(), "west-ro") }
 	NewWithT(t).Eventually(lag, replicaWithin, "500ms").Should(BeNumerically(">", 8*time.Second))
@@ -223,7 +229,7 @@ func (x *regions) loseEast(t *testing.T, r *pageRun) {
 		HaveField("Replica.State", api.ReplicaPromoting), HaveField("CurrentPrimaryGeneration", generation), HaveField("ReadyInstances", int32(2))))
 }
 
-// measureArchiveLag logs the worst lag during four of the source's uploads, and takes a backup.
+// measureArchiveLag logs the worst lag during four of the source's uploads, takes a backup and switches over.
 func (x *regions) measureArchiveLag(t *testing.T, r *pageRun) {
 	standby := r.key("standby")
 	ready(t, r.e, standby)
@@ -237,6 +243,8 @@ func (x *regions) measureArchiveLag(t *testing.T, r *pageRun) {
 	}, 4*archiveRPO*time.Second, "250ms").Should(Succeed())
 	t.Logf("the standby was at most %.1f s behind (target: targetRPOSeconds plus 10 s, %d s)", worst.Seconds(), archiveRPO+10)
 	NewWithT(t).Expect(plugin(t, r.e, standby, "backup", "standby", "--wait")).To(ContainSubstring(" completed: "))
+	plugin(t, r.e, standby, "promote", "standby", replica(t, r.e, standby), "--wait")
+	x.app.expectReplicated(t, "standby-ro")
 }
 
 // loseArchivingEast deletes the source as soon as its last write is archived.
