@@ -106,6 +106,9 @@ func (w *World) isClean(i int) bool {
 		// operator cannot know that for another server's GTIDs, so the instance must be re-cloned.
 		return false
 	}
+	if w.cfg.MariaDB && !w.follow.final.empty() && w.inst[i].srv.pastDemotion() && slices.Contains(w.api.cluster.c.Status.DivergedInstances, name(i)) {
+		return false
+	}
 	held := w.inst[i].srv.contents()
 	errant := held.minus(&w.led.lineage)
 	return errant.empty() && !w.nodes[i].lost && !w.nodes[i].unplugged && !w.cutFromAPI(i) && w.member(i) && !w.ruined(i)
