@@ -9,6 +9,7 @@ import (
 	"github.com/go-logr/logr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/async/follower"
 	"cnmsql.co/operator/instance/internal/backup/standby"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -27,6 +28,15 @@ func (m *manager) newArchiveFeed() *standby.Feed {
 		BinlogDir: func() string { return m.configurer.Layout().Binlog },
 		Changed:   m.wake, Log: log,
 	})
+}
+
+// runPurgedHeartbeats idles unless the Cluster was seeded from a backup and follows a connection.
+func (m *manager) runPurgedHeartbeats(ctx context.Context) error {
+	needed := func() bool {
+		c := m.watcher.Cluster()
+		return c != nil && c.Status.Recovery != nil && c.Status.FollowsSource() && !c.Spec.FollowsArchive() && m.instance.Running()
+	}
+	return (&follower.PurgedHeartbeats{Server: m.server, Access: m.sourceAccess, Needed: needed, Log: m.log.WithName("source")}).Run(ctx)
 }
 
 // appliedUntil is a time up to which the primary of a replica cluster has every commit of its source, or zero.

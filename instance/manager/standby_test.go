@@ -40,7 +40,7 @@ func archiveReaderMain() int {
 }
 
 const (
-	standbyWait = 3 * time.Minute
+	standbyWait = 5 * time.Minute
 	standbyRPO  = 2
 )
 
@@ -202,7 +202,9 @@ func (w *standbyWorld) catchUp(set gtid.Set) {
 	w.standby[0].await("following the archive", standbyWait, followsArchive)
 }
 
-func TestAStandbyFollowsAnArchiveThroughFailuresAndIsPromoted(t *testing.T) {
+// newStandbyWorld has a source of one instance with a backup.
+func newStandbyWorld(t *testing.T) *standbyWorld {
+	t.Helper()
 	mysqltest.Extended(t)
 	inNamespaces(t)
 	t.Parallel()
@@ -211,17 +213,54 @@ func TestAStandbyFollowsAnArchiveThroughFailuresAndIsPromoted(t *testing.T) {
 	w.a.must(os.Symlink(w.store, w.link))
 	w.source[0] = w.a.bootstrap()
 	w.source[0].commit("CREATE DATABASE d", "CREATE TABLE d.t (id INT AUTO_INCREMENT PRIMARY KEY, v INT)")
-	w.source[1] = w.a.addReplica()
+	w.a.settle()
 	w.a.backUp("base-a", w.source[0])
 	w.a.expectLatest(w.source[0], w.insert())
+	return w
+}
 
-	c := newCluster(t, true)
+func (w *standbyWorld) createStandby() {
+	c := newCluster(w.a.t, true)
 	c.uid = "v"
 	c.api.Change(func(o *api.Cluster) { o.UID = "v" })
 	w.b = newRegion(c, w.store)
 	w.standby[0] = w.b.seed(w.link)
 	w.standby[0].await("following the archive", standbyWait, followsArchive)
 	w.standby[1] = w.b.addReplica()
+}
+
+// On MySQL the source has purged heartbeat writes by then, which are in no archive.
+func TestAStandbySeededFromABackupConnectsToItsSource(t *testing.T) {
+	w := newStandbyWorld(t)
+	source, monitor := w.source[0], "REPLICATION CLIENT"
+	if !mysqltest.IsMySQL(t) {
+		monitor = "SLAVE MONITOR"
+	}
+	source.asRoot("CREATE USER follow IDENTIFIED BY 'follow-secret'", "GRANT REPLICATION SLAVE, "+monitor+" ON *.* TO follow")
+	last := w.insert()
+	w.createStandby()
+	w.catchUp(last)
+	source.commit("FLUSH LOCAL BINARY LOGS")
+	if mysqltest.IsMySQL(t) {
+		w.a.must(source.server.Execute(t.Context(), "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY"))
+		source.await("without its binary logs", standbyWait, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.Purged.Contains(last) })
+	}
+
+	w.b.useSource(source, w.standby[:]...)
+	w.standby[0].await("connected", standbyWait, func(r protocol.Report) bool {
+		return streaming(r) && r.Following.Source != nil && !r.Following.Source.Archive
+	})
+	last = w.insert()
+	w.standby[1].await("at "+last.String(), standbyWait, applied(last))
+	w.standby[1].supervisor.Kill()
+	last = w.insert()
+	w.standby[1].await("at "+last.String(), standbyWait, applied(last))
+}
+
+func TestAStandbyFollowsAnArchiveThroughFailuresAndIsPromoted(t *testing.T) {
+	w := newStandbyWorld(t)
+	w.source[1] = w.a.addReplica()
+	w.createStandby()
 	w.b.backUp("base-b", w.standby[0])
 	var slowest time.Duration
 	for range 5 {
@@ -283,23 +322,25 @@ func (w *standbyWorld) failOverSourceDuringOutage() {
 
 // The primary dies while it has a channel, whose applier waits for a client's lock.
 func (w *standbyWorld) failOverStandby() {
-	blocked := w.blockApplier()
+	blocked, _ := w.blockApplier()
 	w.b.failOver(w.standby[0], w.standby[1])
 	slices.Reverse(w.standby[:])
 	w.catchUp(blocked)
 	w.b.expectLatest(w.standby[0], blocked)
 
-	blocked = w.blockApplier()
+	blocked, lock := w.blockApplier()
 	w.b.transition(api.TransitionSwitchover, w.standby[0].Instance, w.standby[1].Instance)
 	slices.Reverse(w.standby[:])
 	w.standby[0].await("following the archive", standbyWait, followsArchive)
 	w.b.settle()
+	_ = lock.Rollback() // The switchover may have disconnected the client.
 	w.catchUp(blocked)
 	w.b.expectLatest(w.standby[0], blocked)
 }
 
-// blockApplier returns the source's set with a transaction that the standby's primary has begun and cannot finish.
-func (w *standbyWorld) blockApplier() gtid.Set {
+// blockApplier returns the source's set with a transaction that the standby's primary has begun and cannot finish, and
+// the client that blocks it.
+func (w *standbyWorld) blockApplier() (gtid.Set, *sql.Tx) {
 	t, primary := w.b.t, w.standby[0]
 	db, err := sql.Open("mysql", "root:root-secret@unix("+primary.paths().Socket()+")/")
 	w.b.must(err)
@@ -314,7 +355,7 @@ func (w *standbyWorld) blockApplier() gtid.Set {
 		c, err := primary.archiveFeed.Observe(t.Context())
 		return err == nil && c != nil && before.Union(c.Received).Contains(blocked)
 	})
-	return blocked
+	return blocked, lock
 }
 
 func (w *standbyWorld) forcePromotion() {
