@@ -256,6 +256,12 @@ bench-backup: ## Measure backup and restore (SIZE=2GiB); needs zstd
 	CNMSQL_MYSQL_ROOT=$$root CNMSQL_MINIO=$$minio CNMSQL_BENCH_INSTANCE=$(CURDIR)/bin/bench-instance CNMSQL_BENCH_SIZE=$(patsubst %B,%,$(or $(SIZE),2GiB)) \
 	  bin/bench-backup -test.run '^TestBenchmark$$'
 
+.PHONY: bench-seed
+bench-seed: ## Measure seeding a replica cluster by dump (SIZE=2GiB)
+	@go test -c -o bin/bench-seed ./instance/internal/dump
+	@root=$$($(if $(older-mysql),e2e/lab/versions/rootfs.sh $(older-mysql),$(LAB) mysql-root)) && \
+	CNMSQL_MYSQL_ROOT=$$root CNMSQL_BENCH_SIZE=$(patsubst %B,%,$(or $(SIZE),2GiB)) $(CURDIR)/bin/bench-seed -test.run '^TestBenchmark$$'
+
 fuzz: ## Run the fuzz and property tests longer (FUZZTIME= CHECKS=)
 	@grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n1 dirname | sort -u | while read -r package; do \
 	  sed -n 's/^func \(Fuzz[A-Za-z0-9]*\)(.*/\1/p' $$package/*_test.go | while read -r f; do echo "== $$package $$f"; go test -run '^$$' -fuzz "^$$f\$$" -fuzztime $(FUZZTIME) $$package; done; done
