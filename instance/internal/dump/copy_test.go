@@ -43,7 +43,10 @@ func commonData() []string {
 		"INSERT INTO labels VALUES (1, 1), (2, 7), (3, 0), (4, 4), ('invalid', 2), ('invalid', 2), (NULL, NULL)",
 		"CREATE TABLE derived (id int PRIMARY KEY, v int AS (id + 1) VIRTUAL, s int AS (id * 2) STORED, h int INVISIBLE DEFAULT 5, KEY (v))",
 		"INSERT INTO derived (id, h) VALUES (1, 6), (2, NULL)",
-		"CREATE TABLE unfilled (id int PRIMARY KEY)",
+		"CREATE TABLE defaults (id int, u varchar(9) CHARACTER SET utf8mb4 DEFAULT 'a😀', b varbinary(9) DEFAULT x'ff00fe', f float DEFAULT 1.5," +
+			" v varchar(9) CHARACTER SET utf8mb4 AS (CONCAT(id, '😀')) VIRTUAL) CHARACTER SET utf8mb4", "INSERT INTO defaults (id) VALUES (1)",
+		"CREATE TABLE unfilled (id int PRIMARY KEY, n char(3) NOT NULL DEFAULT '😀''?', q char(4) DEFAULT 'why?'," +
+			" x varchar(9) DEFAULT (CONCAT('?', id)), t text DEFAULT ('😀')) CHARACTER SET utf8mb4",
 		"CREATE TABLE parts (id int, k varchar(9), PRIMARY KEY (id, k)) PARTITION BY HASH (id) PARTITIONS 3", fill("parts", 1200, "n DIV 7 - 50, CONCAT('é', n)"),
 		"CREATE TABLE words (k varchar(9) CHARACTER SET utf8mb4 PRIMARY KEY)", fill("words", 1000, "CONCAT(IF(n % 2, 'a', 'B'), n)"),
 		"CREATE TABLE hashes (k binary(4) PRIMARY KEY)", fill("hashes", 700, "UNHEX(LPAD(HEX(n * 6000000), 8, '0'))"),
@@ -110,6 +113,7 @@ var sameAnswers = []string{
 	"SELECT * FROM app.times", "SELECT e, e + 0, s, s + 0 FROM app.labels", "SELECT id, v, s, h FROM app.derived", "SELECT * FROM app.parts ORDER BY 1, 2",
 	"SELECT * FROM app.words", "SELECT * FROM app.hashes", "SELECT * FROM app.child", "SELECT * FROM app.documents", "SELECT * FROM app.own",
 	"SELECT JSON_TYPE(JSON_EXTRACT(j, '$.price')), JSON_TYPE(JSON_EXTRACT(j, '$.at')), JSON_TYPE(JSON_EXTRACT(j, '$.o.s')), JSON_TYPE(JSON_EXTRACT(j, '$.n[0].d')) FROM app.documents",
+	"SELECT HEX(DEFAULT(u)), HEX(DEFAULT(b)), DEFAULT(f), HEX(v) FROM app.defaults",
 	"SELECT * FROM app.a_outer ORDER BY 1", "SELECT HEX(e) FROM app.latin_view", "SELECT HEX(app.latin())",
 	"SELECT AUTO_INCREMENT FROM information_schema.TABLES WHERE TABLE_NAME = 'numbers'",
 	"SELECT SCHEMA_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME NOT IN " + systemSchemas + " ORDER BY 1",
@@ -149,6 +153,8 @@ func copiesEverything(t *testing.T, source origin) (server, outcome) {
 		}
 	}
 	g.Expect(checksums(t, target.db)).To(Equal(checksums(t, source.hosted)))
+	target.do(t, "INSERT INTO app.unfilled (id) VALUES (1)")
+	g.Expect(target.query(t, "SELECT n, q, x, t FROM app.unfilled")).To(Equal([][]string{{"😀'?", "why?", "?1", "😀"}}))
 	g.Expect(target.query(t, "SELECT STATUS FROM information_schema.EVENTS ORDER BY EVENT_NAME")).To(HaveExactElements(
 		[]string{"DISABLED"}, ConsistOf(HaveSuffix("SIDE_DISABLED"))))
 	g.Expect(target.query(t, settings)).To(Equal(before))

@@ -15,6 +15,8 @@ type dialect struct {
 	binaryJSON bool
 	// namedRoles: a role has no host, is created by CREATE ROLE, and is granted to its creator.
 	namedRoles bool
+	// quotesDefaults: information_schema quotes a default that is a string, instead of marking one that is an expression.
+	quotesDefaults bool
 	// executed returns the GTID position of a server without writes.
 	executed string
 	// owned returns the GTIDs of the transactions that are committing, as far as the server shows them.
@@ -35,7 +37,7 @@ func dialectOf(d *flavor.Dialect) dialect {
 	d = d.OrDefault()
 	if d.DataTools() != nil {
 		return dialect{
-			Dialect: d, snapshotPosition: true, namedRoles: true,
+			Dialect: d, snapshotPosition: true, namedRoles: true, quotesDefaults: true,
 			executed:       "SELECT @@global.gtid_current_pos",
 			owned:          "SELECT ''",
 			accounts:       "SELECT User, Host, is_role = 'Y', 0 FROM mysql.user ORDER BY 1, 2",

@@ -45,6 +45,8 @@ type column struct {
 	virtual, stored, autoIncrement     bool
 	// lossyLabels: an ENUM or SET has a label that SHOW CREATE TABLE may have replaced with a question mark.
 	lossyLabels bool
+	// lossyDefault is the same for a CHAR or VARCHAR whose default is a literal.
+	lossyDefault bool
 }
 
 func (c column) quoted() string { return flavor.Identifier(c.name) }
@@ -59,13 +61,13 @@ func (c column) text() bool { return c.dataType == "char" || c.dataType == "varc
 func (t *table) transactional() bool { return t.engine == "InnoDB" && t.kind != kindSequence }
 
 // readTables returns all tables and sequences, sorted by name.
-func readTables(ctx context.Context, s *session) ([]*table, error) {
+func readTables(ctx context.Context, s *session, d dialect) ([]*table, error) {
 	rows, err := s.rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE, TABLE_ROWS, DATA_LENGTH FROM information_schema.TABLES"+
 		" WHERE TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND TABLE_SCHEMA NOT IN "+systemSchemas)
 	if err != nil {
 		return nil, fmt.Errorf("listing the tables: %w", err)
 	}
-	columns, err := readColumns(ctx, s)
+	columns, err := readColumns(ctx, s, d)
 	if err != nil {
 		return nil, err
 	}
@@ -112,9 +114,21 @@ var autoIncrement = regexp.MustCompile(`(?m)^(\).*?) AUTO_INCREMENT=\d+`)
 // withoutCounter removes the only part of a table's definition that changes without DDL.
 func withoutCounter(create string) string { return autoIncrement.ReplaceAllString(create, "$1") }
 
-func readColumns(ctx context.Context, s *session) (map[Name][]column, error) {
+// literalDefault reports whether a column with this COLUMN_DEFAULT and EXTRA has a string as its default, and not an
+// expression.
+func literalDefault(value, extra string, d dialect) bool {
+	if d.quotesDefaults {
+		return onlyString.MatchString(value)
+	}
+	return !strings.Contains(extra, "DEFAULT_GENERATED")
+}
+
+var onlyString = regexp.MustCompile(`^` + quotedString + `$`)
+
+func readColumns(ctx context.Context, s *session, d dialect) (map[Name][]column, error) {
 	rows, err := s.rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME, COLLATION_NAME, EXTRA,"+
-		" LOCATE('?', COLUMN_TYPE) > 0 FROM information_schema.COLUMNS WHERE TABLE_SCHEMA NOT IN "+systemSchemas+" ORDER BY ORDINAL_POSITION")
+		" LOCATE('?', COLUMN_TYPE) > 0, IF(DATA_TYPE IN ('char', 'varchar'), COLUMN_DEFAULT, '')"+
+		" FROM information_schema.COLUMNS WHERE TABLE_SCHEMA NOT IN "+systemSchemas+" ORDER BY ORDINAL_POSITION")
 	if err != nil {
 		return nil, fmt.Errorf("listing the columns: %w", err)
 	}
@@ -124,7 +138,7 @@ func readColumns(ctx context.Context, s *session) (map[Name][]column, error) {
 		columns[name] = append(columns[name], column{
 			name: r[2], dataType: strings.ToLower(r[3]), charset: r[4], collation: strings.Replace(r[5], "utf8_", "utf8mb3_", 1),
 			virtual: strings.Contains(r[6], "VIRTUAL GENERATED"), stored: strings.Contains(r[6], "STORED GENERATED"), lossyLabels: r[7] == "1",
-			autoIncrement: strings.Contains(r[6], "auto_increment"),
+			autoIncrement: strings.Contains(r[6], "auto_increment"), lossyDefault: strings.Contains(r[8], "?") && literalDefault(r[8], r[6], d),
 		})
 	}
 	return columns, nil

@@ -120,7 +120,7 @@ func (c *copier) createTables(ctx context.Context) error {
 		}
 	}
 	// Row events are applied by column position and without conversion, so a different default would corrupt them.
-	created, err := readColumns(ctx, c.target)
+	created, err := readColumns(ctx, c.target, c.dialect)
 	if err != nil {
 		return err
 	}
@@ -139,8 +139,11 @@ func (c *copier) createTable(ctx context.Context, t *table) error {
 	if m := tablespaceOption.FindStringSubmatch(t.create); m != nil && hasErrno(err, errnoNoSuchTablespace) {
 		err = c.target.exec(ctx, "CREATE TABLESPACE "+m[1], t.create)
 	}
-	if err != nil || t.kind != kindSequence {
+	if err != nil {
 		return err
+	}
+	if t.kind != kindSequence {
+		return c.repairDefaults(ctx, t)
 	}
 	// A sequence is not transactional, so this state may be newer than the snapshot. Its row events overwrite it.
 	state, err := c.snapshot.control.row(ctx, "SELECT * FROM "+t.String())

@@ -1,0 +1,31 @@
+package dump
+
+import (
+	"context"
+	"fmt"
+	"strings"
+)
+
+// repairDefaults restores the four-byte characters in the defaults of a new table. SHOW CREATE TABLE can show them as
+// question marks.
+func (c *copier) repairDefaults(ctx context.Context, t *table) error {
+	for _, col := range t.columns {
+		if !col.lossyDefault {
+			continue
+		}
+		// The join provides a row if the table has none. Without the derived table, MariaDB returns NULL for a NOT NULL column.
+		query := "SELECT CONVERT(DEFAULT(t." + col.quoted() + ") USING utf8mb4) FROM (SELECT 1) AS one LEFT JOIN" +
+			" (SELECT " + col.quoted() + " FROM " + t.String() + " LIMIT 1) AS t ON TRUE"
+		want, err := c.snapshot.control.value(ctx, query)
+		if err != nil {
+			return fmt.Errorf("reading the default of column %s: %w", col.quoted(), asSchemaChange(err))
+		}
+		if !strings.ContainsFunc(want, func(r rune) bool { return r > 0xffff }) {
+			continue
+		}
+		if err := c.target.exec(ctx, "ALTER TABLE "+t.String()+" ALTER COLUMN "+col.quoted()+" SET DEFAULT "+textLiteral(want)); err != nil {
+			return fmt.Errorf("setting the default of column %s: %w", col.quoted(), err)
+		}
+	}
+	return nil
+}
