@@ -1,0 +1,98 @@
+package manager
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"sync"
+	"testing"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/async/follower"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/server"
+	"cnmsql.co/operator/internal/comparison"
+)
+
+// writeLedger commits transactions until stop is called, slowly enough for a replica to keep up.
+func (m *member) writeLedger() (stop func()) {
+	ctx, cancel := context.WithCancel(m.c.t.Context())
+	db, pace := m.rootDB(), time.NewTicker(25*time.Millisecond)
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		for ; ctx.Err() == nil; <-pace.C {
+			// It may lose a deadlock against the snapshot's locks.
+			_, _ = db.ExecContext(ctx, "INSERT INTO ledger.t VALUES ()")
+		}
+	})
+	return func() { cancel(); writer.Wait(); pace.Stop(); _ = db.Close() }
+}
+
+func TestVerifyComparesWithTheSourceUnderWrites(t *testing.T) {
+	a1, b1 := sourceAndFollower(t)
+	var routes server.Control
+	b1.mode.addRoutes(&routes)
+	quiet := func(comparison.Progress) {}
+	expect := func(want map[string]comparison.Outcome) {
+		t.Helper()
+		b1.await("streaming", replicaWait, streaming)
+		result, err := routes.Verifier.Verify(t.Context(), quiet)
+		b1.c.must(err)
+		got := map[string]comparison.Outcome{}
+		for _, table := range result.Tables {
+			got[table.Name] = table.Outcome
+		}
+		if t.Logf("%+v", result); !maps.Equal(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+		b1.awaitExecuted(a1.write())
+	}
+
+	_, err := routes.Verifier.Verify(t.Context(), quiet)
+	if e, ok := errors.AsType[*follower.ProblemError](err); !ok || e.Problem.Reason != api.ReasonSourcePrivileges {
+		t.Errorf("with an account that sees no table: %v", err)
+	}
+	a1.asRoot("GRANT SELECT, LOCK TABLES ON *.* TO follow", "CREATE TABLE ledger.changed (id int PRIMARY KEY, v char(1))",
+		"INSERT INTO ledger.changed VALUES (1, 'a')", "CREATE TABLE ledger.altered (id int)", "CREATE TABLE ledger.dropped (id int)")
+	b1.awaitExecuted(a1.write())
+	want := map[string]comparison.Outcome{
+		"`ledger`.`t`": comparison.Equal, "`ledger`.`changed`": comparison.Equal, "`ledger`.`altered`": comparison.Equal, "`ledger`.`dropped`": comparison.Equal,
+	}
+	expect(want)
+	stop := a1.writeLedger()
+	defer stop()
+	for range 2 {
+		expect(want)
+	}
+
+	a1.asRoot("SET sql_log_bin = 0", "UPDATE ledger.changed SET v = 'A'", "ALTER TABLE ledger.altered ADD v int",
+		"DROP TABLE ledger.dropped", "CREATE TABLE ledger.added (id int)")
+	expect(map[string]comparison.Outcome{
+		"`ledger`.`t`": comparison.Equal, "`ledger`.`changed`": comparison.RowsDiffer, "`ledger`.`altered`": comparison.ColumnsDiffer,
+		"`ledger`.`dropped`": comparison.OnlyInCluster, "`ledger`.`added`": comparison.OnlyOnSource,
+	})
+
+	// A lock on the source keeps the comparison waiting with the applier paused, until it is cancelled.
+	db := a1.rootDB()
+	defer db.Close()
+	locker, err := db.Conn(t.Context())
+	b1.c.must(err)
+	defer locker.Close()
+	_, err = locker.ExecContext(t.Context(), "LOCK TABLES ledger.changed WRITE")
+	b1.c.must(err)
+	b1.await("streaming", replicaWait, streaming)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	ended := make(chan error, 1)
+	go func() { _, err := routes.Verifier.Verify(ctx, quiet); ended <- err }()
+	b1.await("paused", replicaWait, func(r protocol.Report) bool { return !streaming(r) })
+	if _, err := routes.Verifier.Verify(t.Context(), quiet); err == nil {
+		t.Error("two comparisons ran at once")
+	}
+	cancel()
+	if err := <-ended; !errors.Is(err, context.Canceled) {
+		t.Errorf("after the cancellation: %v", err)
+	}
+	b1.awaitExecuted(a1.write())
+}
