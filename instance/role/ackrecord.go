@@ -12,7 +12,8 @@ import (
 // and is not rewound without it. The zero value is no record.
 //
 // The manager must:
-//   - pass every state that it reads from the server to AckWatch.Observe, in the order of the reads;
+//   - pass every state that it reads from the server to AckWatch.Observe, in the order of the reads, with the
+//     timeout that is in force (TimeoutWatch);
 //   - store the watch's Record whenever it changes. A change to an existing record, including its removal, must be
 //     durable before that state is acted on or reported. A first record may be written in the background;
 //   - remove the record durably, and use a new AckWatch, before each start of mysqld: after DecideRecovery and the cut.

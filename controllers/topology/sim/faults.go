@@ -293,7 +293,7 @@ func (w *World) switchAcksOff() (repair func()) {
 }
 
 // hurryCommits lowers the acknowledgement timeout to one second, also for commits that already wait. The repair
-// restores it.
+// restores it, except for commits that wait then.
 func (w *World) hurryCommits() (repair func()) {
 	const second = 1000
 	was := w.api.cluster.c.Spec.MySQL.SemiSync.TimeoutMillis
@@ -301,10 +301,7 @@ func (w *World) hurryCommits() (repair func()) {
 		return nil
 	}
 	w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.TimeoutMillis = second })
-	return func() {
-		w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.TimeoutMillis = was })
-		w.led.timeoutRemoved = ackTimeout(w.api.cluster.c) >= unseen
-	}
+	return func() { w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.TimeoutMillis = was }) }
 }
 
 // specifyAcks changes mysql.semiSync.

@@ -18,8 +18,6 @@ type ledger struct {
 	alone   content
 	told    [maxTxns]time.Duration
 	watched time.Duration
-	// timeoutRemoved is true once the user has removed a timeout for acknowledgements. Commits that wait keep it.
-	timeoutRemoved bool
 	// succeeded is every commit that returned success, whatever was promised for it.
 	succeeded content
 	// forgotten is what node crashes dropped from relay logs.

@@ -89,6 +89,7 @@ type manager struct {
 	recovering bool
 	config     configuration
 	ackWatch   role.AckWatch
+	timeouts   role.TimeoutWatch
 	// tuningFlush is set while a step of tuneFlush is due.
 	tuningFlush bool
 	// probe watches the primary, and blocked is the reported SemiSync.Blocked.

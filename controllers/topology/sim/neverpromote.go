@@ -143,15 +143,12 @@ func (w *World) excluded(a, b *api.ClusterStatus) {
 // passedOver checks an election whose winner holds less than an excluded replica that was read.
 //
 // N4: with required durability, no client saw a commit succeed that the replica holds and the winner lacks, with or
-// without an acknowledgement. The operator cannot know of a commit that times out after the timeout was removed.
+// without an acknowledgement.
 func (w *World) passedOver(excluded, winner int) {
 	if c := w.api.cluster.c; w.cfg.Preferred || !c.SemiSyncEnabled() || c.Status.FollowsSource() {
 		return
 	}
-	theirs, held, confirmed := w.inst[excluded].srv.contents(), w.inst[winner].srv.contents(), w.led.acked
-	if !w.led.timeoutRemoved {
-		confirmed = confirmed.plus(w.led.alone)
-	}
+	theirs, held, confirmed := w.inst[excluded].srv.contents(), w.inst[winner].srv.contents(), w.led.acked.plus(w.led.alone)
 	more := theirs.minus(&held)
 	unconfirmed := more.minus(&confirmed)
 	if lost := more.minus(&unconfirmed); !lost.empty() {
@@ -160,10 +157,11 @@ func (w *World) passedOver(excluded, winner int) {
 }
 
 // disregarded reports whether what an instance holds may block no election: it is excluded, and either durability is not
-// required or every commit has waited for an acknowledgement.
+// required or every commit is known to have waited for an acknowledgement.
 func (w *World) disregarded(n int) bool {
 	c := w.api.cluster.c
 	st := &c.Status
-	waited := st.AcksBegan() && st.SemiSync.Active && !lapsed(st) && ackTimeout(c) >= unseen
+	waited := st.AcksBegan() && st.SemiSync.Active && !lapsed(st) && ackTimeout(c) >= unseen &&
+		(st.AutoReinit == nil || !st.AutoReinit.MayLapse)
 	return st.Excluded(name(n)) && (w.cfg.Preferred || !c.SemiSyncEnabled() || st.FollowsSource() || waited)
 }

@@ -27,7 +27,7 @@ type outline struct {
 	attempt                       string
 	leaseHeld, vouching, full     bool
 	relayLogLost, forked          bool
-	nonAcker                      int64
+	nonAcker, timeoutMillis       int64
 	config                        configOutline
 	following                     followingOutline
 	// These are set only with fencing by acknowledgements.
@@ -121,6 +121,7 @@ func (m *manager) draft() protocol.Report {
 		if !s.p.paused {
 			r.MySQL = s.facts()
 			m.watchAcks(r.MySQL)
+			r.MySQL = m.timeouts.InForce(r.MySQL)
 			r.MySQL.SemiSync.Stalled, r.MySQL.SemiSync.Blocked = m.stalled, m.blocked
 			r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.lapseUnrecorded()
 		}
@@ -152,7 +153,7 @@ func outlineOf(r *protocol.Report) outline {
 		o.sourceOn, o.replicaOn, o.waiting, o.clients = m.SemiSync.SourceEnabled, m.SemiSync.ReplicaEnabled, m.SemiSync.Waiting > 0, m.SemiSync.Clients
 		o.active, o.stalled, o.acknowledges, o.waitFor = m.SemiSync.SourceActive, m.SemiSync.Stalled, m.SemiSync.ReplicaActive, m.SemiSync.WaitFor
 		o.outsiders, o.relayLogLost, o.forked = len(m.SemiSync.Outsiders), m.RelayLogLost, m.Replication.Forked()
-		o.blocked = m.SemiSync.Blocked
+		o.blocked, o.timeoutMillis = m.SemiSync.Blocked, m.SemiSync.TimeoutMillis
 		if p := m.Replication; p != nil {
 			o.io, o.sql, o.connected, o.source = p.IORunning, p.SQLRunning, p.Connected, p.SourceHost
 		}

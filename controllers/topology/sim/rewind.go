@@ -43,10 +43,14 @@ func (s *server) leavePrepared() {
 
 // watchAcks keeps the record on the volume, by the shipped rule, whenever the manager has read its server.
 func (m *manager) watchAcks(facts *protocol.MySQL) {
-	if !m.w.cfg.Rewind || facts == nil || !m.srv().p.alive {
+	if facts == nil || !m.srv().p.alive {
 		return
 	}
-	m.ackWatch = m.ackWatch.Observe(m.me(), facts, m.cluster.cluster())
+	m.timeouts = m.timeouts.Observe(facts.SemiSync)
+	if !m.w.cfg.Rewind {
+		return
+	}
+	m.ackWatch = m.ackWatch.Observe(m.me(), m.timeouts.InForce(facts), m.cluster.cluster())
 	m.srv().ackRecord = m.ackWatch.Record
 }
 

@@ -27,6 +27,9 @@ func AckDoubt(view *plan.View) string {
 	if timeout := ackTimeout(view); timeout > 0 {
 		return fmt.Sprintf("%s may have fallen back to asynchronous commits after its semi-sync timeout (%s)", primary, timeout)
 	}
+	if a := view.Cluster.Status.AutoReinit; a != nil && a.MayLapse {
+		return primary + " may have fallen back to asynchronous commits under the semi-sync timeout of an earlier spec"
+	}
 	if m := view.Cluster.Spec.MySQL; !mycnf.Sets(m.Parameters, m.AdditionalConfigFiles, "sync_relay_log") && m.SemiSync.RelayLogFlush == api.FlushBackground {
 		// A manager that follows this field reports a lost relay log, which the election counts as a risk. An older one
 		// flushes every event, unless the parameter is set.

@@ -24,13 +24,28 @@ const (
 // cloneLostAfter is how long a re-cloned instance may be unreachable before its repair counts as failed.
 const cloneLostAfter = 10 * time.Minute
 
+func repairsEnabled(p *plan.Plan) bool {
+	f := p.Cluster.Spec.FailoverPolicy
+	return f != nil && len(f.AutoReinit) > 0 && p.Status.CurrentPrimary != ""
+}
+
+// keepMayLapse reduces status.autoReinit to mayLapse, which elections need even without automatic re-clones.
+func keepMayLapse(p *plan.Plan) {
+	st := p.Status
+	before := st.AutoReinit != nil && st.AutoReinit.MayLapse
+	st.AutoReinit = nil
+	if st.CurrentPrimary != "" && p.Judge.MayLapse(before) {
+		st.AutoReinit = &api.AutoReinitStatus{MayLapse: true}
+	}
+}
+
 // trackRepairs updates status.autoReinit from the snapshot, and cancels the automatic re-clones that have deleted no
 // data yet and are no longer allowed. It starts none.
 func trackRepairs(p *plan.Plan) {
-	if f := p.Cluster.Spec.FailoverPolicy; f == nil || len(f.AutoReinit) == 0 || p.Status.CurrentPrimary == "" {
-		p.Status.AutoReinit = nil
-	} else {
+	if repairsEnabled(p) {
 		checkVolumes(p)
+	} else {
+		keepMayLapse(p)
 	}
 	for _, r := range slices.Clone(p.Status.Reinit) {
 		if r.Cause == "" || !intact(p, p.InstanceOrEmpty(r.Instance)) {
@@ -40,7 +55,7 @@ func trackRepairs(p *plan.Plan) {
 			forget(p, r.Instance)
 		}
 	}
-	if p.Status.AutoReinit == nil {
+	if !repairsEnabled(p) {
 		return
 	}
 	var next []api.Repair

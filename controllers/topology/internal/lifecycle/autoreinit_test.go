@@ -233,6 +233,20 @@ func TestARaisedTimeoutCountsOnlyOnceThePrimaryReportsIt(t *testing.T) {
 	}
 }
 
+func TestRemovedTimeoutIsRecordedWithoutAutoReinit(t *testing.T) {
+	for reported, want := range map[int64]bool{1000: true, api.LongestSemiSyncTimeout: false} {
+		w := Healthy().SemiSync(1, api.DurabilityRequired)
+		w.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = 1000
+		w.Settle()
+		w.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = api.LongestSemiSyncTimeout
+		w.Inst(1).Report.MySQL.SemiSync = protocol.SemiSync{SourceEnabled: true, SourceActive: true, TimeoutMillis: reported}
+		w.Inst(1).Report.Server.ConfigGeneration = w.Cluster.Generation
+		if a := w.Decide().Status.AutoReinit; (a != nil) != want || a != nil && !a.MayLapse {
+			t.Errorf("with a reported timeout of %d ms, status.autoReinit is %+v", reported, a)
+		}
+	}
+}
+
 func TestAutoReinitEnabledDuringAFailureDoesNotTrustThePrimary(t *testing.T) {
 	w := selfHealing().SemiSync(1, api.DurabilityRequired).UnreachableFor(1, time.Second)
 	w.Cluster.Status.AutoReinit = nil

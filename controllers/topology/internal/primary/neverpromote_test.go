@@ -30,6 +30,8 @@ func TestNeverPromoteChoosesThePrimary(t *testing.T) {
 	}
 	timedOutAndLimited := timingOut(api.DurabilityPreferred, "1:1-105", "1:90-105")
 	timedOutAndLimited.Cluster.Spec.FailoverPolicy.MaxTransactionsBehind = new(int64(4))
+	timeoutRemoved := failed(api.NonAckerExcluded).Holds(2, "1:1-105", "1:90-105")
+	timeoutRemoved.Cluster.Status.AutoReinit = &api.AutoReinitStatus{MayLapse: true}
 	asked := neverPromote(Healthy(), "c1-2", api.NonAckerExcluded)
 	asked.Cluster.Status.TargetPrimary = "c1-2"
 	limited := neverPromote(FailedPrimary(), "c1-2", api.NonAckerExcluded).Holds(2, "1:1-105", "1:90-105")
@@ -38,19 +40,20 @@ func TestNeverPromoteChoosesThePrimary(t *testing.T) {
 		w  *World
 		to string
 	}{
-		"a listed replica loses a tie":                 {failed(api.NonAckerExcluded), "c1-3"},
-		"an excluded replica holds more":               {failed(api.NonAckerExcluded).Holds(2, "1:1-105", "1:90-105"), "c1-3"},
-		"it holds more, with a timeout":                {timingOut(api.DurabilityRequired, "1:1-105", "1:90-105"), ""},
-		"it holds no more, with a timeout":             {timingOut(api.DurabilityRequired, "1:1-100", "1:90-100"), "c1-3"},
-		"it holds more, with a timeout and preferred":  {timingOut(api.DurabilityPreferred, "1:1-105", "1:90-105"), "c1-3"},
-		"its timed-out commits exceed a loss limit":    {timedOutAndLimited, ""},
-		"an excluded replica is unreachable":           {failed(api.NonAckerExcluded).Unreachable(2), "c1-3"},
-		"a former acker holds more":                    {failed(api.NonAckerStopping).Holds(2, "1:1-105", "1:90-105"), ""},
-		"a former acker is unreachable":                {failed(api.NonAckerStopping).Unreachable(2), ""},
-		"only the listed replica is left":              {failed(api.NonAckerExcluded).Unreachable(3), ""},
-		"its asynchronous commits exceed a loss limit": {limited, ""},
-		"a switchover to it is requested":              {asked, ""},
-		"the primary is listed":                        {neverPromote(Healthy(), "c1-1", ""), "c1-2"},
+		"a listed replica loses a tie":                  {failed(api.NonAckerExcluded), "c1-3"},
+		"an excluded replica holds more":                {failed(api.NonAckerExcluded).Holds(2, "1:1-105", "1:90-105"), "c1-3"},
+		"it holds more, with a timeout":                 {timingOut(api.DurabilityRequired, "1:1-105", "1:90-105"), ""},
+		"it holds more, and a timeout was just removed": {timeoutRemoved, ""},
+		"it holds no more, with a timeout":              {timingOut(api.DurabilityRequired, "1:1-100", "1:90-100"), "c1-3"},
+		"it holds more, with a timeout and preferred":   {timingOut(api.DurabilityPreferred, "1:1-105", "1:90-105"), "c1-3"},
+		"its timed-out commits exceed a loss limit":     {timedOutAndLimited, ""},
+		"an excluded replica is unreachable":            {failed(api.NonAckerExcluded).Unreachable(2), "c1-3"},
+		"a former acker holds more":                     {failed(api.NonAckerStopping).Holds(2, "1:1-105", "1:90-105"), ""},
+		"a former acker is unreachable":                 {failed(api.NonAckerStopping).Unreachable(2), ""},
+		"only the listed replica is left":               {failed(api.NonAckerExcluded).Unreachable(3), ""},
+		"its asynchronous commits exceed a loss limit":  {limited, ""},
+		"a switchover to it is requested":               {asked, ""},
+		"the primary is listed":                         {neverPromote(Healthy(), "c1-1", ""), "c1-2"},
 	} {
 		t.Run(name, func(t *testing.T) { WantTarget(t, tc.w.Decide(), tc.to) })
 	}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
@@ -23,6 +24,8 @@ type acks struct {
 
 	mu    sync.Mutex
 	watch role.AckWatch
+	// timeouts outlasts the resets of watch.
+	timeouts role.TimeoutWatch
 	// stored is what the file may hold. written is false if it may also be missing.
 	stored  role.AckRecord
 	written bool
@@ -44,7 +47,11 @@ func (r *Rewinder) Observe(ctx context.Context, read func(context.Context) (*pro
 	cluster := r.o.Cluster()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	next := a.watch.Observe(r.o.Instance, m, cluster)
+	// An overlapping read may be from before a timeout was set, so it cannot show that the timeout is gone.
+	if m != nil && (began == a.changes || m.SemiSync.TimeoutMillis < api.LongestSemiSyncTimeout) {
+		a.timeouts = a.timeouts.Observe(m.SemiSync)
+	}
+	next := a.watch.Observe(r.o.Instance, a.timeouts.InForce(m), cluster)
 	// The order of overlapping reads is unknown, so they can only confirm a record or end it.
 	confirms := !next.Record.IsZero() && next.Record.Equal(a.watch.Record)
 	if !confirms && (began != a.changes || a.unenforcing > 0) {

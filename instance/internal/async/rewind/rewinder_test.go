@@ -46,6 +46,20 @@ func (p *primary) observe(semiSync bool, during ...func()) {
 	check(p.t, err)
 }
 
+// removeTimeout reads a server whose timeout is removed while a commit waits, and that goes on waiting.
+func (p *primary) removeTimeout() {
+	p.t.Helper()
+	const none = api.LongestSemiSyncTimeout
+	for _, millis := range []int64{1000, none, none, none} {
+		_, err := p.Observe(p.t.Context(), func(context.Context) (*protocol.MySQL, error) {
+			return &protocol.MySQL{Executed: upTo(p.t, 9), SemiSync: protocol.SemiSync{
+				SourceEnabled: true, SourceActive: true, TimeoutMillis: millis, Waiting: 1,
+			}}, nil
+		})
+		check(p.t, err)
+	}
+}
+
 func (p *primary) enforce() {
 	p.t.Helper()
 	p.observe(true)
@@ -73,12 +87,14 @@ func TestOnlyAPrimaryWhoseCommitsWaitedIsRewound(t *testing.T) {
 		history func(p *primary)
 		rewound bool
 	}{
-		"it waited":            {func(p *primary) { p.enforce() }, true},
-		"it was never read":    {func(*primary) {}, false},
-		"semi-sync was off":    {func(p *primary) { p.enforce(); p.observe(false) }, false},
-		"semi-sync came back":  {func(p *primary) { p.enforce(); p.observe(false); p.enforce() }, true},
-		"reads overlap":        {func(p *primary) { p.enforce(); p.observe(true, p.enforce) }, true},
-		"a stale read is last": {func(p *primary) { p.observe(true, func() { p.observe(false) }); p.observe(true) }, false},
+		"it waited":                        {func(p *primary) { p.enforce() }, true},
+		"it was never read":                {func(*primary) {}, false},
+		"semi-sync was off":                {func(p *primary) { p.enforce(); p.observe(false) }, false},
+		"semi-sync came back":              {func(p *primary) { p.enforce(); p.observe(false); p.enforce() }, true},
+		"reads overlap":                    {func(p *primary) { p.enforce(); p.observe(true, p.enforce) }, true},
+		"a stale read is last":             {func(p *primary) { p.observe(true, func() { p.observe(false) }); p.observe(true) }, false},
+		"a commit keeps a removed timeout": {(*primary).removeTimeout, false},
+		"that commit has finished":         {func(p *primary) { p.removeTimeout(); p.enforce(); p.enforce() }, true},
 		"a crash while semi-sync is turned off": {func(p *primary) {
 			p.enforce()
 			check(p.t, p.Unenforce(func() error { p.enforce(); return nil }))

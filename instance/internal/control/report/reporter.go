@@ -129,6 +129,8 @@ type Reporter struct {
 	// acks measures blockedFor: how long a primary had gone without acknowledgements at the last read.
 	acks       clock.Stall
 	blockedFor time.Duration
+	// timeouts keeps a former semi-sync timeout in the reports while a commit may still be waiting under it.
+	timeouts role.TimeoutWatch
 	// decidedAt is when the facts of decision were read.
 	decidedAt time.Duration
 	// lapses is the server's count of semi-sync fallbacks at the last read.
@@ -178,6 +180,7 @@ func (r *Reporter) take(m *protocol.MySQL, readAt time.Duration) {
 	}
 	r.lapses = m.SemiSync.Lapses
 	r.trackBlocked(m, readAt)
+	r.timeouts = r.timeouts.Observe(m.SemiSync)
 	r.facts, r.readAt, r.readWall = m, readAt, time.Now()
 }
 
@@ -330,7 +333,7 @@ func (r *Reporter) Report() protocol.Report {
 		if r.lapse.recorded(cluster, r.o.Clock.Now()) {
 			r.lapse = nil
 		}
-		out.MySQL = withAcknowledgements(r.facts, r.stalled, r.lapse != nil)
+		out.MySQL = withAcknowledgements(r.timeouts.InForce(r.facts), r.stalled, r.lapse != nil)
 		if cluster != nil && cluster.Spec.FencesByAcknowledgements() {
 			out.MySQL = r.withBlocked(out.MySQL)
 		}
