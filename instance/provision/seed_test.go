@@ -109,6 +109,7 @@ func TestSeedByDumpWithAHostedServicesPrivileges(t *testing.T) {
 	from.prepare(t)
 	from.exec(t, append(shop, hourly("early", "ENABLE"), hourly("paused", "ENABLE"),
 		"CREATE DEFINER = root@'%' VIEW app.v AS SELECT id FROM app.t", "CREATE TABLE mysql.rds_heartbeat2 (id INT PRIMARY KEY)",
+		"INSERT INTO mysql.rds_heartbeat2 VALUES (1)", "CREATE TABLE mysql.rds_history (id INT) ENGINE = MyISAM",
 		"GRANT SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO migration")...)
 	if !mysqltest.IsMySQL(t) {
 		from.exec(t, "GRANT SLAVE MONITOR ON *.* TO migration")
@@ -144,11 +145,13 @@ func TestSeedByDumpWithAHostedServicesPrivileges(t *testing.T) {
 
 	from.exec(t, "INSERT INTO app.t VALUES (3)", hourly("late", "ENABLE"), hourly("off", "DISABLE"), "ALTER EVENT app.paused DISABLE",
 		"ALTER USER shop IDENTIFIED BY 'new'", "ALTER USER root@'%' PASSWORD EXPIRE NEVER")
-	if mysqltest.IsMySQL(t) {
-		from.exec(t, "INSERT INTO mysql.rds_heartbeat2 VALUES (1)")
-	}
+	from.exec(t, "UPDATE mysql.rds_heartbeat2 SET id = 2")
 	follow(t, s, from.access)
 	awaitSameGTIDs(t, s, from.access)
+	if !mysqltest.IsMySQL(t) {
+		g.Expect(s.Query(t, "SELECT id FROM mysql.rds_heartbeat2")).To(gomega.Equal("2"))
+		g.Expect(s.Query(t, "SELECT @@gtid_binlog_pos")).To(gomega.Equal(readSource(t, from.access).Executed.String()), "replicas get the last GTID")
+	}
 	g.Expect(s.Query(t, "SELECT SUM(id) FROM app.v")).To(gomega.Equal("6"))
 	g.Expect(mysql.EventsUnrecorded(t.Context(), s.SQL)).To(gomega.BeTrue())
 

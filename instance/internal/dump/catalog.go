@@ -34,7 +34,7 @@ type catalog struct {
 type schema struct{ name, create, collation string }
 
 func readCatalog(ctx context.Context, s *session, d dialect, everything bool) (c catalog, err error) {
-	if c.tables, err = readTables(ctx, s, d); err != nil || !everything {
+	if c.tables, err = readTables(ctx, s, d, everything && d.needsProviderTables); err != nil || !everything {
 		return c, err
 	}
 	if c.schemas, err = readSchemas(ctx, s); err != nil {

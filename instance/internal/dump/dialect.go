@@ -17,6 +17,9 @@ type dialect struct {
 	namedRoles bool
 	// quotesDefaults: information_schema quotes a default that is a string, instead of marking one that is an expression.
 	quotesDefaults bool
+	// needsProviderTables: the source channel cannot skip a hosted service's tables, so they are copied. A filtered
+	// transaction would be missing from the binary log, and the Cluster's replicas would never reach its GTID.
+	needsProviderTables bool
 	// executed returns the GTID position of a server without writes.
 	executed string
 	// owned returns the GTIDs of the transactions that are committing, as far as the server shows them.
@@ -37,7 +40,7 @@ func dialectOf(d *flavor.Dialect) dialect {
 	d = d.OrDefault()
 	if d.DataTools() != nil {
 		return dialect{
-			Dialect: d, snapshotPosition: true, namedRoles: true, quotesDefaults: true,
+			Dialect: d, snapshotPosition: true, needsProviderTables: true, namedRoles: true, quotesDefaults: true,
 			executed:       "SELECT @@global.gtid_current_pos",
 			owned:          "SELECT ''",
 			accounts:       "SELECT User, Host, is_role = 'Y', 0 FROM mysql.user ORDER BY 1, 2",

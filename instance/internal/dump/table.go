@@ -14,6 +14,15 @@ import (
 // systemSchemas belong to the server, and are not copied.
 const systemSchemas = "('mysql', 'sys', 'information_schema', 'performance_schema', '#mysql50#lost+found')"
 
+// providerTables selects the tables that hosted services keep in the schema mysql, and write to with logging.
+const providerTables = "TABLE_SCHEMA = 'mysql' AND (TABLE_NAME LIKE 'rds%' OR TABLE_NAME = 'heartbeat')"
+
+// userTables selects the tables that are always copied, and anyTables those that may be.
+const (
+	userTables = "TABLE_SCHEMA NOT IN " + systemSchemas
+	anyTables  = "(" + userTables + " OR " + providerTables + ")"
+)
+
 // Name is the name of a table or another object in a schema.
 type Name struct{ Schema, Name string }
 
@@ -60,10 +69,15 @@ func (c column) text() bool { return c.dataType == "char" || c.dataType == "varc
 // transactional reports whether a snapshot covers the table's rows.
 func (t *table) transactional() bool { return t.engine == "InnoDB" && t.kind != kindSequence }
 
-// readTables returns all tables and sequences, sorted by name.
-func readTables(ctx context.Context, s *session, d dialect) ([]*table, error) {
+// readTables returns all tables and sequences, sorted by name. With providers, that includes a hosted service's InnoDB
+// tables. No snapshot covers its other ones, and the user cannot convert them.
+func readTables(ctx context.Context, s *session, d dialect, providers bool) ([]*table, error) {
+	which := userTables
+	if providers {
+		which += " OR ENGINE = 'InnoDB' AND " + providerTables
+	}
 	rows, err := s.rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE, TABLE_ROWS, DATA_LENGTH FROM information_schema.TABLES"+
-		" WHERE TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND TABLE_SCHEMA NOT IN "+systemSchemas)
+		" WHERE TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND ("+which+")")
 	if err != nil {
 		return nil, fmt.Errorf("listing the tables: %w", err)
 	}
@@ -128,7 +142,7 @@ var onlyString = regexp.MustCompile(`^` + quotedString + `$`)
 func readColumns(ctx context.Context, s *session, d dialect) (map[Name][]column, error) {
 	rows, err := s.rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME, COLLATION_NAME, EXTRA,"+
 		" LOCATE('?', COLUMN_TYPE) > 0, IF(DATA_TYPE IN ('char', 'varchar'), COLUMN_DEFAULT, '')"+
-		" FROM information_schema.COLUMNS WHERE TABLE_SCHEMA NOT IN "+systemSchemas+" ORDER BY ORDINAL_POSITION")
+		" FROM information_schema.COLUMNS WHERE "+anyTables+" ORDER BY ORDINAL_POSITION")
 	if err != nil {
 		return nil, fmt.Errorf("listing the columns: %w", err)
 	}
@@ -147,7 +161,7 @@ func readColumns(ctx context.Context, s *session, d dialect) (map[Name][]column,
 // readKeys returns the primary keys that consist of whole integers and strings in ascending order.
 func readKeys(ctx context.Context, s *session, columns map[Name][]column) (map[Name][]column, error) {
 	rows, err := s.rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, SUB_PART IS NULL AND COLLATION = 'A' FROM information_schema.STATISTICS"+
-		" WHERE INDEX_NAME = 'PRIMARY' AND TABLE_SCHEMA NOT IN "+systemSchemas+" ORDER BY SEQ_IN_INDEX")
+		" WHERE INDEX_NAME = 'PRIMARY' AND "+anyTables+" ORDER BY SEQ_IN_INDEX")
 	if err != nil {
 		return nil, fmt.Errorf("listing the primary keys: %w", err)
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // skipProviderTables skips the heartbeats and the bookkeeping that hosted services write to their own tables in the
-// schema mysql. A dump does not copy those tables.
+// schema mysql. A dump of MySQL does not copy those tables. MariaDB has no filter, and its dump copies them.
 var skipProviderTables = "CHANGE REPLICATION FILTER REPLICATE_WILD_IGNORE_TABLE = ('mysql.rds%', 'mysql.heartbeat') FOR CHANNEL " + flavor.Quote(ChannelName)
 
 // skipLocal makes the channel skip a source Cluster's statements about its root and internal accounts. It must precede
