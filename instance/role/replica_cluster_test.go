@@ -304,3 +304,28 @@ func TestRejectedLoginsAreRetriedSlowlyUntilTheAccessChanges(t *testing.T) {
 		}
 	}
 }
+
+func TestLongWaitForAWritableSourceIsPolledSlowly(t *testing.T) {
+	var memory role.SourceMemory
+	memory.Decided(role.Decision{ReadOnlyPrimary: true}, 0)
+	for _, c := range []struct {
+		at       time.Duration
+		attempt  api.ReplicaAttempt
+		readOnly bool
+		want     time.Duration
+	}{
+		{time.Hour, "p1", false, 50 * time.Millisecond},
+		{time.Hour + 59*time.Second, "p1", false, 50 * time.Millisecond},
+		{time.Hour + time.Minute, "p1", false, 250 * time.Millisecond},
+		{2 * time.Hour, "p1", true, 50 * time.Millisecond},
+		{3 * time.Hour, "p1", false, 250 * time.Millisecond},
+		{4 * time.Hour, "p2", false, 50 * time.Millisecond},
+	} {
+		memory.Facts(role.SourceObservation{Now: c.at}, &role.ReplicaIntent{State: api.ReplicaPromoting, Attempt: c.attempt})
+		ticket, _ := memory.BeginRead(c.at)
+		memory.EndRead(ticket, protocol.SourceState{ReadOnly: c.readOnly}, nil)
+		if got := memory.ReadPause(); got != c.want {
+			t.Errorf("%+v: a pause of %s", c, got)
+		}
+	}
+}

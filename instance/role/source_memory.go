@@ -14,6 +14,9 @@ const (
 	// sourcePoll is the pause between two reads of the source, and cutoverPoll the same during a cutover.
 	sourcePoll  = time.Second
 	cutoverPoll = 50 * time.Millisecond
+	// patientPoll replaces cutoverPoll while a promotion has waited for a writable source for patientAfter.
+	patientPoll  = 250 * time.Millisecond
+	patientAfter = time.Minute
 	// quickRejections is how many logins or TLS handshakes may fail in a row before the pause grows.
 	quickRejections = 3
 	// readLasts is the maximum age of a read that starts the channel or completes a promotion.
@@ -69,6 +72,8 @@ type SourceMemory struct {
 	problem                             *protocol.SourceProblem
 	failures, rejections                int
 	goal                                *ForcedGoal
+	// waitingSince is when the present attempt, handover or access began to be polled.
+	waitingSince time.Duration
 
 	restarts restarts
 }
@@ -122,6 +127,10 @@ func (m *SourceMemory) noteScope(o SourceObservation, replica *ReplicaIntent) {
 	if !m.leading || !replica.FollowsSource() || o.Access != m.access {
 		m.validFrom, m.evidenceFrom, m.brokenFrom = m.next(), 0, 0
 		m.read, m.problem, m.failures, m.rejections, m.restarts = nil, nil, 0, 0, restarts{}
+		m.waitingSince = o.Now
+	}
+	if now.Attempt != m.replica.Attempt || now.Forced != m.replica.Forced || now.Handover != m.replica.Handover {
+		m.waitingSince = o.Now
 	}
 	proves := m.leading && replica.Promoting() && !o.Locked
 	if !proves || now.Attempt != m.replica.Attempt || now.Forced != m.replica.Forced {
@@ -245,5 +254,9 @@ func (m *SourceMemory) ReadPause() time.Duration {
 		return sourcePoll
 	}
 	// A demotion disconnects the poller, so the first failures do not slow it down.
-	return min(cutoverPoll*time.Duration(1+m.failures/4), sourcePoll)
+	pause := min(cutoverPoll*time.Duration(1+m.failures/4), sourcePoll)
+	if r := m.read; r != nil && !r.state.ReadOnly && r.began-m.waitingSince >= patientAfter {
+		return max(pause, patientPoll)
+	}
+	return pause
 }
