@@ -17,7 +17,7 @@ func (a *async) newFollower() *follower.Follower {
 	m := a.m
 	connection := follower.NewConnection(follower.ConnectionOptions{
 		Server: m.server, Access: m.sourceAccess, Clock: clock.Boot{},
-		Final: m.finalGTIDSet, LossFile: filepath.Join(m.paths().Layout().State, "source-loss.json"),
+		Final: m.finalGTIDSet, LossFile: filepath.Join(m.paths().Layout().State, "source-loss.json"), Lease: primaryLease{a},
 	})
 	return follower.New(follower.Options{
 		Server: m.server, Feeds: []follower.Feed{connection, m.archiveFeed},
@@ -33,6 +33,22 @@ func (a *async) newFollower() *follower.Follower {
 		HoldsLease: func() bool { return a.holder.Remaining() > 0 },
 		Changed:    func() { a.Wake() }, Clock: clock.Boot{},
 	})
+}
+
+// primaryLease implements follower.Lease.
+type primaryLease struct{ a *async }
+
+func (l primaryLease) Recorded(annotation string) string { return l.a.holder.Recorded(annotation) }
+
+func (l primaryLease) Record(ctx context.Context, annotation, text string) error {
+	return l.a.holder.Record(ctx, annotation, text)
+}
+
+func (l primaryLease) ClusterUID() string {
+	if c := l.a.m.watcher.Cluster(); c != nil {
+		return string(c.UID)
+	}
+	return ""
 }
 
 // finalGTIDSet returns what the Cluster had executed at its last demotion.

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/async/follower"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/pki/pkitest"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -155,4 +157,32 @@ func TestSourceFailoverThatLosesTransactionsStopsTheReplicaCluster(t *testing.T)
 	if got := b1.rows(); got != rows {
 		t.Errorf("%d rows, and %d when the source failed", got, rows)
 	}
+}
+
+func TestSourceLossOutlastsASwitchover(t *testing.T) {
+	a1, b1 := sourceAndFollower(t)
+	b := b1.c
+	b2 := b.addSecond()
+	b.useSource(a1, b2)
+	held := a1.write()
+	b2.awaitExecuted(held)
+	b1.await("aware of the source's set", replicaWait, func(r protocol.Report) bool {
+		return r.Following != nil && r.Following.Source != nil && r.Following.Source.Executed.Contains(held.Position())
+	})
+	rows := b2.rows()
+	a1.asRoot(mysqltest.Flavor(t).ResetBinaryLogs)
+	b1.await("aware of the loss", replicaWait, func(protocol.Report) bool { return b.api.Lease().Annotations[follower.AnnotationSourceLoss] != "" })
+	for reused := false; !reused; {
+		reused = a1.write().Contains(held)
+	}
+	a1.write()
+
+	switchOver(b1, b2)
+	b2.awaitProblem(api.ReasonSourceDiverged)
+	if got := b2.rows(); got != rows || b2.hasSourceChannel() {
+		t.Errorf("the new primary has resumed: %d rows, and %d at the loss", got, rows)
+	}
+	b.setReplica(api.ReplicaStatus{State: api.ReplicaPromoting, Attempt: "p", Forced: true})
+	b.setReplica(api.ReplicaStatus{State: api.ReplicaPromoted, PromotedGTIDSet: b2.awaitCompleted("p")})
+	b2.await("writable", replicaWait, writable)
 }

@@ -41,6 +41,8 @@ const taking = `{spec: {holderIdentity: c1-2/u2, leaseTransitions: 4, acquireTim
 
 const renewal = `{spec: {renewTime: "2026-01-02T03:30:05.000001Z"}}`
 
+const sourceLoss = `{metadata: {annotations: {mysql.cnmsql.co/source-loss: x}}}`
+
 var leasing = []Write{
 	{Name: "a free Lease is acquired", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{free}, Change: []string{taking}},
 	{Name: "a Lease with an empty holder is acquired", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{`{spec: {holderIdentity: ""}}`}, Change: []string{taking}},
@@ -60,6 +62,8 @@ var leasing = []Write{
 		Name: "the duration is corrected", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, `{spec: {leaseDurationSeconds: 15}}`},
 		Before: []string{`{spec: {leaseDurationSeconds: 30}}`},
 	},
+	{Name: "the holder records a source's loss", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, sourceLoss}},
+	{Name: "a Lease with a source's loss is acquired", By: Pod("c1-2", "u2"), To: PrimaryLease, Before: []string{free, sourceLoss}, Change: []string{taking}},
 	{Name: "the Lease is released", By: Pod("c1-1", "u1"), To: PrimaryLease, Change: []string{renewal, free}},
 	{
 		Name: "the Lease is released with a handoff", By: Pod("c1-1", "u1"), To: PrimaryLease,

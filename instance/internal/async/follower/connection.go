@@ -49,6 +49,8 @@ type ConnectionOptions struct {
 	Final func() gtid.Set
 	// LossFile records that the source has lost transactions. If it is empty, only this Connection remembers that.
 	LossFile string
+	// Lease passes that record on to the next primary. It may be nil.
+	Lease Lease
 }
 
 // Connection is the Feed that replicates from a server, on the channel ChannelName.
@@ -99,6 +101,9 @@ func (c *Connection) Read(ctx context.Context) (protocol.SourceState, *protocol.
 	if !known {
 		return protocol.SourceState{}, problem(api.ReasonSourceNotChecked, noAccess)
 	}
+	if p := c.recordedLoss(ctx, a); p != nil {
+		return protocol.SourceState{}, p
+	}
 	var (
 		state protocol.SourceState
 		err   error
@@ -116,7 +121,7 @@ func (c *Connection) Read(ctx context.Context) (protocol.SourceState, *protocol.
 	if err != nil {
 		return protocol.SourceState{}, new(source.Problem(a, err))
 	}
-	if p := c.checkLoss(ctx, a, state); p != nil {
+	if p := c.checkLoss(ctx, state); p != nil {
 		return protocol.SourceState{}, p
 	}
 	c.mu.Lock()

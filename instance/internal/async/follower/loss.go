@@ -17,7 +17,8 @@ import (
 )
 
 // loss records that a writable source has lost transactions of its own that this server has. The source gives their GTIDs
-// to its next transactions. After that, no comparison shows the difference, so the record must outlast a restart.
+// to its next transactions. After that, no comparison shows the difference, so the record must outlast a restart and a
+// change of primary. It is kept on the volume and on the primary Lease, and each copy restores the other.
 type loss struct {
 	lossScope
 	GTIDs string `json:"gtids"`
@@ -47,31 +48,47 @@ func (c *Connection) final() gtid.Set {
 	return c.o.Final()
 }
 
-// checkLoss returns a problem if the source has lost its own transactions, now or earlier.
-func (c *Connection) checkLoss(ctx context.Context, a protocol.SourceAccess, source protocol.SourceState) *protocol.SourceProblem {
+// recordedLoss returns a problem if this primary or an earlier one has found a loss. It holds even if this server lacks the
+// lost transactions, because another instance has them and would rejoin unnoticed.
+func (c *Connection) recordedLoss(ctx context.Context, a protocol.SourceAccess) *protocol.SourceProblem {
 	w, scope := &c.losses, lossScope{net.JoinHostPort(a.Host, strconv.Itoa(a.Port)), c.final().String()}
-	if err := w.load(c.o.LossFile); err != nil {
-		return problem(api.ReasonSourceNotChecked, "Cannot read whether the source has lost transactions: %v", err)
-	}
 	if w.scope != scope {
 		w.scope, w.writable = scope, protocol.SourceState{}
 	}
-	if w.known == nil || w.known.lossScope != scope {
-		lost, err := c.lostBy(ctx, source)
-		if err != nil {
-			return problem(api.ReasonSourceNotChecked, "Cannot check whether the source has lost transactions: %v", err)
-		}
-		if lost.IsEmpty() {
-			if !source.ReadOnly {
-				w.writable = source
-			}
-			return nil
-		}
-		w.known, w.unsaved = &loss{scope, lost.String()}, true
+	err := w.load(c.o.LossFile)
+	if err == nil && !w.applies() {
+		err = w.inherit(c.o.Lease)
 	}
+	switch {
+	case err != nil:
+		return problem(api.ReasonSourceNotChecked, "Cannot read whether the source has lost transactions: %v", err)
+	case w.applies():
+		return c.reportLoss(ctx)
+	}
+	return nil
+}
+
+// checkLoss returns a problem if a read shows that the source has lost its own transactions. It follows recordedLoss.
+func (c *Connection) checkLoss(ctx context.Context, source protocol.SourceState) *protocol.SourceProblem {
+	w := &c.losses
+	switch lost, err := c.lostBy(ctx, source); {
+	case err != nil:
+		return problem(api.ReasonSourceNotChecked, "Cannot check whether the source has lost transactions: %v", err)
+	case !lost.IsEmpty():
+		w.known, w.unsaved = &loss{w.scope, lost.String()}, true
+		return c.reportLoss(ctx)
+	case !source.ReadOnly:
+		w.writable = source
+	}
+	return nil
+}
+
+// reportLoss records the known loss wherever it is missing, and returns it as a problem.
+func (c *Connection) reportLoss(ctx context.Context) *protocol.SourceProblem {
+	w := &c.losses
 	p := problem(api.ReasonSourceDiverged, "The source has lost transactions that this Cluster has (%s), and reuses their GTIDs. "+
 		"Recreate the Cluster to seed it again, or keep them with kubectl cnmsql replica promote --force.", w.known.GTIDs)
-	if err := w.save(c.o.LossFile); err != nil {
+	if err := errors.Join(w.save(c.o.LossFile), w.share(ctx, c.o.Lease)); err != nil {
 		p.Message += fmt.Sprintf(" Recording this failed, and is retried: %v", err)
 	}
 	return p
@@ -104,6 +121,8 @@ func (c *Connection) lostBy(ctx context.Context, source protocol.SourceState) (g
 	}
 	return gtid.Timeline{}.BySource(held, source.ServerUUID).Minus(source.Executed), nil
 }
+
+func (w *lossWatch) applies() bool { return w.known != nil && w.known.lossScope == w.scope }
 
 func (w *lossWatch) load(path string) error {
 	if w.loaded || path == "" {
