@@ -310,9 +310,7 @@ func (w *World) specifyAcks(change func(*api.SemiSyncConfiguration)) {
 	semiSync := *c.Spec.MySQL.SemiSync
 	change(&semiSync)
 	c.Spec.MySQL.SemiSync = &semiSync
-	if w.cfg.Revoking || w.cfg.ReinitAfter > 0 {
-		c.Generation++
-	}
+	c.Generation++
 	w.api.store(&c)
 }
 

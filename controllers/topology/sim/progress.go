@@ -166,7 +166,7 @@ func (w *World) excusedAlone() bool {
 	}
 	kept := w.keptBack()
 	for n, i := range w.inst {
-		if w.nodes[n].lost || w.cutOff(n) || w.refuses(n) || !w.member(n) || i.srv.blank || w.ruined(n) || w.listed(n) && n != w.primaryNow() {
+		if w.cannotServe(n) {
 			continue
 		}
 		held := i.srv.contents()
@@ -183,6 +183,11 @@ func (w *World) excusedAlone() bool {
 		}
 	}
 	return true
+}
+
+// cannotServe reports whether an instance cannot be the primary, whatever it holds.
+func (w *World) cannotServe(n int) bool {
+	return w.nodes[n].lost || w.cutOff(n) || w.refuses(n) || !w.member(n) || w.inst[n].srv.blank || w.ruined(n) || w.listed(n) && n != w.primaryNow()
 }
 
 // bootWait is how long an election may wait for nodes that went down together with the primary.
