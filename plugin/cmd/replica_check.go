@@ -81,7 +81,9 @@ func (k *sourceCheck) run(ctx context.Context) ([]protocol.SourceProblem, error)
 	}
 	way, err := routeTo(ctx, k.o, k.c, c.Namespace, access)
 	if failure, is := errors.AsType[*source.Error](err); is {
-		return failure.Problems, nil
+		if way = standbyRoute(ctx, k.o, k.c, c, access); way == nil {
+			return failure.Problems, nil
+		}
 	} else if err != nil {
 		return nil, err
 	}

@@ -172,3 +172,14 @@ func TestAClusterWithDataIsNotCheckedForSeeding(t *testing.T) {
 		t.Errorf("before seeding: seed %q", seed)
 	}
 }
+
+func TestReplicaCheckOfAWritableClusterReachesItsStandby(t *testing.T) {
+	c := storedCluster()
+	c.Spec.Replica, c.Spec.ExternalClusters = &api.ReplicaConfiguration{Source: "west", Enabled: new(false)}, west("west-rw.a")
+	var out strings.Builder
+	o := newWorld(t, slices.Concat(aService("a", "west-rw"), aService("a", "west-r", "west-1"), []client.Object{c, sourceSecret()})...).options(&out)
+	o.Dial, o.checkSource = metricsDialer(t), noProblems
+	if err := execute(t, o, "replica check"); err != nil || !strings.Contains(out.String(), "Pod a/west-1") {
+		t.Errorf("%q, %v", &out, err)
+	}
+}

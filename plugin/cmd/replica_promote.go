@@ -86,10 +86,11 @@ func (p *cutover) submit(ctx context.Context, yes bool, timeout time.Duration) e
 	if err != nil {
 		return err
 	}
-	p.say("promotion of %s requested; set spec.replica.enabled to false in its manifest too, or applying that demotes it", c.Name)
+	p.say("promotion of %s requested; set spec.replica.enabled to false in its manifest too, or the next apply demotes the Cluster", c.Name)
 	if p.force {
 		return p.forceAttempt(ctx, timeout)
 	}
+	p.say("It completes once the source %s is read-only or, if that is a Cluster, demoted.", c.Spec.Replica.Source)
 	if delay := c.Spec.ApplyDelay(); delay > 0 {
 		p.say("Warning: spec.replica.minApplyDelay holds back the source's last %s: remove it to promote sooner.", delay)
 	}

@@ -27,6 +27,8 @@ type route struct {
 	dial source.Dialer
 	// how describes it, for the end of a sentence.
 	how string
+	// forwarded is true for a port-forward to a Pod.
+	forwarded bool
 	// forbidden is set once the API server has refused a port-forward.
 	forbidden atomic.Pointer[error]
 }
@@ -97,6 +99,22 @@ func routeTo(ctx context.Context, o Options, c client.Client, namespace string, 
 	return direct(a.Host, a.Port), nil
 }
 
+// standbyRoute finds the way to a source that is still a standby, so that a writable Cluster can check the path that it
+// needs after its demotion. The standby's -rw has no endpoints yet, and its -r leads to the same accounts and certificates.
+// It returns nil if there is no such way.
+func standbyRoute(ctx context.Context, o Options, c client.Client, subject *api.Cluster, a protocol.SourceAccess) *route {
+	service, domain, _ := strings.Cut(a.Host, ".")
+	standby, isWriter := strings.CutSuffix(service, "-rw")
+	if !isWriter || subject.Status.ReadOnly() || subject.Spec.WantsReplica() {
+		return nil
+	}
+	a.Host = strings.TrimSuffix(standby+"-r."+domain, ".")
+	if way, err := routeTo(ctx, o, c, subject.Namespace, a); err == nil && way.forwarded {
+		return way
+	}
+	return nil
+}
+
 func routeThrough(ctx context.Context, o Options, c client.Client, s *corev1.Service, hostname string, port int) (*route, error) {
 	if s.Spec.Type == corev1.ServiceTypeExternalName {
 		return direct(s.Spec.ExternalName, port), nil
@@ -122,7 +140,7 @@ func routeThrough(ctx context.Context, o Options, c client.Client, s *corev1.Ser
 	if err != nil {
 		return nil, err
 	}
-	r := &route{how: fmt.Sprintf("through a port-forward to the Pod %s/%s", s.Namespace, e.pod)}
+	r := &route{forwarded: true, how: fmt.Sprintf("through a port-forward to the Pod %s/%s", s.Namespace, e.pod)}
 	r.dial = func(ctx context.Context) (net.Conn, error) {
 		conn, err := forward(ctx, s.Namespace, e.pod, target)
 		if apierrors.IsForbidden(err) {
