@@ -68,12 +68,8 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 		return l.stopReceiver(ctx, m)
 	case role.StopReplica:
 		return s.StopReplica(ctx)
-	case role.StartReplica:
-		l.retried.begin(m.reported)
-		return s.StartReplica(ctx)
-	case role.StartApplier:
-		l.retried.begin(m.reported)
-		return s.StartReplicaSQL(ctx)
+	case role.StartReplica, role.StartApplier:
+		return l.startThreads(ctx, m, d.Step.Kind)
 	case role.ApplyAtOnce:
 		return s.ApplyAtOnce(ctx)
 	case role.ResetReplica:
@@ -104,6 +100,15 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 	case role.Rest, role.Wait, role.AskPeers, role.Confirm:
 	}
 	return fmt.Errorf("unknown step %q", d.Step.Kind)
+}
+
+// startThreads runs StartReplica or StartApplier.
+func (l *Loop) startThreads(ctx context.Context, m *moment, kind role.StepKind) error {
+	l.retried.begin(m.reported)
+	if kind == role.StartApplier {
+		return l.o.Server.StartReplicaSQL(ctx)
+	}
+	return l.o.Server.StartReplica(ctx)
 }
 
 // stepDownRun is a running step-down for a primary transition. The zero value is none.

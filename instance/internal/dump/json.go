@@ -3,9 +3,11 @@ package dump
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 )
 
@@ -140,7 +142,7 @@ func (b *jsonBuilder) write(n *jsonNode) {
 	case string:
 		b.writeString(token, n.sqlType)
 	case bool:
-		fmt.Fprintf(b, "CAST('%t' AS JSON)", token)
+		b.WriteString("CAST('" + strconv.FormatBool(token) + "' AS JSON)")
 	default:
 		b.WriteString("NULL")
 	}
@@ -160,7 +162,7 @@ func (b *jsonBuilder) writeString(text, sqlType string) {
 		// The text names the column type that the value came from. A literal is a VARBINARY, which is type 15.
 		encoded, varbinary := strings.CutPrefix(text, "base64:type15:")
 		if raw, err := base64.StdEncoding.DecodeString(encoded); varbinary && err == nil {
-			fmt.Fprintf(b, "_binary x'%x'", raw)
+			b.WriteString("_binary x'" + hex.EncodeToString(raw) + "'")
 			return
 		}
 		b.exact = false

@@ -110,7 +110,8 @@ func (l *loader) add(values []sql.RawBytes) error {
 			data = append(appendEscaped(data, values[i]), '\t')
 		}
 	}
-	to.data = append(data, '0', '\n')
+	data = append(data, '0', '\n')
+	to.data = data
 	return nil
 }
 

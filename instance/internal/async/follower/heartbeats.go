@@ -76,7 +76,7 @@ func (h *PurgedHeartbeats) add(ctx context.Context, a protocol.SourceAccess) err
 	if err != nil {
 		return err
 	}
-	defer session.Close()
+	defer func() { _ = session.Close() }()
 	own, _, err := heartbeatsIn(session.QueryRowContext(ctx, readGTIDSets))
 	if err != nil {
 		return fmt.Errorf("reading this server's GTIDs: %w", err)

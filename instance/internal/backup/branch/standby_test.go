@@ -9,7 +9,7 @@ import (
 func TestASourceIsOneBranchAcrossPromotionsAndDemotions(t *testing.T) {
 	seeded := branch.Timeline{{}}
 	promoted := branch.Timeline{{Generation: 2, ServerID: 101, Handoff: parse(t, "0-2-50")}}
-	demoted := append(promoted[:1:1], branch.Timeline{{Handoff: parse(t, "0-101-70")}}...)
+	demoted := branch.Timeline{promoted[0], {Handoff: parse(t, "0-101-70")}}
 	undone := branch.Timeline{{Generation: 2, ServerID: 101, Handoff: parse(t, "0-101-70")}}
 	var archive branch.Timeline
 	previous := parse(t, "")
