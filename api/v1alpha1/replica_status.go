@@ -38,8 +38,8 @@ type ReplicaStatus struct {
 	// Forced is true if the promotion in progress, or the last one, was forced.
 	// +optional
 	Forced bool `json:"forced,omitempty"`
-	// Handover is true from the demotion of this Cluster or its source until one of them accepts writes. Meanwhile -rw
-	// routes to the read-only primary, so that the two can check each other.
+	// Handover is true from the demotion of this Cluster or its source until one of them accepts writes, or
+	// spec.replica.source changes. Meanwhile -rw routes to the read-only primary, so that the two can check each other.
 	// +optional
 	Handover bool `json:"handover,omitempty"`
 

@@ -22,6 +22,12 @@ type ReplicaConfiguration struct {
 	// +kubebuilder:validation:MaxLength=63
 	Source string `json:"source"`
 
+	// Self is this Cluster's name in the spec.replica.source of the other Cluster. A demoted Cluster hands over only to
+	// the Cluster that it names, so no two standbys of one source may have the same. Default: metadata.name.
+	// +kubebuilder:validation:MaxLength=63
+	// +optional
+	Self string `json:"self,omitempty"`
+
 	// Enabled keeps the Cluster read-only and following its source. true demotes a writable Cluster. false promotes a
 	// replica cluster, once its source is read-only and all of its transactions are applied. Default: true.
 	// +optional
@@ -115,6 +121,14 @@ func (s *ClusterSpec) ReplicaSource() *ExternalCluster {
 		return nil
 	}
 	return &s.ExternalClusters[n]
+}
+
+// ReplicaSelf returns replica.self, or the Cluster's name if that is not set.
+func (s *ClusterSpec) ReplicaSelf(clusterName string) string {
+	if s.Replica == nil {
+		return clusterName
+	}
+	return cmp.Or(s.Replica.Self, clusterName)
 }
 
 // FollowsArchive reports whether the source of spec.replica is a store without a connection.

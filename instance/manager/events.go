@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"cnmsql.co/operator/instance/internal/control/sourceaccess"
 	"cnmsql.co/operator/instance/internal/scheduler"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/internal/source"
@@ -12,7 +13,8 @@ import (
 // newEventHeir creates the part that takes over a source's scheduled events. It needs the reporter.
 func (m *manager) newEventHeir() *scheduler.Heir {
 	return &scheduler.Heir{
-		Current: m.reporter.Report, Read: m.readSourceEvents, Keep: m.server.KeepEvents, Log: m.log.WithName("events"),
+		Current: m.reporter.Report, Keep: m.server.KeepEvents, Log: m.log.WithName("events"),
+		Read: func(ctx context.Context) (source.Events, error) { return readSourceEvents(ctx, m.sourceAccess) },
 		Inherit: func(ctx context.Context, enabled [][2]string) error {
 			return mysql.InheritEvents(ctx, m.server, enabled)
 		},
@@ -28,8 +30,8 @@ func (m *manager) newEventHeir() *scheduler.Heir {
 	}
 }
 
-func (m *manager) readSourceEvents(ctx context.Context) (source.Events, error) {
-	access, ok := m.sourceAccess.Current()
+func readSourceEvents(ctx context.Context, store *sourceaccess.Store) (source.Events, error) {
+	access, ok := store.Current()
 	if !ok {
 		return source.Events{}, errors.New("the instance has no credentials for the source")
 	}

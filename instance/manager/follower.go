@@ -17,7 +17,8 @@ func (a *async) newFollower() *follower.Follower {
 	m := a.m
 	connection := follower.NewConnection(follower.ConnectionOptions{
 		Server: m.server, Access: m.sourceAccess, Clock: clock.Boot{},
-		Final: m.finalGTIDSet, LossFile: filepath.Join(m.paths().Layout().State, "source-loss.json"), Lease: primaryLease{a},
+		Self: a.replicaSelf, Final: a.finalGTIDSet,
+		LossFile: filepath.Join(m.paths().Layout().State, "source-loss.json"), Lease: primaryLease{a},
 	})
 	return follower.New(follower.Options{
 		Server: m.server, Feeds: []follower.Feed{connection, m.archiveFeed},
@@ -51,9 +52,17 @@ func (l primaryLease) ClusterUID() string {
 	return ""
 }
 
+// replicaSelf returns the name by which a source hands over to this Cluster.
+func (a *async) replicaSelf() string {
+	if c := a.m.watcher.Cluster(); c != nil {
+		return c.Spec.ReplicaSelf(c.Name)
+	}
+	return ""
+}
+
 // finalGTIDSet returns what the Cluster had executed at its last demotion.
-func (m *manager) finalGTIDSet() gtid.Set {
-	if c := m.watcher.Cluster(); c != nil && c.Status.Replica != nil {
+func (a *async) finalGTIDSet() gtid.Set {
+	if c := a.m.watcher.Cluster(); c != nil && c.Status.Replica != nil {
 		return role.ReplicaIntentOf(c).Final
 	}
 	return gtid.Set{}

@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"encoding/json"
 	"io/fs"
 	"os"
@@ -85,7 +86,7 @@ func (c *cluster) useSource(source *member, members ...*member) {
 	c.t.Helper()
 	host := api.InstanceHost(source.Namespace, source.Instance)
 	c.api.Change(func(o *api.Cluster) {
-		o.Spec.Replica = &api.ReplicaConfiguration{Source: "other"}
+		o.Spec.Replica = &api.ReplicaConfiguration{Source: "other", Self: "other"}
 		o.Spec.ExternalClusters = []api.ExternalCluster{{Name: "other", ConnectionParameters: &api.ConnectionParameters{Host: host, User: "follow"}}}
 	})
 	for _, m := range members {
@@ -101,7 +102,7 @@ func (c *cluster) useSource(source *member, members ...*member) {
 }
 
 func (c *cluster) setReplica(s api.ReplicaStatus) {
-	s.Since = new(metav1.NowMicro())
+	s.Since, s.Source = new(metav1.NowMicro()), cmp.Or(s.Source, "other")
 	c.api.Change(func(o *api.Cluster) {
 		if s.State == api.ReplicaPromoted {
 			s.PromotedGeneration = o.Status.CurrentPrimaryGeneration

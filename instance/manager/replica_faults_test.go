@@ -186,3 +186,19 @@ func TestSourceLossOutlastsASwitchover(t *testing.T) {
 	b.setReplica(api.ReplicaStatus{State: api.ReplicaPromoted, PromotedGTIDSet: b2.awaitCompleted("p")})
 	b2.await("writable", replicaWait, writable)
 }
+
+func TestOnlyTheNamedStandbyIsPromoted(t *testing.T) {
+	a1, b1 := sourceAndFollower(t)
+	a, b := a1.c, b1.c
+	b.setReplica(api.ReplicaStatus{State: api.ReplicaPromoting, Attempt: "p"})
+	a.setReplica(api.ReplicaStatus{State: api.ReplicaDemoting, Attempt: "d", Source: "north"})
+	a.setReplica(api.ReplicaStatus{State: api.ReplicaFollowing, Handover: true, Source: "north", FinalGTIDSet: a1.awaitCompleted("d")})
+	r := b1.await("aware of the other successor", replicaWait, func(r protocol.Report) bool {
+		return r.Following != nil && r.Following.Source != nil && r.Following.Source.OtherSuccessor
+	})
+	if r.Following.Completed != "" {
+		t.Errorf("the promotion has completed: %+v", r.Following)
+	}
+	b.api.Change(func(o *api.Cluster) { o.Spec.Replica.Self = "north" })
+	b1.awaitCompleted("p")
+}

@@ -30,9 +30,12 @@ const copyConnectTimeout = 10 * time.Second
 // maxSkipped is how many of the things that a dump left out its warning names.
 const maxSkipped = 8
 
-// seeding connects the seeding of a replica cluster to the Cluster and to the source's credentials.
-func (m *manager) seeding() *provision.Seeding {
-	return &provision.Seeding{Request: m.seedRequest, Dump: m.dumpSource, Copy: m.copySource, MonitorPassword: customqueries.Password}
+// seeder connects the seeding of a replica cluster to the Cluster and to the source's credentials.
+type seeder struct{ m *manager }
+
+func newSeeding(m *manager) *provision.Seeding {
+	s := seeder{m}
+	return &provision.Seeding{Request: s.request, Dump: s.dumpSource, Copy: s.copySource, MonitorPassword: customqueries.Password}
 }
 
 // firstOrigin returns where the data of a Cluster's first instance comes from. It returns false while the status does not
@@ -49,7 +52,8 @@ func firstOrigin(c *api.Cluster) (provision.Origin, bool) {
 	return provision.InitDB, true
 }
 
-func (m *manager) seedRequest() provision.SeedRequest {
+func (s seeder) request() provision.SeedRequest {
+	m := s.m
 	c := m.watcher.Cluster()
 	if origin, _ := firstOrigin(c); origin != provision.Seed || kube.HadData(c) {
 		return provision.SeedRequest{}
@@ -60,7 +64,8 @@ func (m *manager) seedRequest() provision.SeedRequest {
 }
 
 // copySource gets a copy from an instance of another Cluster as that Cluster's backup Jobs do.
-func (m *manager) copySource(ctx context.Context, a protocol.SourceAccess, progress func(protocol.Provision)) error {
+func (s seeder) copySource(ctx context.Context, a protocol.SourceAccess, progress func(protocol.Provision)) error {
+	m := s.m
 	version, err := m.copies.version(ctx)
 	if err != nil {
 		return err
@@ -101,11 +106,12 @@ func cannotCopy(address string, cause error) error {
 			"A clone needs that address, and the source's replication certificate and replication password.", address, cause)}}}
 }
 
-func (m *manager) dumpSource(ctx context.Context, from, to *sql.DB, progress func(percent int32)) (string, error) {
+func (s seeder) dumpSource(ctx context.Context, from, to *sql.DB, progress func(percent int32)) (string, error) {
+	m := s.m
 	var skipped []dump.Skipped
 	_, err := dump.Copy(ctx, dump.Options{
 		Source: from, Target: to, Dialect: m.Dialect.OrDefault(), Progress: progress, Log: m.log.WithName("dump"),
-		Skipped: func(s dump.Skipped) { skipped = append(skipped, s) },
+		Skipped: func(item dump.Skipped) { skipped = append(skipped, item) },
 	})
 	return describeSkipped(skipped, m.Instance), err
 }

@@ -1,6 +1,9 @@
 package protocol
 
 import (
+	"crypto/sha256"
+	"fmt"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 )
@@ -46,6 +49,8 @@ type SourceProblems []SourceProblem
 
 // SourceState is the result of one read of the source.
 type SourceState struct {
+	// Name is the entry of spec.externalClusters that was read. It is empty for an archive.
+	Name string `json:"name,omitempty"`
 	// ServerUUID is its server_uuid, or on MariaDB its server_id. It is empty for an archive.
 	ServerUUID string `json:"serverUUID,omitempty"`
 	// Archive is true if this is the state of a binary log archive. Only Executed is then set.
@@ -57,8 +62,10 @@ type SourceState struct {
 	// Managed is true if the source is an instance of a Cluster, where read-only may be only a moment of a failover.
 	Managed bool `json:"managed,omitempty"`
 	// HandsOver is true if the source is the primary of a Cluster that will not accept writes until it has checked this
-	// one: it holds HandoverLock. It was read before Executed.
+	// one: it holds HandoverLock and this Cluster's SuccessorLock. It was read before Executed.
 	HandsOver bool `json:"handsOver,omitempty"`
+	// OtherSuccessor is true if the source holds HandoverLock, but for another Cluster.
+	OtherSuccessor bool `json:"otherSuccessor,omitempty"`
 	// Executed excludes heartbeat writes.
 	Executed gtid.Set `json:"executed"`
 }
@@ -66,6 +73,13 @@ type SourceState struct {
 // HandoverLock is the user-level lock that the primary of a Cluster holds while status.replica is Following with
 // handover. Any account can test it with IS_USED_LOCK.
 const HandoverLock = "cnmsql.handover"
+
+// SuccessorLock returns the lock that names the only Cluster that may be promoted. The session with HandoverLock also
+// holds that of status.replica.source. The name is hashed, because a lock's name has at most 64 characters.
+func SuccessorLock(name string) string {
+	sum := sha256.Sum256([]byte(name))
+	return fmt.Sprintf("%s.%x", HandoverLock, sum[:16])
+}
 
 // Following is the state of the primary of a replica cluster.
 type Following struct {

@@ -109,7 +109,7 @@ func openSource(t *testing.T, a protocol.SourceAccess) *sql.DB {
 
 func readSource(t *testing.T, a protocol.SourceAccess) protocol.SourceState {
 	t.Helper()
-	state, err := source.Read(t.Context(), openSource(t, a), mysqltest.Dialect(t))
+	state, err := source.Read(t.Context(), openSource(t, a), mysqltest.Dialect(t), "west")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +156,7 @@ func TestCheckAndReadAPlainServer(t *testing.T) {
 		follow, activate = follow+", SLAVE MONITOR", "SET DEFAULT ROLE follower FOR migration"
 	}
 	s.prepare(t)
-	_, err := source.Read(t.Context(), openSource(t, s.access), mysqltest.Dialect(t))
+	_, err := source.Read(t.Context(), openSource(t, s.access), mysqltest.Dialect(t), "west")
 	g.Expect(source.Problem(s.access, err).Reason).To(gomega.BeEquivalentTo(api.ReasonSourcePrivileges))
 	s.exec(t, "CREATE ROLE follower", "GRANT "+follow+" ON *.* TO follower", "GRANT follower TO migration", activate, "CREATE DATABASE app")
 	state := readSource(t, s.access)
@@ -179,6 +179,8 @@ func TestCheckAndReadAPlainServer(t *testing.T) {
 	g.Expect(err).NotTo(gomega.HaveOccurred())
 	defer func() { _ = holder.Close() }()
 	g.Expect(holder.ExecContext(t.Context(), "DO GET_LOCK('"+protocol.HandoverLock+"', 0)")).Error().To(gomega.Succeed())
+	g.Expect(readSource(t, s.access).OtherSuccessor).To(gomega.BeTrue())
+	g.Expect(holder.ExecContext(t.Context(), "DO GET_LOCK('"+protocol.SuccessorLock("west")+"', 0)")).Error().To(gomega.Succeed())
 	s.exec(t, "SET GLOBAL read_only = ON", "SET GLOBAL require_secure_transport = ON")
 	state = readSource(t, s.access)
 	g.Expect([]bool{state.ReadOnly, state.HandsOver, state.Managed, state.Replicating}).To(gomega.Equal([]bool{true, true, true, false}))

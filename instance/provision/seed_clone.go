@@ -162,7 +162,7 @@ func (m *provisioner) streamSource(ctx context.Context, host scratch.Host, reque
 	m.report(protocol.StepCloning, 0)
 	// The Services do not expose the control port, so the request goes to the instance that the address routes to.
 	a := request.Access
-	if err := askSource(ctx, request.Access, "SELECT @@global.report_host", func(r *sql.Rows) error { return r.Scan(&a.Host) }); err != nil {
+	if err := askSource(ctx, request.Access, source.ReportHost, func(r *sql.Rows) error { return r.Scan(&a.Host) }); err != nil {
 		return nil, err
 	}
 	if err := m.p.Layout.wipeData(); err != nil {

@@ -76,6 +76,12 @@ func sourceMayWrite(source protocol.SourceState) *protocol.SourceProblem {
 	case !source.ReadOnly:
 		return problem(api.ReasonSourceWritable, "the source still accepts writes; make it read-only "+
 			"(SET GLOBAL super_read_only = ON on MySQL, SET GLOBAL read_only = ON on MariaDB)")
+	case source.OtherSuccessor:
+		return problem(api.ReasonSourceNotDemoted, "the source hands over to the Cluster in its spec.replica.source, and this one has another name; "+
+			"if it means this Cluster, set spec.replica.self to that name")
+	case source.Managed && !source.HandsOver && source.Replicating:
+		return problem(api.ReasonSourceNotDemoted, "the source is a Cluster that follows another server, which may accept writes, or it is being "+
+			"promoted too; cancel one of the promotions, or make that server this Cluster's source")
 	case source.Managed && !source.HandsOver:
 		return problem(api.ReasonSourceNotDemoted, "the source is a Cluster that is not demoted, or is being promoted too; "+
 			"set its spec.replica.enabled to true")

@@ -14,6 +14,8 @@ type ReplicaIntent struct {
 	State            api.ReplicaState
 	Attempt          api.ReplicaAttempt
 	Forced, Handover bool
+	// Source is the name of the source, and so of the Cluster that a handover is for.
+	Source string
 	// Final is finalGTIDSet. Promoted is promotedGTIDSet, as long as the primary of that promotion is the current one.
 	// Later primaries were checked against it at their election, where the user can accept a loss.
 	Final, Promoted gtid.Set
@@ -30,7 +32,7 @@ func ReplicaIntentOf(c *api.Cluster) *ReplicaIntent {
 		return nil
 	}
 	r := &ReplicaIntent{
-		State: s.State, Attempt: s.Attempt, Forced: s.Forced, Handover: s.Handover,
+		State: s.State, Attempt: s.Attempt, Forced: s.Forced, Handover: s.Handover, Source: s.Source,
 		Delay: (c.Spec.ApplyDelay() + time.Second - 1).Truncate(time.Second),
 	}
 	parse := func(text string) gtid.Set {

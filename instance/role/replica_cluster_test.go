@@ -180,6 +180,7 @@ func TestClusterPromotionConditions(t *testing.T) {
 		{"on a read of this attempt", clusterPromoting, func(s *scenario) { s.f.Source.Read.Attempt = "p0" }, role.Wait, reports(api.ReasonSourceNotChecked)},
 		{"a writable source", clusterPromoting, func(s *scenario) { s.source().ReadOnly = false }, role.Wait, reports(api.ReasonSourceWritable)},
 		{"a Cluster without the lock", clusterPromoting, func(s *scenario) { s.source().Managed = true }, role.Wait, reports(api.ReasonSourceNotDemoted)},
+		{"one that hands over to another", clusterPromoting, func(s *scenario) { s.source().OtherSuccessor = true }, role.Wait, reports(api.ReasonSourceNotDemoted)},
 		{"a Cluster with it", clusterPromoting, func(s *scenario) { s.source().Managed, s.source().HandsOver, s.source().Replicating = true, true, true }, role.Wait, completes},
 		{"a replica", clusterPromoting, func(s *scenario) { s.source().Replicating = true }, role.Wait, reports(api.ReasonSourceNotDemoted)},
 		{"an archive", clusterPromoting, func(s *scenario) { s.source().Archive = true }, role.Wait, reports(api.ReasonSourceUnverifiable)},

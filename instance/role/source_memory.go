@@ -240,7 +240,7 @@ func (m *SourceMemory) EndRead(t ReadTicket, state protocol.SourceState, failure
 // sameSource ignores the progress of a writable source.
 func sameSource(a, b protocol.SourceState) bool {
 	return a.ServerUUID == b.ServerUUID && a.ReadOnly == b.ReadOnly && a.Replicating == b.Replicating && a.HandsOver == b.HandsOver &&
-		(!a.ReadOnly && !a.Archive || a.Executed.Equal(b.Executed))
+		a.OtherSuccessor == b.OtherSuccessor && a.Name == b.Name && (!a.ReadOnly && !a.Archive || a.Executed.Equal(b.Executed))
 }
 
 // ReadPause returns the pause before the next read.

@@ -15,6 +15,9 @@ import (
 	"cnmsql.co/operator/internal/podlayout"
 )
 
+// ReportHost returns the name under which the source's own replicas reach it.
+const ReportHost = "SELECT @@global.report_host"
+
 // stateVariables are the variables that Read needs. Each flavor has only some of them.
 var stateVariables = []string{
 	"read_only", "server_uuid", "server_id", "socket", "ssl_ca", "log_bin", "gtid_mode", "enforce_gtid_consistency",
@@ -23,8 +26,9 @@ var stateVariables = []string{
 
 // Read returns the state of the source, which must be of dialect d. The executed set is read last, so it is final if
 // the rest shows that the source can get no more transactions. Read needs only the privileges to follow the source. It
-// fails for a source whose executed set does not cover its writes. [Problem] classifies its errors.
-func Read(ctx context.Context, db *sql.DB, d *flavor.Dialect) (protocol.SourceState, error) {
+// fails for a source whose executed set does not cover its writes. [Problem] classifies its errors. self is the reader's
+// spec.replica.self.
+func Read(ctx context.Context, db *sql.DB, d *flavor.Dialect, self string) (protocol.SourceState, error) {
 	s, err := connect(ctx, db)
 	if err != nil {
 		return protocol.SourceState{}, err
@@ -40,16 +44,20 @@ func Read(ctx context.Context, db *sql.DB, d *flavor.Dialect) (protocol.SourceSt
 	if problems := slices.Concat(binaryLogOff(v), gtidsOff(s.dialect, v)); problems != nil {
 		return protocol.SourceState{}, &Error{problems}
 	}
-	return s.state(ctx, v)
+	return s.state(ctx, v, self)
 }
 
-func (s *session) state(ctx context.Context, v variables) (protocol.SourceState, error) {
+func (s *session) state(ctx context.Context, v variables, self string) (protocol.SourceState, error) {
 	state := protocol.SourceState{ServerUUID: cmp.Or(v["server_uuid"], v["server_id"]), ReadOnly: v.on("read_only")}
-	err := s.conn.QueryRowContext(ctx, "SELECT IS_USED_LOCK("+flavor.Quote(protocol.HandoverLock)+") IS NOT NULL").Scan(&state.HandsOver)
+	// The holders are session IDs. The successor's lock is read second, because the source takes it first.
+	var handover, successor sql.Null[uint64]
+	err := s.conn.QueryRowContext(ctx, "SELECT IS_USED_LOCK("+flavor.Quote(protocol.HandoverLock)+"), "+
+		"IS_USED_LOCK("+flavor.Quote(protocol.SuccessorLock(self))+")").Scan(&handover, &successor)
 	if err != nil {
 		return protocol.SourceState{}, fmt.Errorf("reading the handover lock: %w", err)
 	}
-	state.Managed = state.HandsOver || managed(v)
+	state.HandsOver, state.OtherSuccessor = handover.Valid && handover == successor, handover.Valid && handover != successor
+	state.Managed = handover.Valid || managed(v)
 	channels, err := s.channels(ctx)
 	if denied(err) {
 		return protocol.SourceState{}, s.cannotMonitor(ctx, err)

@@ -143,17 +143,30 @@ func replicaChange(before, after *api.Cluster) field.ErrorList {
 		}
 		errs = append(errs, field.Forbidden(replicaPath, "cannot be removed while the Cluster is read-only: "+remedy))
 	}
+	if demotes(before, after) && !after.Spec.FollowsArchive() && after.Spec.Replica.Source == after.Spec.ReplicaSelf(after.Name) {
+		errs = append(errs, field.Invalid(replicaPath.Child("source"), after.Spec.Replica.Source,
+			"is also this Cluster's name, so it does not say which Cluster may take over: set spec.replica.self to a different "+
+				"name in each Cluster, such as its region, and name the source by that"))
+	}
 	if base := before.Spec.Replication.ServerIDBase; base != after.Spec.Replication.ServerIDBase {
 		errs = append(errs, field.Forbidden(spec.Child("replication", "serverIDBase"), fmt.Sprintf("is immutable: set it back to %d", base)))
 	}
 	return errs
 }
 
-// demotion warns that an update stops the Cluster's writes.
+func demotes(before, after *api.Cluster) bool {
+	return before.Established() && !before.Status.ReadOnly() && !before.Spec.WantsReplica() && after.Spec.WantsReplica()
+}
+
+// demotion warns that an update stops the Cluster's writes, or ends its handover.
 func demotion(before, after *api.Cluster) []string {
-	if !before.Established() || before.Status.ReadOnly() || before.Spec.WantsReplica() || !after.Spec.WantsReplica() {
-		return nil
+	switch s, r := before.Status.Replica, after.Spec.Replica; {
+	case demotes(before, after):
+		return []string{fmt.Sprintf("spec.replica: this demotes the Cluster, which stops accepting writes and follows %s. "+
+			"To keep it writable, set spec.replica.enabled to false", r.Source)}
+	case s != nil && s.Handover && r != nil && r.Source != s.Source:
+		return []string{fmt.Sprintf("spec.replica.source: this ends the handover with %s, which may already have been promoted. "+
+			"A promotion of %s or of this Cluster may then have to be forced", s.Source, r.Source)}
 	}
-	return []string{fmt.Sprintf("spec.replica: this demotes the Cluster, which stops accepting writes and follows %s. "+
-		"To keep it writable, set spec.replica.enabled to false", after.Spec.Replica.Source)}
+	return nil
 }

@@ -125,6 +125,21 @@ func TestAClusterWithDataIsDemotedWhateverItsBootstrap(t *testing.T) {
 	}
 }
 
+func TestADemotionMustNameAnotherCluster(t *testing.T) {
+	for self, want := range map[string]string{"old": "spec.replica.source", "east": ""} {
+		before := replicaOf(t, oldServer, "replica: {source: old, enabled: false}")
+		after := replicaOf(t, oldServer, "replica: {source: old, self: "+self+"}")
+		before.Status.CurrentPrimary, after.Status.CurrentPrimary = "c1-1", "c1-1"
+		var got string
+		for _, err := range validate.Update(before, after) {
+			got += err.Field
+		}
+		if got != want {
+			t.Errorf("with self %s, the refused fields are %q", self, got)
+		}
+	}
+}
+
 func TestReplicaAndItsSourceStayUntilThePromotionIsComplete(t *testing.T) {
 	for _, state := range []api.ReplicaState{api.ReplicaSeeding, api.ReplicaFollowing, api.ReplicaPromoting, api.ReplicaDemoting, api.ReplicaPromoted} {
 		before := inState(replicaOf(t, oldServer, "replica: {source: old, enabled: false}"), state)

@@ -3546,6 +3546,12 @@ spec:
                     - dump
                     - backup
                     type: string
+                  self:
+                    description: |-
+                      Self is this Cluster's name in the spec.replica.source of the other Cluster. A demoted Cluster hands over only to
+                      the Cluster that it names, so no two standbys of one source may have the same. Default: metadata.name.
+                    maxLength: 63
+                    type: string
                   source:
                     description: |-
                       Source names the entry of spec.externalClusters to follow. With connectionParameters, the primary replicates from
@@ -7473,8 +7479,8 @@ spec:
                     type: boolean
                   handover:
                     description: |-
-                      Handover is true from the demotion of this Cluster or its source until one of them accepts writes. Meanwhile -rw
-                      routes to the read-only primary, so that the two can check each other.
+                      Handover is true from the demotion of this Cluster or its source until one of them accepts writes, or
+                      spec.replica.source changes. Meanwhile -rw routes to the read-only primary, so that the two can check each other.
                     type: boolean
                   lagSeconds:
                     description: LagSeconds is how far the primary is behind the source;

@@ -16,7 +16,7 @@ func describe(read reading, sent delivery) *metav1.Condition {
 	switch {
 	case len(read.problems) > 0:
 		c.Reason = api.ReasonSourceSecretInvalid
-		c.Message = (&source.Error{Problems: read.problems}).Error() + " An instance that has earlier credentials for this source keeps using them."
+		c.Message = (&source.Error{Problems: read.problems}).Error() + " Earlier credentials for this source, if any, stay in use."
 	case read.access.Version == "":
 		return nil
 	case len(sent.outdated) > 0:

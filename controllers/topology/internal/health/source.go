@@ -22,6 +22,10 @@ func DescribeSourceProblems(problems []protocol.SourceProblem) string {
 		}
 		all = append(all, text)
 	}
+	// A message that ends with an SQL statement has its own semicolon.
+	for i := range max(len(all)-1, 0) {
+		all[i] = strings.TrimSuffix(all[i], ";")
+	}
 	return strings.Join(all, "; ")
 }
 

@@ -127,6 +127,9 @@ func judgePromotion(p *plan.Plan) verdict {
 		v.reason = string(problems[0].Reason)
 	}
 	why := cmp.Or(health.DescribeSourceProblems(problems), whyUnchecked(p))
+	if r.Handover && v.reason == api.ReasonSourceAccessDenied {
+		why += "; if the password was changed during the handover, restore the former one, because a read-only source cannot apply it"
+	}
 	switch {
 	case r.Forced:
 		v.message = fmt.Sprintf("the forced promotion is applying what it can get from %s: %s", r.Source, why)
@@ -142,7 +145,7 @@ func judgePromotion(p *plan.Plan) verdict {
 func whyUnchecked(p *plan.Plan) string {
 	switch {
 	case p.Hibernated():
-		return "it is hibernated"
+		return "this Cluster is hibernated"
 	case following(p) == nil:
 		return "no primary is serving"
 	case len(following(p).Problems) > 0:

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -19,14 +20,15 @@ import (
 func trackSource(p *plan.Plan) {
 	r, f := p.Status.Replica, following(p)
 	if spec := p.Cluster.Spec.Replica; spec != nil && spec.Source != r.Source {
-		// The report still describes the former source.
+		// The report still describes the former source. A handover ends, because that source may have been promoted.
+		r.Handover = false
 		r.Source, r.SourceGTIDSet, r.SourceCheckedAt = spec.Source, "", nil
 		r.MissingGTIDSet, r.MissingTransactions, r.LagSeconds = "", nil, nil
 		return
 	}
 	stored := p.Cluster.Status.Replica
 	changed := stored == nil || stored.State != r.State || stored.Forced != r.Forced
-	if f != nil && f.Source != nil && !f.Source.Archive {
+	if f != nil && f.Source != nil && !f.Source.Archive && cmp.Or(f.Source.Name, r.Source) == r.Source {
 		// The last read may be from before this Cluster's demotion.
 		current := r.Since == nil || !readAt(p, f).Before(r.Since.Time)
 		switch {

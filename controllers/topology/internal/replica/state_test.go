@@ -57,6 +57,11 @@ func TestStateFollowsTheSpecAndThePrimary(t *testing.T) {
 			"a Secret is missing", with(Standby(), func(w *World) { w.Following().Streaming = false }).FailCondition(api.ConditionSourceSecretsReady, api.ReasonSourceSecretInvalid, "no key"),
 			api.ReplicaFollowing, api.ReasonSourceSecretInvalid, HasMessage("no key"),
 		},
+		{
+			"the password changes in a handover", with(Promoting().SourceProblem(api.ReasonSourceAccessDenied, "denied"), func(w *World) {
+				w.Cluster.Status.Replica.Handover, w.Following().Source = true, nil
+			}), api.ReplicaPromoting, api.ReasonSourceAccessDenied, HasMessage("restore the former one"),
+		},
 		{"a promotion starts", Standby().WantReplica(false), api.ReplicaPromoting, api.ReasonSourceNotChecked, HasPhase(api.PhaseSwitchover, api.ReasonSourceNotChecked)},
 		{
 			"the source is writable", Promoting().SourceProblem(api.ReasonSourceWritable, "set read_only"), api.ReplicaPromoting, api.ReasonSourceWritable,
@@ -151,6 +156,8 @@ func TestHandoverLastsUntilTheSourceIsWritable(t *testing.T) {
 		before, want bool
 	}{
 		{"the source hands over", protocol.SourceState{ReadOnly: true, HandsOver: true}, 0, false, true},
+		{"a former source did", protocol.SourceState{Name: "north", ReadOnly: true, HandsOver: true}, 0, false, false},
+		{"it hands over to another Cluster", protocol.SourceState{ReadOnly: true, OtherSuccessor: true}, 0, false, false},
 		{"it is only read-only", protocol.SourceState{ReadOnly: true}, 0, false, false},
 		{"it is being promoted", protocol.SourceState{ReadOnly: true}, 0, true, true},
 		{"it is writable", protocol.SourceState{}, 0, true, false},
@@ -163,6 +170,15 @@ func TestHandoverLastsUntilTheSourceIsWritable(t *testing.T) {
 		if d := w.Decide(); d.Status.Replica.Handover != c.want || d.Status.RoutesWrites() != c.want {
 			t.Errorf("%s: %+v", c.name, d.Status.Replica)
 		}
+	}
+}
+
+func TestAnotherSourceEndsTheHandover(t *testing.T) {
+	w := Standby()
+	w.Cluster.Status.Replica.Handover, w.Cluster.Status.Replica.Source = true, "north"
+	w.Following().Source = &protocol.SourceState{Name: "north", ReadOnly: true, HandsOver: true}
+	if r := w.Decide().Status.Replica; r.Handover || r.Source != w.Cluster.Spec.Replica.Source {
+		t.Errorf("%+v", r)
 	}
 }
 

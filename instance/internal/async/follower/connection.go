@@ -47,6 +47,8 @@ type ConnectionOptions struct {
 	Clock  clock.Clock
 	// Final returns status.replica.finalGTIDSet, unresolved; nil for none.
 	Final func() gtid.Set
+	// Self returns spec.replica.self or its default; nil for a server that no source hands over to.
+	Self func() string
 	// LossFile records that the source has lost transactions. If it is empty, only this Connection remembers that.
 	LossFile string
 	// Lease passes that record on to the next primary. It may be nil.
@@ -116,7 +118,8 @@ func (c *Connection) Read(ctx context.Context) (protocol.SourceState, *protocol.
 	if err == nil {
 		ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 		defer cancel()
-		state, err = source.Read(ctx, c.pool, c.sql.d)
+		state, err = source.Read(ctx, c.pool, c.sql.d, c.self())
+		state.Name = a.Name
 	}
 	if err != nil {
 		return protocol.SourceState{}, new(source.Problem(a, err))
@@ -128,6 +131,13 @@ func (c *Connection) Read(ctx context.Context) (protocol.SourceState, *protocol.
 	defer c.mu.Unlock()
 	c.sourceExecuted = state.Executed
 	return state, nil
+}
+
+func (c *Connection) self() string {
+	if c.o.Self == nil {
+		return ""
+	}
+	return c.o.Self()
 }
 
 // Observe implements Feed.
@@ -307,7 +317,7 @@ func (c *Connection) Remove(ctx context.Context) error {
 func (c *Connection) RunTo(ctx context.Context, set gtid.Set) (err error) {
 	a, known := c.o.Access.Current()
 	if !known {
-		return errors.New(noAccess)
+		return &ProblemError{*problem(api.ReasonSourceNotChecked, noAccess)}
 	}
 	if done, err := c.executed(ctx, set); done || err != nil {
 		return err

@@ -72,7 +72,7 @@ type Observation struct {
 // Observe precedes the read of the server's state. Outside a replica cluster it queries each mysqld process only once.
 func (f *Follower) Observe(ctx context.Context, pid int, replica *role.ReplicaIntent) (o Observation, err error) {
 	if replica.ReadOnly() || f.lock.taken.Load() {
-		if o.locked, err = f.lock.held(ctx); err != nil {
+		if o.locked, err = f.lock.held(ctx, successorOf(replica)); err != nil {
 			return o, err
 		}
 	}
@@ -90,6 +90,14 @@ func (f *Follower) Observe(ctx context.Context, pid int, replica *role.ReplicaIn
 		}
 	}
 	return o, nil
+}
+
+// successorOf returns the Cluster that a handover is for.
+func successorOf(replica *role.ReplicaIntent) string {
+	if replica == nil {
+		return ""
+	}
+	return replica.Source
 }
 
 // candidates returns the feeds that may have a channel.
@@ -155,10 +163,21 @@ func (f *Follower) lagOf(s *role.SourceFacts, executed gtid.Set, now time.Durati
 		return new(time.Duration(0))
 	case known && !s.Read.State.Archive:
 		return new(now - at)
-	case s.Channel.Streams():
-		return s.Channel.Lag
 	}
-	return nil
+	return channelLag(s, executed)
+}
+
+// channelLag returns the channel's own estimate, unless that cannot be trusted. A server reports 0 before it has read
+// a missing transaction, and MariaDB counts a delayed applier's lag from older events.
+func channelLag(s *role.SourceFacts, executed gtid.Set) *time.Duration {
+	c := s.Channel
+	if !c.Streams() || c.Lag == nil {
+		return nil
+	}
+	if r := s.Read; r != nil && !r.State.Archive && !executed.Contains(r.State.Executed) && (*c.Lag == 0 || c.Delay > 0) {
+		return nil
+	}
+	return c.Lag
 }
 
 // Decided records the decision that the role loop acts on.
@@ -185,7 +204,10 @@ func (f *Follower) Active() bool {
 func (f *Follower) Do(ctx context.Context, step role.Step, delay time.Duration) error {
 	switch step.Kind {
 	case role.TakeHandover:
-		return f.lock.take(ctx, f.leaseValid)
+		f.mu.Lock()
+		successor := successorOf(f.replica)
+		f.mu.Unlock()
+		return f.lock.take(ctx, successor, f.leaseValid)
 	case role.DropHandover:
 		return f.lock.drop(ctx)
 	case role.StartSource:

@@ -21,12 +21,14 @@ import (
 // releasePoll is how often a killed session is checked for the lock.
 const releasePoll = 2 * time.Millisecond
 
-// handoverLock holds protocol.HandoverLock on a session of its own, so the lock ends with the manager or the server.
+// handoverLock holds protocol.HandoverLock and a protocol.SuccessorLock on a session of their own, so they end with the
+// manager or the server.
 type handoverLock struct {
 	server *mysql.Server
-	// turn is held while the lock is taken or dropped, and protects session.
-	turn    *semaphore.Weighted
-	session *sql.Conn
+	// turn is held while the lock is taken or dropped, and protects session and successor.
+	turn      *semaphore.Weighted
+	session   *sql.Conn
+	successor string
 	// taken is true from before the lock is requested until it is known to be free.
 	taken atomic.Bool
 }
@@ -43,12 +45,16 @@ func (l *handoverLock) holder(ctx context.Context) (uint64, error) {
 	return strconv.ParseUint(rows[0]["id"], 10, 64)
 }
 
-// held reports whether any session holds the lock. If none does, it forgets its own: that has ended.
-func (l *handoverLock) held(ctx context.Context) (bool, error) {
+// held reports whether any session holds the lock. If none does, it forgets its own: that has ended. It also
+// ends its own if that is for another successor.
+func (l *handoverLock) held(ctx context.Context, successor string) (bool, error) {
 	if err := l.turn.Acquire(ctx, 1); err != nil {
 		return false, err
 	}
 	defer l.turn.Release(1)
+	if l.successor != successor {
+		l.disconnect()
+	}
 	id, err := l.holder(ctx)
 	if err == nil && id == 0 {
 		l.disconnect()
@@ -58,7 +64,7 @@ func (l *handoverLock) held(ctx context.Context) (bool, error) {
 }
 
 // take takes the lock if allowed returns nil. A drop that begins after allowed has started to fail is never overtaken.
-func (l *handoverLock) take(ctx context.Context, allowed func() error) (err error) {
+func (l *handoverLock) take(ctx context.Context, successor string, allowed func() error) (err error) {
 	if err := l.turn.Acquire(ctx, 1); err != nil {
 		return err
 	}
@@ -71,14 +77,17 @@ func (l *handoverLock) take(ctx context.Context, allowed func() error) (err erro
 	if l.session, err = mysql.Session(ctx, l.server); err != nil {
 		return fmt.Errorf("taking the handover lock: %w", err)
 	}
-	var got sql.NullBool
-	err = l.session.QueryRowContext(ctx, "SELECT GET_LOCK("+flavor.Quote(protocol.HandoverLock)+", 0)").Scan(&got)
-	if err == nil && !got.Bool {
-		err = errors.New("another session holds it")
-	}
-	if err != nil {
-		l.disconnect()
-		return fmt.Errorf("taking the handover lock: %w", err)
+	l.successor = successor
+	for _, name := range []string{protocol.SuccessorLock(successor), protocol.HandoverLock} {
+		var got sql.NullBool
+		err = l.session.QueryRowContext(ctx, "SELECT GET_LOCK("+flavor.Quote(name)+", 0)").Scan(&got)
+		if err == nil && !got.Bool {
+			err = errors.New("another session holds it")
+		}
+		if err != nil {
+			l.disconnect()
+			return fmt.Errorf("taking the lock %s: %w", name, err)
+		}
 	}
 	return nil
 }
