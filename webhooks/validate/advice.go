@@ -23,6 +23,7 @@ var advice = []func(*api.Cluster) string{
 	slowRelayLogFlush,
 	evenGroup,
 	asyncOnlyFields,
+	absentNeverPromote,
 	groupCooldown,
 	ignoredFailureTimeout,
 	untestedSeries,

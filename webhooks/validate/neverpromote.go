@@ -46,3 +46,15 @@ func neverPromote(c *api.Cluster) field.ErrorList {
 	}
 	return errs
 }
+
+// absentNeverPromote warns about an entry that names no instance, which is usually a typing error.
+func absentNeverPromote(c *api.Cluster) string {
+	for _, name := range c.Spec.FailoverPolicy.NeverPromote {
+		ordinal, _ := c.InstanceOrdinal(name)
+		planned := ordinal > c.Status.LatestGeneratedNode && ordinal-c.Status.LatestGeneratedNode <= c.Spec.Instances-int32(len(c.Status.InstanceNames)) // #nosec G115 -- a count of instances
+		if !planned && !slices.Contains(c.Status.InstanceNames, name) {
+			return fmt.Sprintf("spec.failoverPolicy.neverPromote: there is no instance %s, so the entry has no effect. Correct the name, or remove it", name)
+		}
+	}
+	return ""
+}

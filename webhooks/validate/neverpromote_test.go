@@ -38,3 +38,15 @@ func TestNeverPromoteLeavesACandidateAndAckers(t *testing.T) {
 		}
 	}
 }
+
+func TestNeverPromoteWarnsAboutAnAbsentInstance(t *testing.T) {
+	for name, absent := range map[string]bool{"c1-2": true, "c1-3": false, "c1-4": false, "c1-5": true} {
+		c := &api.Cluster{}
+		c.Name, c.Spec.Instances = "c1", 3
+		c.Spec.FailoverPolicy = &api.FailoverPolicy{NeverPromote: []string{name}}
+		c.Status.InstanceNames, c.Status.LatestGeneratedNode = []string{"c1-1", "c1-3"}, 3
+		if warning := absentNeverPromote(c); (warning != "") != absent {
+			t.Errorf("%s: warning %q", name, warning)
+		}
+	}
+}

@@ -12,7 +12,7 @@ var rewinding = Config{Rewind: true}
 
 // rewindMutants each remove one guard of the rewind of a former MySQL primary.
 var rewindMutants = []Mutant{
-	{Name: "no cut follows a lapse", change: recoverWith(assumeAcks), config: rewinding, scene: lapsedUnseen},
+	{Name: "no cut follows a lapse", change: func(r *Rules) { recoverWith(assumeAcks)(r); forgetTimeout(r) }, config: rewinding, scene: lapsedUnseen},
 	{Name: "no cut follows an external replica's acknowledgement", change: recoverWith(assumeAcks), config: rewinding, scene: externalUnseen(20 * time.Second)},
 	{Name: "no cut removes what precedes the record of acknowledgements", change: recoverWith(func(c *role.Crash) { c.Acks.Exempt = gtid.Set{} }), config: rewinding, scene: externalUnseen(3 * time.Second)},
 	{Name: "no cut follows a lossy promotion", change: recoverWith(assumeLossless), config: Config{Rewind: true, Preferred: true}, scene: soleAckerLost},

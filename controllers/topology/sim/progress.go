@@ -152,6 +152,7 @@ func (w *World) nextToLeave(primary int) int {
 //   - It lacks an acknowledged transaction.
 //   - It lacks a transaction of an instance that is partitioned or may not be promoted.
 //   - It holds a transaction that no primary had.
+//   - It would reuse the GTID of a transaction that it has lost and that a diverged instance holds.
 func (w *World) excused() bool {
 	if w.cfg.Source != NoSource {
 		return w.lacksWithSource(true) == ""
@@ -166,7 +167,7 @@ func (w *World) excusedAlone() bool {
 	}
 	kept := w.keptBack()
 	for n, i := range w.inst {
-		if w.cannotServe(n) {
+		if w.cannotServe(n) || w.wouldReuse(n) {
 			continue
 		}
 		held := i.srv.contents()
@@ -188,6 +189,15 @@ func (w *World) excusedAlone() bool {
 // cannotServe reports whether an instance cannot be the primary, whatever it holds.
 func (w *World) cannotServe(n int) bool {
 	return w.nodes[n].lost || w.cutOff(n) || w.refuses(n) || !w.member(n) || w.inst[n].srv.blank || w.ruined(n) || w.listed(n) && n != w.primaryNow()
+}
+
+// wouldReuse reports whether a diverged MariaDB instance holds a transaction of this one beyond the end of its log.
+func (w *World) wouldReuse(n int) bool {
+	own := w.inst[n].srv
+	return w.cfg.MariaDB && slices.ContainsFunc(w.inst, func(i *instance) bool {
+		log := slices.Concat(i.srv.log, i.srv.relay)
+		return len(log) > len(own.log) && log[len(log)-1].source == own.id() && slices.Contains(w.api.cluster.c.Status.DivergedInstances, name(i.n))
+	})
 }
 
 // bootWait is how long an election may wait for nodes that went down together with the primary.

@@ -12,8 +12,11 @@ func (s *server) reaches(source *server) bool {
 	return s.w.net.both(s.n, source.n) && s.p.alive && source.p.alive && source.ready && !source.p.paused && !s.p.paused
 }
 
-// receives reports whether this server has a replication connection that delivers.
-func (s *server) receives() bool { return s.connected > 0 && s.reaches(s.upstream) }
+// receives reports whether this server has a replication connection that delivers. A connection that is not yet known to
+// be closed delivers nothing from a source that has restarted.
+func (s *server) receives() bool {
+	return s.connected > 0 && s.upstream.p.boot == s.upstreamBoot && s.reaches(s.upstream)
+}
 
 // noteFlows records which replicas have been receiving until now. It runs before links or processes change.
 func (w *World) noteFlows() {
@@ -44,7 +47,7 @@ func (s *server) connect() {
 	}
 	s.connections++
 	s.connected, s.upstream, s.pos, s.heard, s.met = s.connections, source, 0, w.t, true
-	s.metID = source.id()
+	s.metID, s.upstreamBoot = source.id(), source.p.boot
 	w.attachedTo(s)
 	s.pod.mgr.noticed()
 	s.receive()

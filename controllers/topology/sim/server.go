@@ -91,7 +91,9 @@ type server struct {
 	// connected is the number of the connection to upstream, 0 for none; connections counts them.
 	connected, connections int
 	upstream               *server
-	ioErrno                int
+	// upstreamBoot is the start of the source that accepted the connection.
+	upstreamBoot int
+	ioErrno      int
 	// pos is how far this connection has read the source's log. heard is when the source last sent anything. acked is
 	// how far each replica has acknowledged this server's log.
 	pos      int

@@ -50,6 +50,7 @@ var errantChecks = []Bar{
 		}
 		return "holds transactions that the primary did not have: " + view.Divergence(i.Name).GTIDSet
 	}},
+	{"would reuse GTIDs that it has lost and that … holds", "the former primary comes back, you [accept a loss](failover.md#accept-a-loss) naming the instance that holds them, or you delete that instance's Pod and PVC", wouldReuseGTIDs},
 }
 
 // roleChecks apply to every kind of promotion, whatever the instance holds.

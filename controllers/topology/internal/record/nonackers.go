@@ -54,9 +54,11 @@ func advance(p *plan.Plan, entry api.NonAcker) api.NonAcker {
 	if entry.State != api.NonAckerStopped {
 		return entry
 	}
+	// The commits that were acknowledged to earlier primaries may have reached no other replica yet.
+	inherited := p.ParseOrEmpty(p.Status.PromotionGTIDExecuted)
 	if held, err := p.Snapshot.Timeline.Parse(entry.GTIDSet); err != nil {
 		entry.State, entry.GTIDSet = api.NonAckerStopping, ""
-	} else if ackersHolding(p, held) >= health.AckCount(p.View) {
+	} else if ackersHolding(p, held.Union(inherited)) >= health.AckCount(p.View) {
 		entry.State, entry.GTIDSet = api.NonAckerExcluded, ""
 	} else {
 		p.Recheck(time.Second)
