@@ -228,6 +228,11 @@ func attach(f Facts, i Intent, attached bool) Decision {
 		return awaitPrimary(f, i)
 	} else if !errant.IsEmpty() {
 		d := wait(Replica, fmt.Sprintf("diverged: has %s that %s does not (%s); re-clone this replica with kubectl cnmsql reinit", transactions(errant), i.CurrentPrimary, errant))
+		if r := m.Replication; r != nil && r.IORunning && !attached {
+			// The receiver would reconnect to a rewound former primary, and what it holds would then count as sent by that
+			// server; see protocol.MySQL.ReceivedFrom.
+			d = do(Replica, StopReceiver, "diverged: stopping replication from "+protocol.HostInstance(r.SourceHost))
+		}
 		d.Errant = errant
 		return d
 	}

@@ -81,7 +81,7 @@ func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) 
 	if p.Status.FollowsSource() && !errant.IsEmpty() {
 		errant, ahead = health.SourceLacks(p.View, i, errant), true
 	}
-	errant = errant.Union(p.Errant(i.Name).Intersect(i.Report.MySQL.Held()).Minus(executed))
+	errant = errant.Union(p.Errant(i.Name).Union(rolledBack(p)).Intersect(i.Report.MySQL.Held()).Minus(executed))
 	switch {
 	case errant.IsEmpty() && ahead:
 		p.Ahead = append(p.Ahead, i.Name)
@@ -94,6 +94,16 @@ func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) 
 		return nil
 	}
 	return p.NewDivergence(i.Name, primary.Name, errant, mark)
+}
+
+// rolledBack returns what the recorded rewinds removed. A replica that has reconnected to a rewound server still has these
+// transactions in its received set, although that server lacks them.
+func rolledBack(p *plan.Plan) gtid.Set {
+	var removed gtid.Set
+	for _, r := range p.Cluster.Status.Rewinds {
+		removed = removed.Union(p.ParseOrEmpty(r.GTIDSet))
+	}
+	return removed
 }
 
 // reusedGTIDs returns everything that an instance holds if a reset of the binary log separates it from the primary.

@@ -220,3 +220,12 @@ func TestDivergedFormerPrimaryIsReportedUnroutedAndKeepsItsData(t *testing.T) {
 		w.Now = w.Now.Add(time.Hour)
 	}
 }
+
+// c1-3 kept its connection settings while c1-1 was rewound and promoted again.
+func TestRolledBackTransactionIsErrantAlthoughItIsInTheReceivedSet(t *testing.T) {
+	w := Healthy().Holds(3, "1:1-100, 4:1", "1:90-100, 4:1")
+	w.Cluster.Status.Rewinds = []api.RewindStatus{{Instance: "c1-1", GTIDSet: GTIDs("4:1").String()}}
+	if got := w.Decide().Status.DivergedInstances; !slices.Equal(got, []string{"c1-3"}) {
+		t.Errorf("marked %v", got)
+	}
+}
