@@ -63,6 +63,8 @@ func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus) {
 		}
 		switch more := i.Report.MySQL.Held().Minus(s.Timeline.Resolve(marked(st, i.Name))).Minus(winner.MySQL.Held()); {
 		case more.IsEmpty():
+		case st.Excluded(i.Name) && s.Cluster.Generation != w.api.cluster.c.Generation:
+			// The spec has changed since it was read, so the API server refuses this decision.
 		case st.Excluded(i.Name):
 			w.passedOver(ordinal(i.Name), ordinal(t.To))
 		default:

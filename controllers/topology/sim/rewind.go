@@ -195,5 +195,5 @@ func (p Plan) failsOnlyThePrimary() bool {
 		return false
 	}
 	f := faults[0]
-	return f.A == 0 && f.For != ForGood && slices.Contains(rewoundAfter, f.Kind)
+	return f.A == 0 && !f.Peer && f.For != ForGood && slices.Contains(rewoundAfter, f.Kind)
 }

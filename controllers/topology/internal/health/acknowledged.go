@@ -27,7 +27,9 @@ func AckDoubt(view *plan.View) string {
 	if timeout := ackTimeout(view); timeout > 0 {
 		return fmt.Sprintf("%s may have fallen back to asynchronous commits after its semi-sync timeout (%s)", primary, timeout)
 	}
-	if a := view.Cluster.Status.AutoReinit; a != nil && a.MayLapse {
+	// The stored mayLapse does not yet cover a spec that the operator never saw.
+	stored := &view.Cluster.Status
+	if a := stored.AutoReinit; a != nil && a.MayLapse || view.Cluster.Generation > stored.ObservedGeneration+1 {
 		return primary + " may have fallen back to asynchronous commits under the semi-sync timeout of an earlier spec"
 	}
 	if m := view.Cluster.Spec.MySQL; !mycnf.Sets(m.Parameters, m.AdditionalConfigFiles, "sync_relay_log") && m.SemiSync.RelayLogFlush == api.FlushBackground {
