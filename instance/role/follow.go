@@ -3,6 +3,7 @@ package role
 import (
 	"fmt"
 
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -227,14 +228,7 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	if errant, ahead := errantOf(f, i, p); ahead {
 		return awaitPrimary(f, i)
 	} else if !errant.IsEmpty() {
-		d := wait(Replica, fmt.Sprintf("diverged: has %s that %s does not (%s); re-clone this replica with kubectl cnmsql reinit", transactions(errant), i.CurrentPrimary, errant))
-		if r := m.Replication; r != nil && r.IORunning && !attached {
-			// The receiver would reconnect to a rewound former primary, and what it holds would then count as sent by that
-			// server; see protocol.MySQL.ReceivedFrom.
-			d = do(Replica, StopReceiver, "diverged: stopping replication from "+protocol.HostInstance(r.SourceHost))
-		}
-		d.Errant = errant
-		return d
+		return refuseErrant(f, i, errant, attached)
 	}
 	if attached {
 		return do(Replica, StartReplica, "replicating from "+i.CurrentPrimary)
@@ -246,6 +240,18 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	d := do(Replica, Follow, "replicating from "+i.CurrentPrimary)
 	held := m.Held()
 	d.Step.Source, d.Step.Executed = i.CurrentPrimary, &held
+	return d
+}
+
+// refuseErrant keeps an instance with errant transactions unattached, before the operator has marked it.
+func refuseErrant(f Facts, i Intent, errant gtid.Set, attached bool) Decision {
+	d := wait(Replica, fmt.Sprintf("diverged: has %s that %s does not (%s); re-clone this replica with kubectl cnmsql reinit", transactions(errant), i.CurrentPrimary, errant))
+	if r := f.MySQL.Replication; r != nil && r.IORunning && !attached {
+		// The receiver would reconnect to a rewound former primary, and what it holds would then count as sent by that
+		// server; see protocol.MySQL.ReceivedFrom.
+		d = do(Replica, StopReceiver, "diverged: stopping replication from "+protocol.HostInstance(r.SourceHost))
+	}
+	d.Errant = errant
 	return d
 }
 
