@@ -96,12 +96,13 @@ func (w *World) confirmedBySource() content {
 
 // markedWhileFollowing checks the instances that a write marks as diverged.
 //
-// S5: no instance of a replica cluster is marked while the source has all of its transactions, except for pastDemotion.
+// S5: no instance of a replica cluster is marked while the source has all of its transactions, except for pastDemotion
+// and forkedFromPrimary.
 func (w *World) markedWhileFollowing(a, b *api.ClusterStatus) {
 	for _, marked := range b.DivergedInstances {
 		s := w.inst[ordinal(marked)].srv
 		held, source := s.contents(), contentOf(w.sourceLog())
-		if errant := held.minus(&source); errant.empty() && !slices.Contains(a.DivergedInstances, marked) && !s.pastDemotion() {
+		if errant := held.minus(&source); errant.empty() && !slices.Contains(a.DivergedInstances, marked) && !s.pastDemotion() && !s.forkedFromPrimary() {
 			w.violate("S5", "%s is marked as diverged, and the source has all of its transactions", marked)
 		}
 	}
@@ -114,6 +115,15 @@ func (s *server) pastDemotion() bool {
 	return slices.ContainsFunc(slices.Concat(s.log, s.relay), func(e entry) bool {
 		return e.source-w.base < MaxInstances && !w.follow.final.has(e.id)
 	})
+}
+
+// forkedFromPrimary reports whether a MariaDB primary has given a server's sequence numbers to its own writes, as after a
+// forced promotion. That server can never follow it, although the source has its transactions.
+func (s *server) forkedFromPrimary() bool {
+	w := s.w
+	primary := w.inst[w.primaryNow()].srv.log
+	n := min(len(s.log), len(primary))
+	return w.cfg.MariaDB && n > 0 && primary[n-1].id != s.log[n-1].id && primary[n-1].source-w.base < MaxInstances
 }
 
 // openedAfterPromotion checks a server that is made writable.
