@@ -32,6 +32,9 @@ type BackupConfiguration struct {
 	// JobTemplate configures the Jobs that take, verify and delete backups.
 	// +optional
 	JobTemplate *JobTemplate `json:"jobTemplate,omitempty"`
+	// VolumeSnapshot configures the backups with method volumeSnapshot.
+	// +optional
+	VolumeSnapshot *VolumeSnapshotConfiguration `json:"volumeSnapshot,omitempty"`
 	// ContinuousArchiving copies the binary log to the store, for point-in-time recovery.
 	// +optional
 	ContinuousArchiving *ContinuousArchiving `json:"continuousArchiving,omitempty"`

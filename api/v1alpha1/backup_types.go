@@ -5,7 +5,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Backup is one physical base backup of a Cluster. Permission to create one gives access to the Cluster's data.
+// Backup is one backup of a Cluster. Permission to create one gives access to the Cluster's data.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=mybackup
@@ -37,23 +37,52 @@ type BackupList struct {
 }
 
 // BackupMethod is the tool that takes a backup.
-// +kubebuilder:validation:Enum=clone;xtrabackup;volumeSnapshot
+// +kubebuilder:validation:Enum=clone;xtrabackup;volumeSnapshot;logical
 type BackupMethod string
 
-// The backup methods. Only clone is implemented: xtrabackup is served by it, and volumeSnapshot is refused.
+// The backup methods. xtrabackup is served by clone.
 const (
 	BackupMethodClone          BackupMethod = "clone"
 	BackupMethodXtrabackup     BackupMethod = "xtrabackup"
 	BackupMethodVolumeSnapshot BackupMethod = "volumeSnapshot"
+	BackupMethodLogical        BackupMethod = "logical"
 )
+
+// BackupType is how much of the data a backup stores.
+// +kubebuilder:validation:Enum=full;differential
+type BackupType string
+
+// The backup types.
+const (
+	// BackupFull stores all data.
+	BackupFull BackupType = "full"
+	// BackupDifferential stores the pages that differ from the newest full backup.
+	BackupDifferential BackupType = "differential"
+)
+
+// LogicalBackup configures a backup with method logical.
+type LogicalBackup struct {
+	// Databases to dump. Default: all except the system databases.
+	// +kubebuilder:validation:MaxItems=256
+	// +listType=set
+	// +optional
+	Databases []DatabaseName `json:"databases,omitempty"`
+}
 
 // BackupOptions are the settings that a Backup and a ScheduledBackup share.
 type BackupOptions struct {
 	// Cluster names the Cluster to back up, in the same namespace.
 	Cluster corev1.LocalObjectReference `json:"cluster"`
-	// Method is clone. xtrabackup is served by clone, with a warning; volumeSnapshot is refused. Default: clone.
+	// Method is clone, volumeSnapshot or logical. xtrabackup is served by clone, with a warning. Default: clone.
 	// +optional
 	Method BackupMethod `json:"method,omitempty"`
+	// Type differential stores only the pages that differ from the newest full backup. It requires method clone.
+	// Default: full.
+	// +optional
+	Type BackupType `json:"type,omitempty"`
+	// Logical selects what method logical dumps.
+	// +optional
+	Logical *LogicalBackup `json:"logical,omitempty"`
 	// Target is the instance to copy from. Default: the Cluster's spec.backup.target.
 	// +optional
 	Target BackupTarget `json:"target,omitempty"`
@@ -103,6 +132,18 @@ type BackupStatus struct {
 	// Method is the method that was used.
 	// +optional
 	Method BackupMethod `json:"method,omitempty"`
+	// Type is the type that was stored. A differential backup can fall back to full.
+	// +optional
+	Type BackupType `json:"type,omitempty"`
+	// BaseBackupID is the full backup that a differential one needs.
+	// +optional
+	BaseBackupID string `json:"baseBackupID,omitempty"`
+	// FullBecause is why a full backup was stored instead of the requested differential one.
+	// +optional
+	FullBecause string `json:"fullBecause,omitempty"`
+	// VolumeSnapshots hold the data of a backup with method volumeSnapshot.
+	// +optional
+	VolumeSnapshots *BackupSnapshots `json:"volumeSnapshots,omitempty"`
 	// BackupID identifies the backup in the store: this object's UID.
 	// +optional
 	BackupID string `json:"backupId,omitempty"`

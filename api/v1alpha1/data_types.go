@@ -66,6 +66,10 @@ type InitDBConfiguration struct {
 	// +optional
 	Secret *corev1.LocalObjectReference `json:"secret,omitempty"`
 
+	// Import loads a backup with method logical before postInitSQL runs. It may be of another series or flavor.
+	// +optional
+	Import *Import `json:"import,omitempty"`
+
 	// PostInitSQL are scripts that root runs once, in order, after the server is initialized. An item may hold several
 	// statements and DELIMITER blocks, as in the mysql client. They are replicated. If a statement fails,
 	// initialization fails and is retried. At most 128 items of 65536 characters each.
@@ -83,4 +87,15 @@ type InitDBConfiguration struct {
 	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9_]+$`
 	// +optional
 	Collation string `json:"collation,omitempty"`
+}
+
+// Import is a logical backup to load into a new Cluster. Set backup or source.
+type Import struct {
+	BackupReference `json:",inline"`
+
+	// Databases to load. Default: all in the backup.
+	// +kubebuilder:validation:MaxItems=256
+	// +listType=set
+	// +optional
+	Databases []DatabaseName `json:"databases,omitempty"`
 }

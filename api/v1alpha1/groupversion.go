@@ -12,6 +12,7 @@ var GroupVersion = schema.GroupVersion{Group: "mysql.cnmsql.co", Version: "v1alp
 // AddToScheme registers the kinds of this package with a scheme.
 func AddToScheme(s *runtime.Scheme) error {
 	s.AddKnownTypes(GroupVersion, &Cluster{}, &ClusterList{}, &Backup{}, &BackupList{}, &ScheduledBackup{}, &ScheduledBackupList{})
+	s.AddKnownTypes(GroupVersion, &Restore{}, &RestoreList{})
 	s.AddKnownTypes(GroupVersion, &Database{}, &DatabaseList{}, &DatabaseUser{}, &DatabaseUserList{})
 	s.AddKnownTypes(GroupVersion, &ImageCatalog{}, &ImageCatalogList{}, &ClusterImageCatalog{}, &ClusterImageCatalogList{})
 	metav1.AddToGroupVersion(s, GroupVersion)

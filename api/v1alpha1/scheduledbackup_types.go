@@ -56,6 +56,11 @@ type ScheduledBackupSpec struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
 	Schedule string `json:"schedule"`
+	// FullSchedule is a cron expression for type differential: the first Backup at or after each of its times is full.
+	// Default: a full backup only when a differential one is impossible or too large.
+	// +kubebuilder:validation:MaxLength=256
+	// +optional
+	FullSchedule string `json:"fullSchedule,omitempty"`
 	// TimeZone of the schedule, such as Europe/Berlin. Default: UTC.
 	// +kubebuilder:validation:MaxLength=64
 	// +optional

@@ -14,7 +14,7 @@ type SecretKeySelector struct {
 
 // Store is where backups and archived binary logs are kept: an object store or a volume.
 type Store struct {
-	// ObjectStore is an S3-compatible bucket. Set this or volumeStore.
+	// ObjectStore is a bucket or container. Set this or volumeStore.
 	// +optional
 	ObjectStore *ObjectStore `json:"objectStore,omitempty"`
 	// VolumeStore is an existing PersistentVolumeClaim. Set this or objectStore.
@@ -35,9 +35,27 @@ const (
 	SignatureV2 SignatureVersion = "s3v2"
 )
 
-// ObjectStore is a bucket of Amazon S3 or of a compatible server.
+// StoreProvider is the API of an object store.
+// +kubebuilder:validation:Enum=s3;gcs;azure
+type StoreProvider string
+
+// The providers. Empty means s3.
+const (
+	ProviderS3    StoreProvider = "s3"
+	ProviderGCS   StoreProvider = "gcs"
+	ProviderAzure StoreProvider = "azure"
+)
+
+// ObjectStore is a bucket of Amazon S3, a compatible server or Google Cloud Storage, or a container of Azure Blob Storage.
 type ObjectStore struct {
-	// Bucket must exist; the operator does not create it.
+	// Provider is s3, gcs or azure. Default: s3.
+	// +optional
+	Provider StoreProvider `json:"provider,omitempty"`
+	// StorageAccount is the Azure storage account. Provider azure requires it.
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]{3,24}$`
+	// +optional
+	StorageAccount string `json:"storageAccount,omitempty"`
+	// Bucket is the bucket or container. It must exist; the operator does not create it.
 	// +kubebuilder:validation:MinLength=3
 	// +kubebuilder:validation:MaxLength=63
 	Bucket string `json:"bucket"`
@@ -45,11 +63,11 @@ type ObjectStore struct {
 	// +kubebuilder:validation:MaxLength=512
 	// +optional
 	Path string `json:"path,omitempty"`
-	// Endpoint is the URL of the server, such as https://minio.example.com:9000. Default: Amazon S3.
+	// Endpoint is the URL of the server, such as https://minio.example.com:9000. Default: the provider's public service.
 	// +kubebuilder:validation:MaxLength=2048
 	// +optional
 	Endpoint string `json:"endpoint,omitempty"`
-	// Region of the bucket. Default: us-east-1.
+	// Region of an S3 bucket. Default: us-east-1.
 	// +kubebuilder:validation:MaxLength=64
 	// +optional
 	Region string `json:"region,omitempty"`
@@ -69,7 +87,7 @@ type ObjectStore struct {
 	// +kubebuilder:validation:MaxLength=64
 	// +optional
 	StorageClass string `json:"storageClass,omitempty"`
-	// Credentials are an access key or the Pod's IAM role.
+	// Credentials are a key or the Pod's identity.
 	Credentials ObjectStoreCredentials `json:"credentials"`
 	// TLS is how the server's certificate is verified. Default: against the public CAs.
 	// +optional
@@ -80,7 +98,9 @@ type ObjectStore struct {
 	EncryptionKey *SecretKeySelector `json:"encryptionKey,omitempty"`
 }
 
-// ObjectStoreCredentials are either accessKeyId with secretAccessKey, or inheritFromIAMRole.
+// ObjectStoreCredentials are one way to authenticate. For s3 that is accessKeyId with secretAccessKey, or
+// inheritFromIAMRole. For gcs it is serviceAccountKey or workloadIdentity, and for azure storageKey, sasToken or
+// workloadIdentity.
 type ObjectStoreCredentials struct {
 	// AccessKeyID is the access key's ID.
 	// +optional
@@ -94,6 +114,18 @@ type ObjectStoreCredentials struct {
 	// InheritFromIAMRole uses the Pod's web identity, container credentials or the node's instance role. Default: false.
 	// +optional
 	InheritFromIAMRole bool `json:"inheritFromIAMRole,omitempty"`
+	// ServiceAccountKey is the JSON key of a Google service account.
+	// +optional
+	ServiceAccountKey *SecretKeySelector `json:"serviceAccountKey,omitempty"`
+	// StorageKey is an access key of the Azure storage account.
+	// +optional
+	StorageKey *SecretKeySelector `json:"storageKey,omitempty"`
+	// SASToken is an Azure shared access signature that allows reading, writing, listing and deleting.
+	// +optional
+	SASToken *SecretKeySelector `json:"sasToken,omitempty"`
+	// WorkloadIdentity uses the Google or Azure identity of the Pod's ServiceAccount. Default: false.
+	// +optional
+	WorkloadIdentity bool `json:"workloadIdentity,omitempty"`
 }
 
 // ObjectStoreTLS is how an object store's certificate is verified.

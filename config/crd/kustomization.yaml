@@ -4,6 +4,7 @@ resources:
 - bases/mysql.cnmsql.co_clusters.yaml
 - bases/mysql.cnmsql.co_backups.yaml
 - bases/mysql.cnmsql.co_scheduledbackups.yaml
+- bases/mysql.cnmsql.co_restores.yaml
 - bases/mysql.cnmsql.co_databases.yaml
 - bases/mysql.cnmsql.co_databaseusers.yaml
 - bases/mysql.cnmsql.co_imagecatalogs.yaml

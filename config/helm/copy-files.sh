@@ -14,7 +14,7 @@ copy() {
 }
 
 copy "$generated/crd/bases/mysql.cnmsql.co_clusters.yaml" crd.yaml
-for plural in backups scheduledbackups databases databaseusers imagecatalogs clusterimagecatalogs; do
+for plural in backups scheduledbackups restores databases databaseusers imagecatalogs clusterimagecatalogs; do
   copy "$generated/crd/bases/mysql.cnmsql.co_$plural.yaml" "crd_$plural.yaml"
 done
 for file in "$generated/rbac/role.yaml" rbac/{cluster_editor,cluster_viewer,leader_election}_role.yaml \

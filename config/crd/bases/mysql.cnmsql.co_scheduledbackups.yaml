@@ -89,6 +89,12 @@ spec:
                 format: int32
                 minimum: 0
                 type: integer
+              fullSchedule:
+                description: |-
+                  FullSchedule is a cron expression for type differential: the first Backup at or after each of its times is full.
+                  Default: a full backup only when a differential one is impossible or too large.
+                maxLength: 256
+                type: string
               immediate:
                 description: 'Immediate also creates one Backup when the schedule
                   is created. Default: false.'
@@ -1164,13 +1170,30 @@ spec:
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
                 type: object
+              logical:
+                description: Logical selects what method logical dumps.
+                properties:
+                  databases:
+                    description: 'Databases to dump. Default: all except the system
+                      databases.'
+                    items:
+                      description: DatabaseName is the name of a database, without
+                        quoting.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: set
+                type: object
               method:
-                description: 'Method is clone. xtrabackup is served by clone, with
-                  a warning; volumeSnapshot is refused. Default: clone.'
+                description: 'Method is clone, volumeSnapshot or logical. xtrabackup
+                  is served by clone, with a warning. Default: clone.'
                 enum:
                 - clone
                 - xtrabackup
                 - volumeSnapshot
+                - logical
                 type: string
               online:
                 description: 'Online has no effect: a backup never stops the server.
@@ -1216,6 +1239,14 @@ spec:
                 description: 'TimeZone of the schedule, such as Europe/Berlin. Default:
                   UTC.'
                 maxLength: 64
+                type: string
+              type:
+                description: |-
+                  Type differential stores only the pages that differ from the newest full backup. It requires method clone.
+                  Default: full.
+                enum:
+                - full
+                - differential
                 type: string
             required:
             - cluster

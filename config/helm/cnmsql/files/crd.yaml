@@ -1214,18 +1214,17 @@ spec:
                         type: string
                     type: object
                   objectStore:
-                    description: ObjectStore is an S3-compatible bucket. Set this
-                      or volumeStore.
+                    description: ObjectStore is a bucket or container. Set this or
+                      volumeStore.
                     properties:
                       bucket:
-                        description: Bucket must exist; the operator does not create
-                          it.
+                        description: Bucket is the bucket or container. It must exist;
+                          the operator does not create it.
                         maxLength: 63
                         minLength: 3
                         type: string
                       credentials:
-                        description: Credentials are an access key or the Pod's IAM
-                          role.
+                        description: Credentials are a key or the Pod's identity.
                         properties:
                           accessKeyId:
                             description: AccessKeyID is the access key's ID.
@@ -1249,8 +1248,44 @@ spec:
                               container credentials or the node''s instance role.
                               Default: false.'
                             type: boolean
+                          sasToken:
+                            description: SASToken is an Azure shared access signature
+                              that allows reading, writing, listing and deleting.
+                            properties:
+                              key:
+                                description: Key in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: Name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
                           secretAccessKey:
                             description: SecretAccessKey is the access key's secret.
+                            properties:
+                              key:
+                                description: Key in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: Name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          serviceAccountKey:
+                            description: ServiceAccountKey is the JSON key of a Google
+                              service account.
                             properties:
                               key:
                                 description: Key in the Secret's data.
@@ -1284,6 +1319,28 @@ spec:
                             - key
                             - name
                             type: object
+                          storageKey:
+                            description: StorageKey is an access key of the Azure
+                              storage account.
+                            properties:
+                              key:
+                                description: Key in the Secret's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                              name:
+                                description: Name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          workloadIdentity:
+                            description: 'WorkloadIdentity uses the Google or Azure
+                              identity of the Pod''s ServiceAccount. Default: false.'
+                            type: boolean
                         type: object
                       encryptionKey:
                         description: |-
@@ -1306,7 +1363,7 @@ spec:
                         type: object
                       endpoint:
                         description: 'Endpoint is the URL of the server, such as https://minio.example.com:9000.
-                          Default: Amazon S3.'
+                          Default: the provider''s public service.'
                         maxLength: 2048
                         type: string
                       forcePathStyle:
@@ -1318,8 +1375,15 @@ spec:
                           none.'
                         maxLength: 512
                         type: string
+                      provider:
+                        description: 'Provider is s3, gcs or azure. Default: s3.'
+                        enum:
+                        - s3
+                        - gcs
+                        - azure
+                        type: string
                       region:
-                        description: 'Region of the bucket. Default: us-east-1.'
+                        description: 'Region of an S3 bucket. Default: us-east-1.'
                         maxLength: 64
                         type: string
                       serverSideEncryption:
@@ -1334,6 +1398,11 @@ spec:
                         enum:
                         - s3v4
                         - s3v2
+                        type: string
+                      storageAccount:
+                        description: StorageAccount is the Azure storage account.
+                          Provider azure requires it.
+                        pattern: ^[a-z0-9]{3,24}$
                         type: string
                       storageClass:
                         description: 'StorageClass applies to the data of base backups
@@ -1416,6 +1485,37 @@ spec:
                           type: string
                         maxItems: 64
                         type: array
+                    type: object
+                  volumeSnapshot:
+                    description: VolumeSnapshot configures the backups with method
+                      volumeSnapshot.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations are added to each VolumeSnapshot.
+                        type: object
+                      className:
+                        description: 'ClassName is the VolumeSnapshotClass. Default:
+                          the default class of the volumes'' CSI driver.'
+                        maxLength: 253
+                        type: string
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels are added to each VolumeSnapshot.
+                        type: object
+                      online:
+                        description: 'Online must be true: the server keeps running
+                          during a snapshot. Default: true.'
+                        type: boolean
+                      seedMaxAge:
+                        description: |-
+                          SeedMaxAge lets new and re-cloned replicas start from a snapshot backup of at most this age, such as 24h. Default:
+                          they clone the primary.
+                        maxLength: 16
+                        pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
+                        type: string
                     type: object
                   volumeStore:
                     description: VolumeStore is an existing PersistentVolumeClaim.
@@ -1629,6 +1729,54 @@ spec:
                         - message: 'database: this name is reserved for a system schema'
                           rule: '!(self.lowerAscii() in [''mysql'', ''sys'', ''performance_schema'',
                             ''information_schema'', ''heartbeat''])'
+                      import:
+                        description: Import loads a backup with method logical before
+                          postInitSQL runs. It may be of another series or flavor.
+                        properties:
+                          archiveID:
+                            description: ArchiveID selects one archive if several
+                              unrelated Clusters of the same name wrote to the store.
+                            maxLength: 128
+                            pattern: ^[A-Za-z0-9][A-Za-z0-9_-]*$
+                            type: string
+                          backup:
+                            description: Backup names a completed Backup in the same
+                              namespace.
+                            properties:
+                              name:
+                                default: ""
+                                description: |-
+                                  Name of the referent.
+                                  This field is effectively required, but due to backwards compatibility is
+                                  allowed to be empty. Instances of this type with an empty value here are
+                                  almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                type: string
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          backupID:
+                            description: 'BackupID selects one backup in the store.
+                              Default: the newest suitable one.'
+                            maxLength: 128
+                            pattern: ^[A-Za-z0-9][A-Za-z0-9_-]*$
+                            type: string
+                          databases:
+                            description: 'Databases to load. Default: all in the backup.'
+                            items:
+                              description: DatabaseName is the name of a database,
+                                without quoting.
+                              maxLength: 64
+                              minLength: 1
+                              type: string
+                            maxItems: 256
+                            type: array
+                            x-kubernetes-list-type: set
+                          source:
+                            description: Source names an entry of the Cluster's spec.externalClusters
+                              that has a store.
+                            maxLength: 63
+                            type: string
+                        type: object
                       owner:
                         description: |-
                           Owner is the account with all privileges on that database. Default: the user name in the secret,
@@ -2150,18 +2298,17 @@ spec:
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                       type: string
                     objectStore:
-                      description: ObjectStore is an S3-compatible bucket. Set this
+                      description: ObjectStore is a bucket or container. Set this
                         or volumeStore.
                       properties:
                         bucket:
-                          description: Bucket must exist; the operator does not create
-                            it.
+                          description: Bucket is the bucket or container. It must
+                            exist; the operator does not create it.
                           maxLength: 63
                           minLength: 3
                           type: string
                         credentials:
-                          description: Credentials are an access key or the Pod's
-                            IAM role.
+                          description: Credentials are a key or the Pod's identity.
                           properties:
                             accessKeyId:
                               description: AccessKeyID is the access key's ID.
@@ -2185,8 +2332,44 @@ spec:
                                 identity, container credentials or the node''s instance
                                 role. Default: false.'
                               type: boolean
+                            sasToken:
+                              description: SASToken is an Azure shared access signature
+                                that allows reading, writing, listing and deleting.
+                              properties:
+                                key:
+                                  description: Key in the Secret's data.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                                name:
+                                  description: Name of the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - key
+                              - name
+                              type: object
                             secretAccessKey:
                               description: SecretAccessKey is the access key's secret.
+                              properties:
+                                key:
+                                  description: Key in the Secret's data.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                                name:
+                                  description: Name of the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - key
+                              - name
+                              type: object
+                            serviceAccountKey:
+                              description: ServiceAccountKey is the JSON key of a
+                                Google service account.
                               properties:
                                 key:
                                   description: Key in the Secret's data.
@@ -2220,6 +2403,28 @@ spec:
                               - key
                               - name
                               type: object
+                            storageKey:
+                              description: StorageKey is an access key of the Azure
+                                storage account.
+                              properties:
+                                key:
+                                  description: Key in the Secret's data.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                                name:
+                                  description: Name of the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - key
+                              - name
+                              type: object
+                            workloadIdentity:
+                              description: 'WorkloadIdentity uses the Google or Azure
+                                identity of the Pod''s ServiceAccount. Default: false.'
+                              type: boolean
                           type: object
                         encryptionKey:
                           description: |-
@@ -2242,7 +2447,8 @@ spec:
                           type: object
                         endpoint:
                           description: 'Endpoint is the URL of the server, such as
-                            https://minio.example.com:9000. Default: Amazon S3.'
+                            https://minio.example.com:9000. Default: the provider''s
+                            public service.'
                           maxLength: 2048
                           type: string
                         forcePathStyle:
@@ -2254,8 +2460,15 @@ spec:
                             none.'
                           maxLength: 512
                           type: string
+                        provider:
+                          description: 'Provider is s3, gcs or azure. Default: s3.'
+                          enum:
+                          - s3
+                          - gcs
+                          - azure
+                          type: string
                         region:
-                          description: 'Region of the bucket. Default: us-east-1.'
+                          description: 'Region of an S3 bucket. Default: us-east-1.'
                           maxLength: 64
                           type: string
                         serverSideEncryption:
@@ -2270,6 +2483,11 @@ spec:
                           enum:
                           - s3v4
                           - s3v2
+                          type: string
+                        storageAccount:
+                          description: StorageAccount is the Azure storage account.
+                            Provider azure requires it.
+                          pattern: ^[a-z0-9]{3,24}$
                           type: string
                         storageClass:
                           description: 'StorageClass applies to the data of base backups

@@ -37,8 +37,8 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: Backup is one physical base backup of a Cluster. Permission to
-          create one gives access to the Cluster's data.
+        description: Backup is one backup of a Cluster. Permission to create one gives
+          access to the Cluster's data.
         properties:
           apiVersion:
             description: |-
@@ -1145,13 +1145,30 @@ spec:
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
                 type: object
+              logical:
+                description: Logical selects what method logical dumps.
+                properties:
+                  databases:
+                    description: 'Databases to dump. Default: all except the system
+                      databases.'
+                    items:
+                      description: DatabaseName is the name of a database, without
+                        quoting.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: set
+                type: object
               method:
-                description: 'Method is clone. xtrabackup is served by clone, with
-                  a warning; volumeSnapshot is refused. Default: clone.'
+                description: 'Method is clone, volumeSnapshot or logical. xtrabackup
+                  is served by clone, with a warning. Default: clone.'
                 enum:
                 - clone
                 - xtrabackup
                 - volumeSnapshot
+                - logical
                 type: string
               objectStore:
                 description: |-
@@ -1159,12 +1176,13 @@ spec:
                   only to the Cluster's own store.
                 properties:
                   bucket:
-                    description: Bucket must exist; the operator does not create it.
+                    description: Bucket is the bucket or container. It must exist;
+                      the operator does not create it.
                     maxLength: 63
                     minLength: 3
                     type: string
                   credentials:
-                    description: Credentials are an access key or the Pod's IAM role.
+                    description: Credentials are a key or the Pod's identity.
                     properties:
                       accessKeyId:
                         description: AccessKeyID is the access key's ID.
@@ -1188,8 +1206,44 @@ spec:
                           container credentials or the node''s instance role. Default:
                           false.'
                         type: boolean
+                      sasToken:
+                        description: SASToken is an Azure shared access signature
+                          that allows reading, writing, listing and deleting.
+                        properties:
+                          key:
+                            description: Key in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
                       secretAccessKey:
                         description: SecretAccessKey is the access key's secret.
+                        properties:
+                          key:
+                            description: Key in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      serviceAccountKey:
+                        description: ServiceAccountKey is the JSON key of a Google
+                          service account.
                         properties:
                           key:
                             description: Key in the Secret's data.
@@ -1222,6 +1276,28 @@ spec:
                         - key
                         - name
                         type: object
+                      storageKey:
+                        description: StorageKey is an access key of the Azure storage
+                          account.
+                        properties:
+                          key:
+                            description: Key in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      workloadIdentity:
+                        description: 'WorkloadIdentity uses the Google or Azure identity
+                          of the Pod''s ServiceAccount. Default: false.'
+                        type: boolean
                     type: object
                   encryptionKey:
                     description: |-
@@ -1244,7 +1320,7 @@ spec:
                     type: object
                   endpoint:
                     description: 'Endpoint is the URL of the server, such as https://minio.example.com:9000.
-                      Default: Amazon S3.'
+                      Default: the provider''s public service.'
                     maxLength: 2048
                     type: string
                   forcePathStyle:
@@ -1255,8 +1331,15 @@ spec:
                     description: 'Path is a prefix for all object keys. Default: none.'
                     maxLength: 512
                     type: string
+                  provider:
+                    description: 'Provider is s3, gcs or azure. Default: s3.'
+                    enum:
+                    - s3
+                    - gcs
+                    - azure
+                    type: string
                   region:
-                    description: 'Region of the bucket. Default: us-east-1.'
+                    description: 'Region of an S3 bucket. Default: us-east-1.'
                     maxLength: 64
                     type: string
                   serverSideEncryption:
@@ -1271,6 +1354,11 @@ spec:
                     enum:
                     - s3v4
                     - s3v2
+                    type: string
+                  storageAccount:
+                    description: StorageAccount is the Azure storage account. Provider
+                      azure requires it.
+                    pattern: ^[a-z0-9]{3,24}$
                     type: string
                   storageClass:
                     description: 'StorageClass applies to the data of base backups
@@ -1327,6 +1415,14 @@ spec:
                 - primary
                 - prefer-standby
                 type: string
+              type:
+                description: |-
+                  Type differential stores only the pages that differ from the newest full backup. It requires method clone.
+                  Default: full.
+                enum:
+                - full
+                - differential
+                type: string
             required:
             - cluster
             type: object
@@ -1340,6 +1436,10 @@ spec:
               backupId:
                 description: 'BackupID identifies the backup in the store: this object''s
                   UID.'
+                type: string
+              baseBackupID:
+                description: BaseBackupID is the full backup that a differential one
+                  needs.
                 type: string
               beginBinlog:
                 description: BeginBinlog is the instance's binary log file when the
@@ -1428,6 +1528,10 @@ spec:
               error:
                 description: Error is why the backup failed.
                 type: string
+              fullBecause:
+                description: FullBecause is why a full backup was stored instead of
+                  the requested differential one.
+                type: string
               instanceName:
                 description: InstanceName is the instance that was copied.
                 type: string
@@ -1445,17 +1549,19 @@ spec:
                 - clone
                 - xtrabackup
                 - volumeSnapshot
+                - logical
                 type: string
               objectStore:
-                description: ObjectStore is an S3-compatible bucket. Set this or volumeStore.
+                description: ObjectStore is a bucket or container. Set this or volumeStore.
                 properties:
                   bucket:
-                    description: Bucket must exist; the operator does not create it.
+                    description: Bucket is the bucket or container. It must exist;
+                      the operator does not create it.
                     maxLength: 63
                     minLength: 3
                     type: string
                   credentials:
-                    description: Credentials are an access key or the Pod's IAM role.
+                    description: Credentials are a key or the Pod's identity.
                     properties:
                       accessKeyId:
                         description: AccessKeyID is the access key's ID.
@@ -1479,8 +1585,44 @@ spec:
                           container credentials or the node''s instance role. Default:
                           false.'
                         type: boolean
+                      sasToken:
+                        description: SASToken is an Azure shared access signature
+                          that allows reading, writing, listing and deleting.
+                        properties:
+                          key:
+                            description: Key in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
                       secretAccessKey:
                         description: SecretAccessKey is the access key's secret.
+                        properties:
+                          key:
+                            description: Key in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      serviceAccountKey:
+                        description: ServiceAccountKey is the JSON key of a Google
+                          service account.
                         properties:
                           key:
                             description: Key in the Secret's data.
@@ -1513,6 +1655,28 @@ spec:
                         - key
                         - name
                         type: object
+                      storageKey:
+                        description: StorageKey is an access key of the Azure storage
+                          account.
+                        properties:
+                          key:
+                            description: Key in the Secret's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      workloadIdentity:
+                        description: 'WorkloadIdentity uses the Google or Azure identity
+                          of the Pod''s ServiceAccount. Default: false.'
+                        type: boolean
                     type: object
                   encryptionKey:
                     description: |-
@@ -1535,7 +1699,7 @@ spec:
                     type: object
                   endpoint:
                     description: 'Endpoint is the URL of the server, such as https://minio.example.com:9000.
-                      Default: Amazon S3.'
+                      Default: the provider''s public service.'
                     maxLength: 2048
                     type: string
                   forcePathStyle:
@@ -1546,8 +1710,15 @@ spec:
                     description: 'Path is a prefix for all object keys. Default: none.'
                     maxLength: 512
                     type: string
+                  provider:
+                    description: 'Provider is s3, gcs or azure. Default: s3.'
+                    enum:
+                    - s3
+                    - gcs
+                    - azure
+                    type: string
                   region:
-                    description: 'Region of the bucket. Default: us-east-1.'
+                    description: 'Region of an S3 bucket. Default: us-east-1.'
                     maxLength: 64
                     type: string
                   serverSideEncryption:
@@ -1562,6 +1733,11 @@ spec:
                     enum:
                     - s3v4
                     - s3v2
+                    type: string
+                  storageAccount:
+                    description: StorageAccount is the Azure storage account. Provider
+                      azure requires it.
+                    pattern: ^[a-z0-9]{3,24}$
                     type: string
                   storageClass:
                     description: 'StorageClass applies to the data of base backups
@@ -1649,6 +1825,53 @@ spec:
                 description: StoppedAt is when the backup completed or failed.
                 format: date-time
                 type: string
+              type:
+                description: Type is the type that was stored. A differential backup
+                  can fall back to full.
+                enum:
+                - full
+                - differential
+                type: string
+              volumeSnapshots:
+                description: VolumeSnapshots hold the data of a backup with method
+                  volumeSnapshot.
+                properties:
+                  binlog:
+                    description: Binlog is the snapshot of the binary log volume,
+                      if the instance has one.
+                    properties:
+                      name:
+                        description: Name of the VolumeSnapshot.
+                        type: string
+                      restoreSize:
+                        description: RestoreSize is the smallest volume that it can
+                          be restored to, in bytes.
+                        format: int64
+                        type: integer
+                    required:
+                    - name
+                    type: object
+                  cutAt:
+                    description: CutAt is when the last of them was taken.
+                    format: date-time
+                    type: string
+                  data:
+                    description: Data is the snapshot of the data volume.
+                    properties:
+                      name:
+                        description: Name of the VolumeSnapshot.
+                        type: string
+                      restoreSize:
+                        description: RestoreSize is the smallest volume that it can
+                          be restored to, in bytes.
+                        format: int64
+                        type: integer
+                    required:
+                    - name
+                    type: object
+                required:
+                - data
+                type: object
               volumeStore:
                 description: VolumeStore is an existing PersistentVolumeClaim. Set
                   this or objectStore.

@@ -1,0 +1,48 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// VolumeSnapshotConfiguration configures the backups with method volumeSnapshot.
+type VolumeSnapshotConfiguration struct {
+	// ClassName is the VolumeSnapshotClass. Default: the default class of the volumes' CSI driver.
+	// +kubebuilder:validation:MaxLength=253
+	// +optional
+	ClassName string `json:"className,omitempty"`
+	// Labels are added to each VolumeSnapshot.
+	// +optional
+	Labels map[string]string `json:"labels,omitempty"`
+	// Annotations are added to each VolumeSnapshot.
+	// +optional
+	Annotations map[string]string `json:"annotations,omitempty"`
+	// Online must be true: the server keeps running during a snapshot. Default: true.
+	// +optional
+	Online *bool `json:"online,omitempty"`
+	// SeedMaxAge lets new and re-cloned replicas start from a snapshot backup of at most this age, such as 24h. Default:
+	// they clone the primary.
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:Pattern=`^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$`
+	// +kubebuilder:validation:MaxLength=16
+	// +optional
+	SeedMaxAge *metav1.Duration `json:"seedMaxAge,omitempty"`
+}
+
+// BackupSnapshots are the VolumeSnapshots of one Backup, in its namespace.
+type BackupSnapshots struct {
+	// Data is the snapshot of the data volume.
+	Data BackupSnapshot `json:"data"`
+	// Binlog is the snapshot of the binary log volume, if the instance has one.
+	// +optional
+	Binlog *BackupSnapshot `json:"binlog,omitempty"`
+	// CutAt is when the last of them was taken.
+	// +optional
+	CutAt *metav1.MicroTime `json:"cutAt,omitempty"`
+}
+
+// BackupSnapshot is one VolumeSnapshot.
+type BackupSnapshot struct {
+	// Name of the VolumeSnapshot.
+	Name string `json:"name"`
+	// RestoreSize is the smallest volume that it can be restored to, in bytes.
+	// +optional
+	RestoreSize int64 `json:"restoreSize,omitempty"`
+}
