@@ -29,6 +29,7 @@ const (
 func Capabilities() []Capability {
 	return []Capability{
 		CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck,
+		CapabilityCloudStores,
 		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster,
 		CapabilityLocalRoot,
 	}

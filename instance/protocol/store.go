@@ -16,9 +16,12 @@ const (
 	RecoveryFile = "recovery.json"
 )
 
-// Store is how to reach a backup store, with its secrets. Exactly one of S3, Server and Directory is set.
+// Store is how to reach a backup store, with its secrets. Exactly one of S3, GCS, Azure, Server and Directory is set.
 type Store struct {
 	S3 *S3 `json:"s3,omitempty"`
+	// GCS and Azure need CapabilityCloudStores.
+	GCS   *GCS   `json:"gcs,omitempty"`
+	Azure *Azure `json:"azure,omitempty"`
 	// Server is a volume store, as instances reach it.
 	Server *StoreServer `json:"server,omitempty"`
 	// Directory is where a Job has mounted a volume store.

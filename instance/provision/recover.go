@@ -118,11 +118,8 @@ func (m *provisioner) stillRequested(ctx context.Context, request protocol.Recov
 
 // sameData reports whether two requests ask for the same data. Credentials may rotate during a recovery.
 func sameData(a, b protocol.Recovery) bool {
-	place := func(q protocol.Recovery) [8]string {
-		s3, server := cmp.Or(q.Store.S3, &protocol.S3{}), cmp.Or(q.Store.Server, &protocol.StoreServer{})
-		return [8]string{s3.Endpoint, s3.Bucket, server.Address, q.Store.Directory, q.Store.Path, q.Cluster, q.ArchiveID, q.BackupID}
-	}
-	return place(a) == place(b) && a.Target.Kind == b.Target.Kind && a.Target.Time.Equal(b.Target.Time) && a.Target.GTIDs.Equal(b.Target.GTIDs)
+	return a.Store.Location() == b.Store.Location() && a.Cluster == b.Cluster && a.ArchiveID == b.ArchiveID && a.BackupID == b.BackupID &&
+		a.Target.Kind == b.Target.Kind && a.Target.Time.Equal(b.Target.Time) && a.Target.GTIDs.Equal(b.Target.GTIDs)
 }
 
 func (m *provisioner) restore(ctx context.Context, request protocol.Recovery) (protocol.Recovered, error) {

@@ -22,19 +22,11 @@ type destination struct {
 
 // location is what makes two destinations the same archive. Credentials and keys can change under a term.
 type location struct {
-	endpoint, bucket, server, directory, path, cluster string
+	store   protocol.StoreLocation
+	cluster string
 }
 
-func locate(d protocol.Destination) location {
-	l := location{directory: d.Store.Directory, path: d.Store.Path, cluster: d.Cluster}
-	if s := d.Store.S3; s != nil {
-		l.endpoint, l.bucket = s.Endpoint, s.Bucket
-	}
-	if s := d.Store.Server; s != nil {
-		l.server = s.Address
-	}
-	return l
-}
+func locate(d protocol.Destination) location { return location{d.Store.Location(), d.Cluster} }
 
 // reload reads the destination again. A changed location ends the term.
 func (a *Archiver) reload() error {
