@@ -41,6 +41,8 @@ const (
 	ReasonVerified = "Verified"
 	// ReasonRecoveryCompleted: the first instance was recovered to the requested target.
 	ReasonRecoveryCompleted = "RecoveryCompleted"
+	// ReasonImportCompleted: the first instance has loaded the logical backup, and its table checksums match.
+	ReasonImportCompleted = "ImportCompleted"
 )
 
 // Reasons of the other events about a Cluster's archive.
@@ -53,6 +55,8 @@ const (
 	EventRetentionIncomplete = "RetentionIncomplete"
 	// EventRecoveryWarning: the recovery completed, and status.recovery.warning lists what needs attention.
 	EventRecoveryWarning = "RecoveryWarning"
+	// EventImportWarning: the import completed, and the condition Imported lists what needs attention.
+	EventImportWarning = "ImportWarning"
 	// EventUnarchivedPurged: an instance purged binary logs that were not archived, because its volume was almost full.
 	EventUnarchivedPurged = "UnarchivedBinlogsPurged"
 	// EventArchiveDeleted: the deleted Cluster's archive was removed from the store.

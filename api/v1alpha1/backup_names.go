@@ -32,6 +32,8 @@ const (
 	ConditionBackupVerified = "BackupVerified"
 	// ConditionRecovered on a Cluster with bootstrap.recovery: the first instance holds the requested data.
 	ConditionRecovered = "Recovered"
+	// ConditionImported on a Cluster with bootstrap.initdb.import: the first instance has loaded the logical backup.
+	ConditionImported = "Imported"
 	// ConditionCompleted on a Backup: it is in the store.
 	ConditionCompleted = "Completed"
 	// ConditionScheduled on a ScheduledBackup: Backups are created as scheduled.

@@ -30,7 +30,7 @@ func Capabilities() []Capability {
 	return []Capability{
 		CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck,
 		CapabilityCloudStores,
-		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster,
+		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster, CapabilityImport,
 		CapabilityLocalRoot,
 	}
 }

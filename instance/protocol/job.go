@@ -39,6 +39,8 @@ type BackupJob struct {
 	Name   string         `json:"name"`
 	Donor  Donor          `json:"donor"`
 	Server ServerSettings `json:"server"`
+	// Logical dumps the copy instead of uploading its files.
+	Logical *DatabaseSelection `json:"logical,omitempty"`
 	// Checksums records a checksum of every table, for verification.
 	Checksums bool `json:"checksums,omitempty"`
 	// Timeline is that of a MariaDB Cluster.
@@ -118,6 +120,8 @@ type PruneResult struct {
 	// KeptFrom is the consistent time of the oldest base that is kept: every older one has expired. Zero without bases.
 	KeptFrom time.Time `json:"keptFrom,omitzero"`
 	Deleted  int       `json:"deleted"`
+	// LogicalKeptFrom is the same for logical backups.
+	LogicalKeptFrom time.Time `json:"logicalKeptFrom,omitzero"`
 	// Warning says what was skipped and why.
 	Warning string `json:"warning,omitempty"`
 }

@@ -56,6 +56,8 @@ type CatalogAnswer struct {
 	Windows   []Window       `json:"windows,omitempty"`
 	Disowned  gtid.Set       `json:"disowned,omitzero"`
 	Missing   gtid.Set       `json:"missing,omitzero"`
+	// Logical are the logical backups, oldest first. An older instance does not list them.
+	Logical []StoredBackup `json:"logical,omitempty"`
 }
 
 // StoredBackup is a base backup in the store.

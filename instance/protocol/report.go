@@ -321,7 +321,7 @@ func (p *Provision) Busy() bool {
 		return false
 	}
 	switch p.Step {
-	case StepInitialising, StepCloning, StepRestarting, StepFenced, StepPlanning, StepRestoring, StepReplaying, StepDumping:
+	case StepInitialising, StepCloning, StepRestarting, StepFenced, StepPlanning, StepRestoring, StepReplaying, StepDumping, StepImporting:
 		return true
 	}
 	return false

@@ -94,6 +94,8 @@ type Recovery struct {
 	ArchiveID string `json:"archiveID,omitempty"`
 	BackupID  string `json:"backupID,omitempty"`
 	Target    Target `json:"target"`
+	// Import is set if the request is for a logical backup. It then has no Target.
+	Import *DatabaseSelection `json:"import,omitempty"`
 	// Generation is the metadata.generation of the Cluster whose spec this request reflects. A manager does not act on
 	// a request that is older than the spec it has seen.
 	Generation int64 `json:"generation,omitempty"`
@@ -126,6 +128,8 @@ type Recovered struct {
 	End       gtid.Set `json:"end"`
 	// EndTime is the commit time of the last replayed transaction, else the time of the base backup.
 	EndTime time.Time `json:"endTime"`
+	// Imported is set, and nothing else, if the data came from a logical backup.
+	Imported *Imported `json:"imported,omitempty"`
 	// Warning lists what needs the user's attention, each with its remedy.
 	Warning string `json:"warning,omitempty"`
 }

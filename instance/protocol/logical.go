@@ -1,0 +1,37 @@
+package protocol
+
+import "time"
+
+// CapabilityImport means that the manager follows bootstrap.initdb.import. An older one would start an empty server.
+const CapabilityImport Capability = "import"
+
+// StepImporting is the provisioning step that loads a logical backup.
+const StepImporting = "importing"
+
+// The causes that concern logical backups.
+const (
+	// CauseLogicalBackup is a recovery from a logical backup, which can only be imported.
+	CauseLogicalBackup Cause = "LogicalBackup"
+	// CauseNotDumpable is a database that does not exist, or a table that a logical backup cannot copy exactly.
+	CauseNotDumpable Cause = "NotDumpable"
+	// CauseImportFailed is a logical backup that the server cannot load exactly.
+	CauseImportFailed Cause = "ImportFailed"
+)
+
+// DatabaseSelection is what a logical backup dumps, or what an import loads.
+type DatabaseSelection struct {
+	// Databases is empty for all.
+	Databases []string `json:"databases,omitempty"`
+}
+
+// Imported is the outcome of an import.
+type Imported struct {
+	BackupID string `json:"backupID"`
+	// Server is the flavor and version that the backup was taken from.
+	Server       string    `json:"server"`
+	ConsistentAt time.Time `json:"consistentAt"`
+	Tables       int       `json:"tables"`
+	Rows         int64     `json:"rows"`
+	// Warning lists what needs the user's attention, each with its remedy.
+	Warning string `json:"warning,omitempty"`
+}
