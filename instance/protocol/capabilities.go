@@ -23,6 +23,9 @@ const (
 	CapabilityStoreCheck Capability = "storeCheck"
 	// CapabilityTuning: the manager follows spec.mysql.tuning.
 	CapabilityTuning Capability = "tuning"
+	// CapabilityBaseFormats: the manager opens an archive with differential or snapshot backups. An older one would
+	// stop archiving.
+	CapabilityBaseFormats Capability = "baseFormats"
 )
 
 // Capabilities lists the capabilities of this version's manager.
@@ -31,7 +34,7 @@ func Capabilities() []Capability {
 		CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck,
 		CapabilityCloudStores,
 		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster, CapabilityImport,
-		CapabilityLocalRoot,
+		CapabilityLocalRoot, CapabilityBaseFormats,
 	}
 }
 

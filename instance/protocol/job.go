@@ -43,6 +43,8 @@ type BackupJob struct {
 	Logical *DatabaseSelection `json:"logical,omitempty"`
 	// Checksums records a checksum of every table, for verification.
 	Checksums bool `json:"checksums,omitempty"`
+	// Differential stores only the pages that differ from the newest full backup, if that is possible.
+	Differential bool `json:"differential,omitempty"`
 	// Timeline is that of a MariaDB Cluster.
 	Timeline []gtid.TimelineEntry `json:"timeline,omitempty"`
 	// DonorChosenAt is set with Group Replication. It is by the operator's clock, like the times of the group's recoveries.
@@ -102,6 +104,9 @@ type BackupResult struct {
 	EndBinlog    string    `json:"endBinlog,omitempty"`
 	ConsistentAt time.Time `json:"consistentAt"`
 	Size         int64     `json:"size"`
+	// BaseID is the full backup that a differential one needs. FullBecause is why a differential one was not stored.
+	BaseID      string `json:"baseID,omitempty"`
+	FullBecause string `json:"fullBecause,omitempty"`
 	// Warning names tables that were copied without their rows because they are not InnoDB.
 	Warning string `json:"warning,omitempty"`
 }
@@ -130,6 +135,8 @@ type PruneResult struct {
 type DeleteResult struct {
 	// Kept reports that the base was left to retention because the recovery window needs it.
 	Kept bool `json:"kept,omitempty"`
+	// NeededBy is set with Kept if the reason is instead a differential backup. The base is deleted after the last one.
+	NeededBy string `json:"neededBy,omitempty"`
 }
 
 // Progress is how far one step of a Job or of a recovery is.

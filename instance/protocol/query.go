@@ -70,6 +70,8 @@ type StoredBackup struct {
 	// Size is the bytes in the store, DataSize those of the restored files.
 	Size     int64 `json:"size,omitempty"`
 	DataSize int64 `json:"dataSize,omitempty"`
+	// BaseID is the full backup that a differential one needs.
+	BaseID string `json:"baseID,omitempty"`
 	// Unusable is why the backup cannot be restored.
 	Unusable *Failure `json:"unusable,omitempty"`
 }

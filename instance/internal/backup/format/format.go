@@ -14,6 +14,10 @@ const (
 	// FormatReused is the version of archive.json and the index once a GTID has named two transactions in the archive.
 	// A reader of Format would confuse the two and prune earlier histories, so it must refuse the archive.
 	FormatReused = 2
+	// FormatBases is the version of a manifest that is not a plain full backup, and of its archive's archive.json. An
+	// older reader would expire the full backup and the binary logs that such a backup needs, so it must refuse the
+	// archive. It includes FormatReused.
+	FormatBases = 3
 )
 
 // Unencrypted is the Recipient of an object without encryption.
@@ -67,6 +71,12 @@ type Manifest struct {
 	Checksums *Part `json:"checksums,omitempty"`
 	// Recipient names the key that encrypted the parts. It is absent in backups of earlier versions.
 	Recipient string `json:"recipient,omitempty"`
+	// Hashes are the pieces of a full backup's list of page hashes. Backups of earlier versions have none.
+	Hashes []Part `json:"hashes,omitempty"`
+	// Base is set for a differential backup. Its Parts then hold only the pages that differ from Base.
+	Base *Base `json:"base,omitempty"`
+	// FullBecause is why a full backup was stored instead of a differential one.
+	FullBecause string `json:"fullBecause,omitempty"`
 
 	// PartCount replaces Parts in a Catalog.
 	PartCount int `json:"-"`
@@ -75,6 +85,24 @@ type Manifest struct {
 	// Settings are the server variables that replay depends on and the binary log does not record, by name. Older backups
 	// have none.
 	Settings map[string]string `json:"settings,omitempty"`
+}
+
+// Version is the format that a reader needs for the backup and its archive.
+func (m Manifest) Version() int {
+	if m.Base != nil || m.Method != MethodClone && m.Method != MethodMariaDBBackup {
+		return FormatBases
+	}
+	return Format
+}
+
+// Base is the full backup that a differential one needs. Both have the same Recipient.
+type Base struct {
+	ID string `json:"id"`
+	// PartCount and Size let a listing show that the full backup is complete.
+	PartCount int   `json:"partCount"`
+	Size      int64 `json:"size"`
+	// Parts are set only in a Plan.
+	Parts []Part `json:"-"`
 }
 
 // Server is what a data directory depends on.

@@ -44,12 +44,17 @@ func (r *Repository) Part(ctx context.Context, dst []byte, backupID string, n in
 	return r.decode(dst, key, stored, p, format.MaxPart)
 }
 
-// PutManifest makes a base backup exist, and returns the SHA-256 of the manifest's object.
+// PutManifest makes a base backup exist, and returns the SHA-256 of the manifest's object. It first raises the
+// archive's format if the backup needs that.
 func (r *Repository) PutManifest(ctx context.Context, m format.Manifest) (string, error) {
 	if err := checkNames(m.ID); err != nil {
 		return "", err
 	}
-	m.Format, m.Recipient = format.Format, r.recipient()
+	if m.Format, m.Recipient = m.Version(), r.recipient(); m.Format > format.Format {
+		if err := r.InitFormat(ctx, m.Format); err != nil {
+			return "", err
+		}
+	}
 	return put(ctx, r, format.ManifestKey(m.ID), m, store.PutOptions{Immutable: true})
 }
 

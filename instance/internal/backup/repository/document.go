@@ -42,6 +42,8 @@ func formatOf[D document](d D) int {
 		return max(d.Format, format.Format)
 	case format.Index:
 		return max(d.Format, format.Format)
+	case format.Manifest:
+		return max(d.Format, format.Format)
 	}
 	return format.Format
 }
@@ -49,7 +51,9 @@ func formatOf[D document](d D) int {
 // newestFormat is the highest version that a kind of document has.
 func newestFormat[D document](d D) int {
 	switch any(d).(type) {
-	case format.Info, format.Index:
+	case format.Info, format.Manifest:
+		return format.FormatBases
+	case format.Index:
 		return format.FormatReused
 	}
 	return format.Format

@@ -78,6 +78,13 @@ func (r *Repository) InitFormat(ctx context.Context, version int) error {
 	case lost(err):
 		info = r.info
 		info.CreatedAt = time.Now().UTC()
+		var c format.Catalog
+		if _, err := r.Refresh(ctx, &c); err != nil {
+			return err
+		}
+		for _, m := range c.Bases {
+			version = max(version, m.Format) // A replacement must protect them too.
+		}
 	case err != nil, info.Format >= version:
 		return err
 	}
