@@ -17,13 +17,15 @@ const (
 	MaxJobResult = 4096
 )
 
-// Job is one task on an archive. Exactly one of Backup, Verify, Prune and Delete is set.
+// Job is one task on an archive. Exactly one of Backup, Verify, Prune, Delete and Restore is set.
 type Job struct {
 	Destination Destination `json:"destination"`
 	Backup      *BackupJob  `json:"backup,omitempty"`
 	Verify      *VerifyJob  `json:"verify,omitempty"`
 	Prune       *PruneJob   `json:"prune,omitempty"`
 	Delete      *DeleteJob  `json:"delete,omitempty"`
+	// Restore has its own source, and no Destination.
+	Restore *RestoreJob `json:"restore,omitempty"`
 }
 
 // ServerSettings are the Cluster's spec.mysql settings, for the server that a Job runs.
@@ -89,11 +91,12 @@ type DeleteJob struct {
 
 // JobResult has a Failure, or the field that matches the Job.
 type JobResult struct {
-	Failure *Failure      `json:"failure,omitempty"`
-	Backup  *BackupResult `json:"backup,omitempty"`
-	Verify  *VerifyResult `json:"verify,omitempty"`
-	Prune   *PruneResult  `json:"prune,omitempty"`
-	Delete  *DeleteResult `json:"delete,omitempty"`
+	Failure *Failure       `json:"failure,omitempty"`
+	Backup  *BackupResult  `json:"backup,omitempty"`
+	Verify  *VerifyResult  `json:"verify,omitempty"`
+	Prune   *PruneResult   `json:"prune,omitempty"`
+	Delete  *DeleteResult  `json:"delete,omitempty"`
+	Restore *RestoreResult `json:"restore,omitempty"`
 }
 
 // BackupResult describes a stored base backup. GTIDs is left out if it would not fit into MaxJobResult.
