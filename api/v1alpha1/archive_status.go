@@ -78,6 +78,9 @@ type VerificationStatus struct {
 	// Retries counts how often this run started again because its Pod was evicted or deleted.
 	// +optional
 	Retries int32 `json:"retries,omitempty"`
+	// VolumeSnapshot is the source of the Job's scratch volume, if the run starts from a snapshot backup.
+	// +optional
+	VolumeSnapshot string `json:"volumeSnapshot,omitempty"`
 	// StartedAt is when the run started.
 	// +optional
 	StartedAt *metav1.Time `json:"startedAt,omitempty"`

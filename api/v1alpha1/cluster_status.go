@@ -242,6 +242,9 @@ type ClusterStatus struct {
 	// Recovery records what this Cluster was recovered from.
 	// +optional
 	Recovery *RecoveryStatus `json:"recovery,omitempty"`
+	// RecoverySnapshot is the VolumeSnapshot from which a running recovery creates the first data volume.
+	// +optional
+	RecoverySnapshot *BackupSnapshot `json:"recoverySnapshot,omitempty"`
 
 	// Rollout is the progress of applying a changed spec to the instances.
 	// +optional

@@ -134,6 +134,9 @@ type RestoreStatus struct {
 	// BackupID is the backup that the data came from.
 	// +optional
 	BackupID string `json:"backupID,omitempty"`
+	// VolumeSnapshot is the source of the Job's scratch volume, if that backup is a snapshot.
+	// +optional
+	VolumeSnapshot string `json:"volumeSnapshot,omitempty"`
 	// RecoveredGTID is the GTID set or position that the restored data corresponds to.
 	// +optional
 	RecoveredGTID string `json:"recoveredGTID,omitempty"`

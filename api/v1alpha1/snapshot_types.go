@@ -17,23 +17,13 @@ type VolumeSnapshotConfiguration struct {
 	// Online must be true: the server keeps running during a snapshot. Default: true.
 	// +optional
 	Online *bool `json:"online,omitempty"`
-	// SeedMaxAge lets new and re-cloned replicas start from a snapshot backup of at most this age, such as 24h. Default:
-	// they clone the primary.
-	// +kubebuilder:validation:Type=string
-	// +kubebuilder:validation:Pattern=`^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$`
-	// +kubebuilder:validation:MaxLength=16
-	// +optional
-	SeedMaxAge *metav1.Duration `json:"seedMaxAge,omitempty"`
 }
 
 // BackupSnapshots are the VolumeSnapshots of one Backup, in its namespace.
 type BackupSnapshots struct {
-	// Data is the snapshot of the data volume.
+	// Data is the snapshot of the data volume. A recovery does not need the binary log volume.
 	Data BackupSnapshot `json:"data"`
-	// Binlog is the snapshot of the binary log volume, if the instance has one.
-	// +optional
-	Binlog *BackupSnapshot `json:"binlog,omitempty"`
-	// CutAt is when the last of them was taken.
+	// CutAt is when the CSI driver took it.
 	// +optional
 	CutAt *metav1.MicroTime `json:"cutAt,omitempty"`
 }

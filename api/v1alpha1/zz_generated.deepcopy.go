@@ -346,11 +346,6 @@ func (in *BackupSnapshot) DeepCopy() *BackupSnapshot {
 func (in *BackupSnapshots) DeepCopyInto(out *BackupSnapshots) {
 	*out = *in
 	out.Data = in.Data
-	if in.Binlog != nil {
-		in, out := &in.Binlog, &out.Binlog
-		*out = new(BackupSnapshot)
-		**out = **in
-	}
 	if in.CutAt != nil {
 		in, out := &in.CutAt, &out.CutAt
 		*out = (*in).DeepCopy()
@@ -1216,6 +1211,11 @@ func (in *ClusterStatus) DeepCopyInto(out *ClusterStatus) {
 		in, out := &in.Recovery, &out.Recovery
 		*out = new(RecoveryStatus)
 		(*in).DeepCopyInto(*out)
+	}
+	if in.RecoverySnapshot != nil {
+		in, out := &in.RecoverySnapshot, &out.RecoverySnapshot
+		*out = new(BackupSnapshot)
+		**out = **in
 	}
 	if in.Rollout != nil {
 		in, out := &in.Rollout, &out.Rollout
@@ -3786,11 +3786,6 @@ func (in *VolumeSnapshotConfiguration) DeepCopyInto(out *VolumeSnapshotConfigura
 	if in.Online != nil {
 		in, out := &in.Online, &out.Online
 		*out = new(bool)
-		**out = **in
-	}
-	if in.SeedMaxAge != nil {
-		in, out := &in.SeedMaxAge, &out.SeedMaxAge
-		*out = new(v1.Duration)
 		**out = **in
 	}
 }

@@ -34,7 +34,7 @@ func Capabilities() []Capability {
 		CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck,
 		CapabilityCloudStores,
 		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster, CapabilityImport,
-		CapabilityLocalRoot, CapabilityBaseFormats,
+		CapabilityLocalRoot, CapabilitySnapshot, CapabilityBaseFormats,
 	}
 }
 

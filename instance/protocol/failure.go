@@ -49,6 +49,8 @@ const (
 type Failure struct {
 	Cause   Cause  `json:"cause"`
 	Message string `json:"message"`
+	// Snapshot goes with CauseSnapshotNeeded.
+	Snapshot string `json:"snapshot,omitempty"`
 }
 
 func (f *Failure) Error() string { return f.Message }
@@ -74,5 +76,5 @@ func FailureOf(err error) *Failure {
 	if err == nil {
 		return nil
 	}
-	return &Failure{Cause: CauseOf(err), Message: err.Error()}
+	return &Failure{Cause: CauseOf(err), Message: err.Error(), Snapshot: NeededSnapshot(err)}
 }

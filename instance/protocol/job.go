@@ -47,6 +47,8 @@ type BackupJob struct {
 	Checksums bool `json:"checksums,omitempty"`
 	// Differential stores only the pages that differ from the newest full backup, if that is possible.
 	Differential bool `json:"differential,omitempty"`
+	// Snapshot is set for method volumeSnapshot. Donor then has only its Instance.
+	Snapshot *SnapshotBackup `json:"snapshot,omitempty"`
 	// Timeline is that of a MariaDB Cluster.
 	Timeline []gtid.TimelineEntry `json:"timeline,omitempty"`
 	// DonorChosenAt is set with Group Replication. It is by the operator's clock, like the times of the group's recoveries.

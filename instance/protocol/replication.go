@@ -16,6 +16,9 @@ type Replication struct {
 	IORunning  bool `json:"ioRunning"`
 	Connected  bool `json:"connected"`
 	SQLRunning bool `json:"sqlRunning"`
+	// Paused is true while the manager has stopped the applier for a volume snapshot. SQLRunning stays true, as for an
+	// applier that waits for a lock, because it resumes without any decision.
+	Paused bool `json:"paused,omitempty"`
 
 	IOErrno  int    `json:"ioErrno,omitempty"`
 	IOError  string `json:"ioError,omitempty"`

@@ -305,6 +305,8 @@ type Provision struct {
 	Cause Cause `json:"cause,omitempty"`
 	// Recovery is the progress of StepRestoring and StepReplaying.
 	Recovery *Progress `json:"recovery,omitempty"`
+	// Snapshot is the VolumeSnapshot from which a recovery needs a new data volume.
+	Snapshot string `json:"snapshot,omitempty"`
 	// VolumeOf is the UID of the other Cluster whose data is on the volume, while the manager refuses it for that reason.
 	VolumeOf string `json:"volumeOf,omitempty"`
 	// Source lists every reason why the source of a replica cluster cannot be copied. It is nil if none is known.

@@ -76,6 +76,8 @@ type Destination struct {
 	Parent    string `json:"parent,omitempty"`
 	// ParentEnd is the GTID set or position of Parent that the Cluster was recovered to.
 	ParentEnd string `json:"parentEnd,omitempty"`
+	// Snapshots are the Cluster's VolumeSnapshots that exist. A base backup in any other cannot be restored.
+	Snapshots SnapshotNames `json:"snapshots,omitempty"`
 }
 
 // StoreAccess is the result of an instance's last check of the Cluster's backup store.
@@ -94,6 +96,8 @@ type Recovery struct {
 	ArchiveID string `json:"archiveID,omitempty"`
 	BackupID  string `json:"backupID,omitempty"`
 	Target    Target `json:"target"`
+	// Snapshots are the source's VolumeSnapshots from which the recovering Cluster can create a volume.
+	Snapshots SnapshotNames `json:"snapshots,omitempty"`
 	// Import is set if the request is for a logical backup. It then has no Target.
 	Import *DatabaseSelection `json:"import,omitempty"`
 	// Generation is the metadata.generation of the Cluster whose spec this request reflects. A manager does not act on

@@ -1,0 +1,48 @@
+package flavor
+
+// Snapshot describes how a server is paused for a volume snapshot, and how the snapshot is opened.
+type Snapshot struct {
+	// StopsApplier is set if a replica is paused by stopping its applier. Otherwise it is paused by Lock.
+	StopsApplier bool
+	// Lock waits briefly for the commits in flight, and blocks new ones until the session ends.
+	Lock []string
+	// LockBlockers returns a row if Lock would wait for a statement, and so block the other users of its tables. It is
+	// empty if Lock never does that.
+	LockBlockers string
+	// Flush makes the data directory of a paused server recoverable without the binary log.
+	Flush []string
+	// Position returns the transactions of a running server that has a binary log.
+	Position string
+	// Recover are the options of the crash recovery, besides those of the binary log.
+	Recover []string
+	// Channels are the patterns of the files in the data directory that describe replication channels.
+	Channels []string
+}
+
+// Snapshot returns the flavor's table. It is shared and must not be modified.
+func (d *Dialect) Snapshot() *Snapshot {
+	if d != nil && d == dialects[MariaDB] {
+		return &mariadbSnapshot
+	}
+	return &mysqlSnapshot
+}
+
+var mysqlSnapshot = Snapshot{
+	StopsApplier: true,
+	Lock:         []string{"SET SESSION lock_wait_timeout = 1", "FLUSH LOCAL TABLES WITH READ LOCK"},
+	LockBlockers: "SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND IN ('Query', 'Execute') AND TIME > 1" +
+		" AND USER NOT IN ('system user', 'event_scheduler') AND INFO IS NOT NULL LIMIT 1",
+	// A new binary log file makes the server store all GTIDs in mysql.gtid_executed.
+	Flush:    []string{"FLUSH LOCAL BINARY LOGS", "FLUSH LOCAL ENGINE LOGS"},
+	Position: "SELECT @@global.gtid_executed",
+	Recover:  []string{"--innodb-doublewrite=ON"},
+}
+
+var mariadbSnapshot = Snapshot{
+	Lock:     []string{"SET SESSION lock_wait_timeout = 1", "BACKUP STAGE START", "BACKUP STAGE BLOCK_COMMIT"},
+	Flush:    []string{"FLUSH LOCAL ENGINE LOGS"},
+	Position: "SELECT @@global.gtid_binlog_pos",
+	// As a semi-sync replica, some versions would truncate the binary log and others would not.
+	Recover:  []string{"--innodb-doublewrite=ON", "--rpl-semi-sync-slave-enabled=OFF"},
+	Channels: []string{"master*.info", "relay-log*.info", "multi-master.info"},
+}
