@@ -72,6 +72,8 @@ type StoredBackup struct {
 	DataSize int64 `json:"dataSize,omitempty"`
 	// BaseID is the full backup that a differential one needs.
 	BaseID string `json:"baseID,omitempty"`
+	// Snapshot is the VolumeSnapshot that holds the files of a snapshot backup.
+	Snapshot string `json:"snapshot,omitempty"`
 	// Unusable is why the backup cannot be restored.
 	Unusable *Failure `json:"unusable,omitempty"`
 }
