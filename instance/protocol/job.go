@@ -89,6 +89,8 @@ type DeleteJob struct {
 	// Live reports that the archive's Cluster still uses this store. Then a base that the recovery window needs is kept.
 	Live      bool          `json:"live,omitempty"`
 	Retention time.Duration `json:"retention,omitempty"`
+	// Running is the ID of the Cluster's running Backup, which may need this one as its base.
+	Running string `json:"running,omitempty"`
 }
 
 // JobResult has a Failure, or the field that matches the Job.
