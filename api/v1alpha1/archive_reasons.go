@@ -43,6 +43,8 @@ const (
 	ReasonRecoveryCompleted = "RecoveryCompleted"
 	// ReasonImportCompleted: the first instance has loaded the logical backup, and its table checksums match.
 	ReasonImportCompleted = "ImportCompleted"
+	// ReasonImportUnconfirmed: the Cluster has a primary, but no instance reports that it has loaded the logical backup.
+	ReasonImportUnconfirmed = "ImportUnconfirmed"
 )
 
 // Reasons of the other events about a Cluster's archive.

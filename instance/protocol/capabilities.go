@@ -33,7 +33,7 @@ func Capabilities() []Capability {
 	return []Capability{
 		CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck,
 		CapabilityCloudStores,
-		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster, CapabilityImport,
+		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster,
 		CapabilityLocalRoot, CapabilitySnapshot, CapabilityBaseFormats,
 	}
 }

@@ -2,8 +2,9 @@ package protocol
 
 import "time"
 
-// CapabilityImport means that the manager follows bootstrap.initdb.import. An older one would start an empty server.
-const CapabilityImport Capability = "import"
+// FlagImport is an argument of "instance run" in a Cluster with bootstrap.initdb.import. An older manager, which would
+// start an empty server, refuses it.
+const FlagImport = "--import"
 
 // StepImporting is the provisioning step that loads a logical backup.
 const StepImporting = "importing"

@@ -323,7 +323,8 @@ func (p *Provision) Busy() bool {
 		return false
 	}
 	switch p.Step {
-	case StepInitialising, StepCloning, StepRestarting, StepFenced, StepPlanning, StepRestoring, StepReplaying, StepDumping, StepImporting:
+	case StepInitialising, StepCloning, StepRestarting, StepFenced, StepPlanning, StepRestoring, StepReplaying, StepDumping, StepImporting,
+		StepChecking:
 		return true
 	}
 	return false
