@@ -8,8 +8,6 @@ const FinalizerRestore = "mysql.cnmsql.co/restore-cleanup"
 
 // Reasons of a Restore's conditions and events, besides those that it shares with a Backup.
 const (
-	// ReasonRestoreClusterReadOnly: the restore is waiting for a replica cluster to be promoted.
-	ReasonRestoreClusterReadOnly = "ClusterReadOnly"
 	// ReasonRestoreClusterUpgrading: the restore is waiting until all instances run the same server series.
 	ReasonRestoreClusterUpgrading = "ClusterUpgrading"
 	// ReasonRestoreInUse: the restore still needs its account and its staging databases.
