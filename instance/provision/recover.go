@@ -128,7 +128,9 @@ func (m *provisioner) restore(ctx context.Context, request protocol.Recovery) (p
 		return protocol.Recovered{}, err
 	}
 	m.p.Log.Info("recovering", "archiveID", r.Plan.ArchiveID, "backupID", r.Plan.Base.ID, "transactions", r.Plan.End.Minus(r.Plan.Base.GTIDs).Count())
-	if err := m.p.Layout.wipeData(); err != nil {
+	if r.Resumable = true; r.CanResume() {
+		m.p.Log.Info("continuing an interrupted recovery")
+	} else if err := m.p.Layout.wipeData(); err != nil {
 		return protocol.Recovered{}, err
 	}
 	if err := r.Unpack(ctx); err != nil {
@@ -150,6 +152,7 @@ func (m *provisioner) restore(ctx context.Context, request protocol.Recovery) (p
 
 func (m *provisioner) replay(ctx context.Context, r restore.Restore, s *restore.Server, target protocol.Target) (warning string, err error) {
 	if err := r.Replay(ctx, s, r.Plan.End); err != nil {
+		r.Suspend(ctx, s, err)
 		return "", err
 	}
 	if err := m.takeOver(ctx, s.Server); err != nil {

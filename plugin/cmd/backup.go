@@ -19,7 +19,7 @@ import (
 
 func backupCommand(o Options) *cobra.Command {
 	var w waiting
-	var name, target string
+	var name, target, kind string
 	cmd := &cobra.Command{
 		Use:   "backup [CLUSTER]",
 		Short: "Take a base backup; list, verify and search backups",
@@ -32,6 +32,9 @@ func backupCommand(o Options) *cobra.Command {
 			if t := api.BackupTarget(target); t != "" && t != api.BackupTargetPrimary && t != api.BackupTargetPreferStandby {
 				return fmt.Errorf("--target %s: use %s or %s", target, api.BackupTargetPrimary, api.BackupTargetPreferStandby)
 			}
+			if t := api.BackupType(kind); t != "" && t != api.BackupFull && t != api.BackupDifferential {
+				return fmt.Errorf("--type %s: use %s or %s", kind, api.BackupFull, api.BackupDifferential)
+			}
 			c, cluster, err := withStore(cmd.Context(), o, first(args))
 			if err != nil {
 				return err
@@ -41,6 +44,7 @@ func backupCommand(o Options) *cobra.Command {
 				b.GenerateName = cluster.Name + o.Now().UTC().Format("-20060102-1504-")
 			}
 			b.Spec.Cluster.Name, b.Spec.Target = cluster.Name, api.BackupTarget(target)
+			b.Spec.Type = api.BackupType(kind)
 			if err := c.Create(cmd.Context(), b, fieldOwner); err != nil {
 				return fmt.Errorf("creating the Backup: %w", permitted(err, "create Backups"))
 			}
@@ -51,6 +55,7 @@ func backupCommand(o Options) *cobra.Command {
 			return w.until(cmd.Context(), o.Out, "kubectl delete mybackup "+b.Name, backupDone(c, b))
 		},
 	}
+	cmd.Flags().StringVar(&kind, "type", "", "full, or differential for only the pages that differ from the newest full backup (default: full)")
 	cmd.Flags().StringVar(&name, "name", "", "the Backup's name (default: the Cluster's name and the time)")
 	cmd.Flags().StringVar(&target, "target", "", "the instance to copy: primary or prefer-standby (default: spec.backup.target)")
 	w.flags(cmd, "the backup is in the store, and show its progress", api.DefaultJobDeadline)
@@ -69,7 +74,7 @@ func backupDone(c client.Client, created *api.Backup) look {
 		case b.Status.Phase == api.BackupFailed:
 			return false, "", fmt.Errorf("the Backup %s %s", b.Name, view.BackupState(b))
 		case b.Status.Phase == api.BackupCompleted:
-			return true, fmt.Sprintf("Backup %s completed: %s in %s", b.Name, view.Bytes(b.Status.Size), b.Status.DestinationPath), nil
+			return true, fmt.Sprintf("Backup %s completed: %s in %s%s", b.Name, view.Bytes(b.Status.Size), b.Status.DestinationPath, view.TypeRemark(b)), nil
 		}
 		return false, view.BackupState(b), nil
 	}

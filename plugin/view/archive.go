@@ -17,7 +17,7 @@ func (c Catalog) Text(on Screen) string {
 	fmt.Fprintf(&b, "Archive %s\n\n", c.ArchiveID)
 	t := table{head: []string{"ID", "NAME", "CONSISTENT AT", "SERVER", "SIZE", "STATE"}, spare: []string{"SERVER", "NAME", "SIZE"}, prose: 12}
 	for _, s := range c.Backups {
-		at, state := "-", "usable"
+		at, state := "-", "usable"+typeRemark(s.BaseID, "")
 		if !s.ConsistentAt.IsZero() {
 			at = Stamp(s.ConsistentAt)
 		}
@@ -87,7 +87,8 @@ func Plan(p protocol.PlanAnswer) []string {
 		replay = fmt.Sprintf("Replay up to %s of binary log; transactions: %d.", Bytes(p.BinlogBytes), p.Transactions)
 	}
 	return []string{
-		fmt.Sprintf("Restore backup %s of %s: %s in the store, %s on disk.", p.Base.ID, Stamp(p.Base.ConsistentAt), Bytes(p.Base.Size), Bytes(p.Base.DataSize)),
+		fmt.Sprintf("Restore backup %s of %s: %s in the store, %s on disk%s.",
+			p.Base.ID, Stamp(p.Base.ConsistentAt), Bytes(p.Base.Size), Bytes(p.Base.DataSize), typeRemark(p.Base.BaseID, "")),
 		replay,
 		fmt.Sprintf("Stop at %s with the GTID set %q.", Stamp(p.EndTime), p.End.String()),
 	}

@@ -156,6 +156,10 @@ type Backup struct {
 	// ConsistentAt is the point in time that the backup restores; nil until it has completed.
 	ConsistentAt *time.Time `json:"consistentAt"`
 	Size         int64      `json:"size"`
+	// Type is what was stored. BaseBackupID and FullBecause are as in the status.
+	Type         api.BackupType `json:"type,omitempty"`
+	BaseBackupID string         `json:"baseBackupID,omitempty"`
+	FullBecause  string         `json:"fullBecause,omitempty"`
 }
 
 // NewBackups picks a Cluster's Backups from a list.
@@ -166,6 +170,7 @@ func NewBackups(cluster string, all []api.Backup) Backups {
 			list.Backups = append(list.Backups, Backup{
 				Name: b.Name, ID: b.Status.BackupID, Phase: cmp.Or(b.Status.Phase, api.BackupPending), State: BackupState(&b),
 				Created: b.CreationTimestamp.Time, ConsistentAt: micro(b.Status.ConsistentAt), Size: b.Status.Size,
+				Type: b.Status.Type, BaseBackupID: b.Status.BaseBackupID, FullBecause: b.Status.FullBecause,
 			})
 		}
 	}
@@ -184,7 +189,7 @@ func (l Backups) Text(on Screen) string {
 		if b.ConsistentAt != nil {
 			at, size = Stamp(*b.ConsistentAt), Bytes(b.Size)
 		}
-		t.row(b.Name, cmp.Or(b.ID, "-"), age(on.Now.Sub(b.Created)), at, size, strings.Join(strings.Fields(b.State), " "))
+		t.row(b.Name, cmp.Or(b.ID, "-"), age(on.Now.Sub(b.Created)), at, size, strings.Join(strings.Fields(b.State+l.remark(b)), " "))
 	}
 	var b strings.Builder
 	t.write(&b, on.Width)

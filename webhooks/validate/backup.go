@@ -46,6 +46,7 @@ func ScheduledBackup(s *api.ScheduledBackup) field.ErrorList {
 	errs := slices.Concat(
 		backupOptions(&s.Spec.BackupOptions),
 		cronExpression(spec.Child("schedule"), s.Spec.Schedule),
+		fullSchedule(&s.Spec),
 		period(spec.Child("retentionPolicy"), s.Spec.RetentionPolicy),
 	)
 	if _, err := schedule.Location(s.Spec.TimeZone); err != nil {
@@ -76,7 +77,7 @@ func ScheduledBackupAdvice(s *api.ScheduledBackup) []string {
 }
 
 func backupOptions(o *api.BackupOptions) field.ErrorList {
-	errs := jobTemplate(spec.Child("jobTemplate"), o.JobTemplate)
+	errs := append(jobTemplate(spec.Child("jobTemplate"), o.JobTemplate), backupType(o)...)
 	if path := spec.Child("cluster", "name"); o.Cluster.Name == "" {
 		errs = append(errs, field.Required(path, "name the Cluster to back up"))
 	} else {

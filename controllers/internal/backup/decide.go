@@ -21,6 +21,8 @@ type snapshot struct {
 	reports reports
 	// running is the Cluster's running Backup, if any.
 	running string
+	// baseDonor is the instance that a differential Backup should copy, if known.
+	baseDonor string
 }
 
 // decision has the donor, or the reason to wait.
@@ -56,7 +58,7 @@ func decide(s snapshot) decision {
 	if c.Spec.Backup != nil {
 		target = cmp.Or(target, c.Spec.Backup.Target)
 	}
-	donor := chooseDonor(c, target, s.reports)
+	donor := s.donor(target)
 	if s.joining(donor) {
 		return wait(api.ReasonBackupInstanceJoining, "an instance is joining Cluster %s; the backup starts afterwards", name)
 	}

@@ -124,6 +124,7 @@ func (r *reconciler) complete(ctx context.Context, b *api.Backup, result *protoc
 	next.BeginBinlog, next.EndBinlog = result.BeginBinlog, result.EndBinlog
 	next.ConsistentAt = new(metav1.NewMicroTime(result.ConsistentAt))
 	message := fmt.Sprintf("stored %d bytes at %s", result.Size, next.DestinationPath)
+	message += recordType(next, result)
 	if result.Warning != "" {
 		message += "; " + result.Warning
 	}

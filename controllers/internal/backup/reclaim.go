@@ -64,6 +64,9 @@ func (r *reconciler) deleteData(ctx context.Context, b *api.Backup) (time.Durati
 		return r.poll, r.deleting(ctx, b, fmt.Sprintf("Job %s is running", name))
 	case state.Result.Failure != nil:
 		return r.retryDelete(ctx, b, state)
+	case state.Result.Delete != nil && state.Result.Delete.NeededBy != "":
+		r.event(ctx, b, corev1.EventTypeNormal, api.EventBackupDataKept, fmt.Sprintf(
+			"differential backup %s needs this backup; it is deleted after the last one that does, at %s", state.Result.Delete.NeededBy, b.Status.DestinationPath))
 	case state.Result.Delete != nil && state.Result.Delete.Kept:
 		r.event(ctx, b, corev1.EventTypeNormal, api.EventBackupDataKept,
 			"the recovery window needs this backup; it stays until retention expires it, at "+b.Status.DestinationPath)
@@ -116,6 +119,9 @@ func (r *reconciler) deleteSpec(ctx context.Context, b *api.Backup) (jobs.Spec, 
 		return jobs.Spec{}, err
 	}
 	task := &protocol.DeleteJob{BackupID: b.Status.BackupID}
+	if task.Running, err = r.runningID(ctx, b); err != nil {
+		return jobs.Spec{}, err
+	}
 	spec := jobs.Spec{Name: jobName(b, "delete"), Owner: b, Cluster: c, Template: template(b, c)}
 	if c == nil {
 		if spec.Former = jobs.DecodeSettings(b.Status.JobSettings); spec.Former != nil {

@@ -69,6 +69,9 @@ func (r *reconciler) observe(ctx context.Context, b *api.Backup) (snapshot, erro
 			s.reports[name] = &report
 		}
 	}
+	if s.baseDonor, err = r.baseDonor(ctx, b, c); err != nil {
+		return s, err
+	}
 	s.running, err = r.running(ctx, b)
 	return s, err
 }
@@ -93,6 +96,7 @@ func (r *reconciler) begin(ctx context.Context, s snapshot, donor string) (decis
 	next.Store = storeOf(b, c)
 	next.DestinationPath = stores.URL(next.Store, c.Name, next.ArchiveID, "base", next.BackupID)
 	next.BeginGTID = s.reports[donor].MySQL.Executed.String()
+	next.FullBecause = s.fullBecause()
 	next.StartedAt = new(metav1.NewTime(s.now))
 	var err error
 	if next.JobSettings, err = jobs.EncodeSettings(c); err != nil {
@@ -175,6 +179,7 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 			ID: b.Status.BackupID, Name: b.Name, Donor: donor, Server: jobs.ServerSettings(c),
 			Checksums: c.Spec.Backup.Verifies(),
 			Timeline:  protocol.ArchiveTimeline(&c.Status), DonorChosenAt: chosenAt,
+			Differential: b.Spec.Type == api.BackupDifferential && b.Status.FullBecause == "",
 		}},
 	}, nil
 }

@@ -60,7 +60,7 @@ func (p *pass) prune(ctx context.Context) error {
 		return p.retryAfter(ctx, name, state, pruneRetry)
 	}
 	result := state.Result.Prune
-	if done, err := p.deleteBackups(ctx, expired(p.facts, result.KeptFrom)); !done || err != nil {
+	if done, err := p.deleteBackups(ctx, withoutBases(p.facts, expired(p.facts, result.KeptFrom))); !done || err != nil {
 		return err
 	}
 	delete(p.memory.warned, "prune")

@@ -22,6 +22,8 @@ type snapshot struct {
 	cluster *api.Cluster
 	// backups are those of this schedule and its Cluster that are not being deleted. They must not be changed.
 	backups []*api.Backup
+	// differentials are all of the Cluster's Backups with that type. They must not be changed either.
+	differentials []api.Backup
 }
 
 // decision is the next status, which is written only after create has been created.
@@ -61,6 +63,7 @@ func decide(s snapshot) decision {
 		}
 		if !exists {
 			d.create = newBackup(sb, s.cluster, slot)
+			d.create.Spec.Type = s.nextType()
 		}
 		d.status.LastScheduleTime = new(metav1.NewTime(slot))
 	}

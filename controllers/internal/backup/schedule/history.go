@@ -37,5 +37,5 @@ func expired(s snapshot) []*api.Backup {
 		}
 	}
 	slices.Reverse(out)
-	return out
+	return s.withoutBases(out)
 }

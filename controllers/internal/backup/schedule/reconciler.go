@@ -102,7 +102,8 @@ func (r *reconciler) observe(ctx context.Context, sb *api.ScheduledBackup) (snap
 	s.backups = slices.DeleteFunc(s.backups, func(b *api.Backup) bool {
 		return b.Labels[api.LabelScheduledBackup] != sb.Name || b.Spec.Cluster != sb.Spec.Cluster || b.DeletionTimestamp != nil
 	})
-	return s, nil
+	s.differentials, err = r.differentials(ctx, sb)
+	return s, err
 }
 
 func (r *reconciler) act(ctx context.Context, s snapshot, d decision) error {

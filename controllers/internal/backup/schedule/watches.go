@@ -28,6 +28,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	r := &reconciler{client: mgr.GetClient(), live: mgr.GetAPIReader(), events: mgr.GetEventRecorder(Manager), now: time.Now}
 	return register.Controller(mgr, "scheduledbackup", o.MaxConcurrentReconciles).
 		Index(ctx, &api.Backup{}, indexSchedule, scheduleName).
+		Index(ctx, &api.Backup{}, indexDifferential, differentialOf).
 		Index(ctx, &api.ScheduledBackup{}, indexCluster, clusterName).
 		For(&api.ScheduledBackup{}, predicate.GenerationChangedPredicate{}).
 		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(scheduleOf), runEnded()).

@@ -34,7 +34,7 @@ func Take(ctx context.Context, repo *repository.Repository, space scratch.Scratc
 			return protocol.BackupResult{}, err
 		}
 		sum, err := repository.ManifestSHA256(m)
-		return protocol.BackupResult{SHA256: sum, GTIDs: m.GTIDs, ConsistentAt: m.ConsistentAt, Size: m.Size}, err
+		return withManifest(protocol.BackupResult{SHA256: sum}, m), err
 	case protocol.CauseOf(err) != protocol.CauseObjectMissing:
 		return protocol.BackupResult{}, err
 	}
@@ -54,7 +54,7 @@ func Take(ctx context.Context, repo *repository.Repository, space scratch.Scratc
 		copyDonor, describe = b.stream, b.adoptPosition
 	}
 	inspect := func(ctx context.Context) error { return b.inspect(ctx, describe) }
-	for _, step := range []func(context.Context) error{copyDonor, inspect, b.upload, b.commit} {
+	for _, step := range []func(context.Context) error{b.claimBase, copyDonor, inspect, b.upload, b.commit} {
 		if err := step(ctx); err != nil {
 			return protocol.BackupResult{}, err
 		}
@@ -71,6 +71,8 @@ type taker struct {
 	copyDir  string
 	tools    mariabackup.Tools
 
+	// base is the full backup to compare with; nil if this one is full.
+	base      *format.Manifest
 	manifest  format.Manifest
 	checksums restore.Checksums
 	result    protocol.BackupResult
@@ -168,9 +170,21 @@ func (b *taker) upload(ctx context.Context) error {
 	}
 	m := &b.manifest
 	m.DataSize = files.Size
-	meter := b.progress.Start(protocol.StepUploading, files.Size)
+	if b.base != nil {
+		if err := b.orFull(b.uploadDifference(ctx, files)); err != nil || b.base != nil {
+			return err
+		}
+	}
+	return files.Pack(ctx, b.uploader(), b.putHashes)
+}
+
+// uploader starts the step that stores the parts.
+func (b *taker) uploader() pack.Put {
+	m := &b.manifest
+	m.Parts, m.Size = nil, 0
+	meter := b.progress.Start(protocol.StepUploading, m.DataSize)
 	var mu sync.Mutex
-	return files.Pack(ctx, func(ctx context.Context, p pack.Part) error {
+	return func(ctx context.Context, p pack.Part) error {
 		stored, err := b.put(ctx, p.Number, p.Data)
 		if err != nil {
 			return err
@@ -183,7 +197,7 @@ func (b *taker) upload(ctx context.Context) error {
 		}
 		m.Parts[p.Number], m.Size = stored, m.Size+stored.Size
 		return nil
-	})
+	}
 }
 
 func (b *taker) put(ctx context.Context, n int, data []byte) (part format.Part, err error) {
@@ -208,7 +222,7 @@ func (b *taker) commit(ctx context.Context) error {
 		}
 		m.Checksums = &part
 	}
-	b.result.GTIDs, b.result.ConsistentAt, b.result.Size = m.GTIDs, m.ConsistentAt, m.Size
+	b.result = withManifest(b.result, *m)
 	return transfer.Retry(ctx, func() (err error) {
 		b.result.SHA256, err = b.repo.Complete(ctx, *m)
 		return err

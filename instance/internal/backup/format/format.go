@@ -270,8 +270,11 @@ type Expired struct {
 
 // ExpiredBase is a base backup and when it expired.
 type ExpiredBase struct {
-	ID string    `json:"id"`
+	ID string `json:"id"`
+	// At advances while a differential backup needs this one.
 	At time.Time `json:"at"`
+	// Deleted is set if the user has deleted the backup. It is then the base of no further differential backup.
+	Deleted bool `json:"deleted,omitempty"`
 }
 
 // ExpiredSpan is a range of chunks and when it expired.

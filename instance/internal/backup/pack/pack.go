@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
+
+	"cnmsql.co/operator/instance/internal/backup/transfer"
 )
 
 // Listing is the content of a directory that no longer changes.
@@ -62,37 +64,64 @@ type Part struct {
 	Covers int64
 }
 
-// Pack calls put for every part, from several goroutines. The first error stops it.
-func (l Listing) Pack(ctx context.Context, put func(context.Context, Part) error) error {
-	group, ctx := errgroup.WithContext(ctx)
-	layouts := make(chan layout)
-	group.Go(func() error {
-		defer close(layouts)
-		return l.cut(func(next layout) error {
-			select {
-			case layouts <- next:
-				return nil
-			case <-ctx.Done():
-				return context.Cause(ctx)
-			}
-		})
-	})
-	for range workers {
-		group.Go(func() error {
-			buffer := make([]byte, 0, PartSize)
-			for next := range layouts {
-				data, err := l.read(buffer, next.records)
-				if err != nil {
-					return err
-				}
-				if err := put(ctx, Part{Number: next.number, Data: data, Covers: next.covers}); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
+// Put stores a part. It is called from several goroutines.
+type Put func(context.Context, Part) error
+
+// Pack calls put for every part, and putHashes for each piece of the list of page hashes, in order. The last piece
+// follows all parts. The first error stops it.
+func (l Listing) Pack(ctx context.Context, put Put, putHashes func(context.Context, []byte) error) error {
+	var piece []byte
+	whole := func(c *cutter, f *os.File, file record) error { return c.addData(f, file, 0, file.size) }
+	for hashes, err := range l.pack(ctx, whole, true, put) {
+		if err == nil && len(piece) >= hashPieceSize {
+			piece, err = piece[:0], putHashes(ctx, piece)
+		}
+		if err != nil {
+			return err
+		}
+		piece = append(piece, hashes...)
 	}
-	return group.Wait()
+	return putHashes(ctx, piece)
+}
+
+// content adds the records that follow a file's own.
+type content func(c *cutter, f *os.File, file record) error
+
+var errStopped = errors.New("packing was stopped")
+
+// pack puts the parts and yields, in their order, the hashes of their pages if hashed is set.
+func (l Listing) pack(ctx context.Context, add content, hashed bool, put Put) iter.Seq2[[]byte, error] {
+	// lead is how many parts may pass one whose upload is slow.
+	const lead = 64
+	layouts := func(context.Context) iter.Seq2[layout, error] {
+		return func(yield func(layout, error) bool) {
+			err := l.cut(add, func(next layout) error {
+				if !yield(next, nil) {
+					return errStopped
+				}
+				return nil
+			})
+			if err != nil && !errors.Is(err, errStopped) {
+				yield(layout{}, err)
+			}
+		}
+	}
+	buffers := make(chan []byte, workers)
+	for range workers {
+		buffers <- make([]byte, 0, PartSize)
+	}
+	return transfer.Ahead(ctx, lead, layouts, func(ctx context.Context, next layout) ([]byte, error) {
+		buffer := <-buffers
+		defer func() { buffers <- buffer }()
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+		data, hashes, err := l.read(buffer, next.records, hashed)
+		if err != nil {
+			return nil, err
+		}
+		return hashes, put(ctx, Part{Number: next.number, Data: data, Covers: next.covers})
+	})
 }
 
 // layout is a part without its data.
@@ -108,14 +137,14 @@ type cutter struct {
 	emit func(layout) error
 }
 
-func (l Listing) cut(emit func(layout) error) error {
+func (l Listing) cut(add content, emit func(layout) error) error {
 	c := cutter{emit: emit}
 	for _, e := range l.entries {
 		if err := c.add(e); err != nil {
 			return err
 		}
 		if e.kind == kindFile {
-			if err := c.addData(l.dir, e); err != nil {
+			if err := l.with(e.path, func(f *os.File) error { return add(&c, f, e) }); err != nil {
 				return err
 			}
 		}
@@ -123,14 +152,28 @@ func (l Listing) cut(emit func(layout) error) error {
 	return emit(c.layout)
 }
 
-// add appends a record, and splits its range where a part is full.
+// with opens a file for reading.
+func (l Listing) with(path string, read func(*os.File) error) error {
+	f, err := os.Open(filepath.Join(l.dir, path))
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return read(f)
+}
+
+// add appends a record, and splits its data where a part is full.
 func (c *cutter) add(r record) error {
 	for {
-		piece := r
-		if free := PartSize - c.size - headerSize - int64(len(r.path)); free > 0 {
+		piece, free := r, PartSize-c.size-headerSize-int64(len(r.path))
+		if r.kind == kindData {
 			piece.length = min(r.length, free)
-			c.records = append(c.records, piece)
-			c.size, c.covers = c.size+piece.encodedSize(), c.covers+piece.length
+		}
+		if free > 0 && piece.dataSize() <= free {
+			c.records, c.size = append(c.records, piece), c.size+piece.encodedSize()
+			if r.kind != kindSum {
+				c.covers += piece.length
+			}
 			if r.offset, r.length = r.offset+piece.length, r.length-piece.length; r.length == 0 {
 				return nil
 			}
@@ -142,15 +185,10 @@ func (c *cutter) add(r record) error {
 	}
 }
 
-// addData appends the ranges of a file that are not holes.
-func (c *cutter) addData(dir string, file record) error {
-	f, err := os.Open(filepath.Join(dir, file.path))
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	for at := int64(0); at < file.size; {
-		start, end, err := nextData(f, at, file.size)
+// addData appends the ranges of a file between two offsets that are not holes.
+func (c *cutter) addData(f *os.File, file record, from, to int64) error {
+	for at := from; at < to; {
+		start, end, err := nextData(f, at, to)
 		if err != nil {
 			return err
 		}
@@ -181,23 +219,22 @@ func nextData(f *os.File, from, size int64) (start, end int64, err error) {
 }
 
 // read encodes records into a buffer of PartSize.
-func (l Listing) read(buffer []byte, records []record) ([]byte, error) {
+func (l Listing) read(buffer []byte, records []record, hashed bool) (data, hashes []byte, err error) {
 	for _, r := range records {
-		buffer = r.appendHeader(buffer)
-		if r.kind != kindData {
+		if buffer = append(r.appendHeader(buffer), r.sum...); r.kind != kindData {
 			continue
-		}
-		f, err := os.Open(filepath.Join(l.dir, r.path))
-		if err != nil {
-			return nil, err
 		}
 		start := len(buffer)
 		buffer = buffer[:start+int(r.length)]
-		_, err = f.ReadAt(buffer[start:], r.offset)
-		_ = f.Close()
+		err := l.with(r.path, func(f *os.File) (err error) {
+			if _, err = f.ReadAt(buffer[start:], r.offset); err == nil && hashed {
+				hashes, err = appendHashes(hashes, f, r, buffer[start:])
+			}
+			return err
+		})
 		if err != nil {
-			return nil, fmt.Errorf("reading %s: %w", r.path, err)
+			return nil, nil, fmt.Errorf("reading %s: %w", r.path, err)
 		}
 	}
-	return buffer, nil
+	return buffer, hashes, nil
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"iter"
 	"os"
 	"path/filepath"
 	"sync"
@@ -20,9 +21,19 @@ func check(t testing.TB, err error) {
 	}
 }
 
-func one(part []byte) Get {
-	return func(context.Context, []byte, int) ([]byte, error) { return part, nil }
+func source(parts ...[]byte) Source {
+	return func(_ context.Context, from int) iter.Seq2[[]byte, error] {
+		return func(yield func([]byte, error) bool) {
+			for _, part := range parts[from:] {
+				if !yield(part, nil) {
+					return
+				}
+			}
+		}
+	}
 }
+
+func dropHashes(context.Context, []byte) error { return nil }
 
 func TestADirectoryIsRestoredFromPartsInAnyOrderWithoutItsHoles(t *testing.T) {
 	from, to := t.TempDir(), t.TempDir()
@@ -52,8 +63,8 @@ func TestADirectoryIsRestoredFromPartsInAnyOrderWithoutItsHoles(t *testing.T) {
 		}
 		parts[p.Number], covered = bytes.Clone(p.Data), covered+p.Covers
 		return nil
-	}))
-	size, err := Unpack(t.Context(), to, len(parts), func(_ context.Context, _ []byte, n int) ([]byte, error) { return parts[len(parts)-1-n], nil })
+	}, dropHashes))
+	size, err := Backup{Parts: source(parts[2], parts[1], parts[0])}.Unpack(t.Context(), to)
 	check(t, err)
 	if len(parts) != 3 || size != listing.Size || covered != listing.Size {
 		t.Errorf("%d parts cover %d and restore %d of %d bytes", len(parts), covered, size, listing.Size)
@@ -75,7 +86,7 @@ func TestAFailedUploadStopsPacking(t *testing.T) {
 	check(t, os.WriteFile(filepath.Join(dir, "file"), []byte("text"), 0o640))
 	listing, err := List(dir, func(string) bool { return false })
 	check(t, err)
-	if err := listing.Pack(t.Context(), func(context.Context, Part) error { return failure }); !errors.Is(err, failure) {
+	if err := listing.Pack(t.Context(), func(context.Context, Part) error { return failure }, dropHashes); !errors.Is(err, failure) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -91,13 +102,14 @@ func TestAMalformedPartIsRefusedAndWritesNothing(t *testing.T) {
 		"empty path":      encode(record{kind: kindDirectory}),
 		"beyond the size": encode(record{kind: kindData, path: "file", size: 4, offset: 2, length: 3}),
 		"negative size":   encode(record{kind: kindFile, path: "file", size: -1}),
+		"without a base":  encode(record{kind: kindSame, path: "file", size: 4}),
 		"truncated":       encode(record{kind: kindData, path: "file", size: 4, length: 4})[:headerSize+6],
 	} {
-		if _, err := Unpack(t.Context(), dir, 1, one(part)); protocol.CauseOf(err) != protocol.CauseObjectDamaged {
+		if _, err := (Backup{Parts: source(part)}).Unpack(t.Context(), dir); protocol.CauseOf(err) != protocol.CauseObjectDamaged {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}
-	if _, err := Unpack(t.Context(), dir, 1, one(encode(record{kind: 'x', path: "file"}))); protocol.CauseOf(err) != protocol.CauseUnknownFormat {
+	if _, err := (Backup{Parts: source(encode(record{kind: 'x', path: "file"}))}).Unpack(t.Context(), dir); protocol.CauseOf(err) != protocol.CauseUnknownFormat {
 		t.Errorf("unknown record: got %v", err)
 	}
 	for _, path := range []string{filepath.Join(outside, "file"), filepath.Join(dir, "file")} {
@@ -110,7 +122,7 @@ func TestAMalformedPartIsRefusedAndWritesNothing(t *testing.T) {
 func FuzzOnlyLocalPathsAndRangesInsideTheirFileAreDecoded(f *testing.F) {
 	f.Add(append(record{kind: kindData, path: "db/file", size: 9, offset: 1, length: 2}.appendHeader(nil), 1, 2))
 	f.Fuzz(func(t *testing.T, part []byte) {
-		_, _ = visitRecords(part, func(r record, data []byte) error {
+		_, _ = Backup{Parts: source(part)}.run(t.Context(), func(r record, data []byte) error {
 			if !filepath.IsLocal(r.path) || r.offset < 0 || r.offset+int64(len(data)) > r.size {
 				t.Errorf("decoded %+v", r)
 			}

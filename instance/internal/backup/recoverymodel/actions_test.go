@@ -43,6 +43,9 @@ var actions = []action{
 	{"lost object", 2, 25, loseObjects},
 	{"lost bucket", 1, 10, emptyBucket},
 	{"key", 2, 10, changeKey},
+	{"differential", 5, 45, takeDifferential},
+	{"delete", 3, 25, deleteBackup},
+	{"damage", 2, 20, damageBackup},
 }
 
 func commitSome(w *world, c *cluster) {
@@ -203,7 +206,10 @@ func passDays(w *world, c *cluster) {
 	time.Sleep(pick(w, 2*day, 5*day, 9*day))
 	if w.chance(60) {
 		c.insert()
-		c.backUp(c.donor())
+		if c.startBackup(c.donor()); w.chance(50) {
+			c.claimBase()
+		}
+		c.finishBackup()
 	}
 	w.checkRetention(c.prune)
 }

@@ -19,6 +19,8 @@ const (
 	wrongData     code = "P2: a recovery gives other data"
 	notHealed     code = "P3: Recoverable does not become true again"
 	prunedTooMuch code = "P4: retention removes a point of the recovery window"
+	baseRemoved   code = "P5: a full backup is removed although a differential one needs it"
+	baseLeft      code = "P6: a full backup stays after the last differential one"
 )
 
 const (

@@ -183,6 +183,9 @@ type backup struct {
 	state    *state
 	release  release
 	key      string
+	// base is the full backup of a differential one. deleted is set once the Backup object is gone.
+	base    *format.Manifest
+	deleted bool
 }
 
 func (c *cluster) startBackup(donor *server) {
@@ -209,7 +212,7 @@ func (c *cluster) finishBackup() {
 	time.Sleep(2 * time.Second)
 	r, m := c.open(w.bucket, b.key), &b.manifest
 	check(r.Init(w.ctx))
-	for n, content := range []string{b.state.data, "executed " + b.state.executed.String()} {
+	for n, content := range []string{b.firstPart(w, r), "executed " + b.state.executed.String()} {
 		part := must(r.PutPart(w.ctx, m.ID, n, []byte(content)))
 		m.Parts, m.Size, m.DataSize = append(m.Parts, part), m.Size+part.Size, m.DataSize+int64(len(content))
 	}
@@ -252,4 +255,5 @@ func (c *cluster) prune() {
 	result, err := c.open(w.bucket, w.key).Prune(w.ctx, job, time.Now())
 	c.revision++
 	w.logf("retention deletes %d objects (error: %v)", result.Deleted, err)
+	c.checkBases()
 }

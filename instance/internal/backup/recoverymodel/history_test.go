@@ -83,6 +83,7 @@ func (h history) play(host *host, trace *strings.Builder, script func(*world)) (
 	script(w)
 	w.random = rand.New(rand.NewPCG(h.seed, 2))
 	w.checkHealing()
+	w.production.checkReleased()
 	return nil
 }
 

@@ -38,6 +38,18 @@ var mutants = []mutant{
 		"MariaDB's timestamps are taken for commit times", "../archiver/cut.go",
 		"if c.server.MariaDB != nil {", "if false {", wrongData,
 	},
+	{
+		"retention ignores differential backups", "../repository/prune.go",
+		".Keeping(needs, now)", ".Keeping(needs[:0], now)", baseRemoved,
+	},
+	{
+		"a deletion ignores a running differential backup", "../repository/needs.go",
+		"format.ParseNeedKey(o.Key); is {", "format.ParseNeedKey(o.Key); is && false {", baseRemoved,
+	},
+	{
+		"the status does not check the base of a differential backup", "../repository/inspect.go",
+		"if fault == nil && err == nil && m.Base != nil {", "if false {", brokenPromise,
+	},
 }
 
 // Each mutant is compiled into a test binary of its own, so the shipped code has no switches.

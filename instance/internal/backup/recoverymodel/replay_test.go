@@ -75,7 +75,10 @@ func (w *world) recover(request protocol.Recovery) (r recovered, err error) {
 		}
 		parts = append(parts, string(content))
 	}
-	r.data, r.executed = parts[0], must(gtid.ParseAny(strings.TrimPrefix(parts[1], "executed ")))
+	if r.data, err = w.merged(repo, base, parts[0]); err != nil {
+		return r, err
+	}
+	r.executed = must(gtid.ParseAny(strings.TrimPrefix(parts[1], "executed ")))
 	if err := r.requireExecuted(base.GTIDs); err != nil {
 		return r, err
 	}

@@ -17,10 +17,13 @@ func (r *Repository) PutPart(ctx context.Context, backupID string, n int, plain 
 	if err := checkNames(backupID); err != nil {
 		return format.Part{}, err
 	}
-	key := format.PartKey(backupID, n)
+	return r.putEncoded(ctx, format.PartKey(backupID, n), plain, store.PutOptions{Bulk: true})
+}
+
+func (r *Repository) putEncoded(ctx context.Context, key string, plain []byte, o store.PutOptions) (format.Part, error) {
 	stored, err := r.codec.Encode(r.parts.get(int64(len(plain))), plain)
 	if err == nil {
-		err = r.store.Put(ctx, r.key(key), stored, store.PutOptions{Bulk: true})
+		err = r.store.Put(ctx, r.key(key), stored, o)
 	}
 	if err != nil {
 		// The buffer is not recycled: a failed request may still be reading it.
@@ -33,15 +36,20 @@ func (r *Repository) PutPart(ctx context.Context, backupID string, n int, plain 
 // Part reads and verifies one part. The result reuses dst.
 func (r *Repository) Part(ctx context.Context, dst []byte, backupID string, n int, p format.Part) ([]byte, error) {
 	key := format.PartKey(backupID, n)
-	if p.Size <= 0 || p.Size > maxStoredPart {
-		return nil, damaged(format.ManifestKey(backupID), fmt.Sprintf("it gives part %d a size of %d bytes", n, p.Size))
-	}
-	stored, err := r.read(ctx, r.parts.get(p.Size), key, store.Range{Length: p.Size}, p.Size)
+	stored, err := r.fetch(ctx, r.parts.get(p.Size), key, p)
 	if err != nil {
 		return nil, err
 	}
 	defer r.parts.put(stored)
 	return r.decode(dst, key, stored, p, format.MaxPart)
+}
+
+// fetch reads a part as it is stored. The result reuses dst.
+func (r *Repository) fetch(ctx context.Context, dst []byte, key string, p format.Part) ([]byte, error) {
+	if p.Size <= 0 || p.Size > maxStoredPart {
+		return nil, damaged(key, fmt.Sprintf("its manifest gives it a size of %d bytes", p.Size))
+	}
+	return r.read(ctx, dst, key, store.Range{Length: p.Size}, p.Size)
 }
 
 // PutManifest makes a base backup exist, and returns the SHA-256 of the manifest's object. It first raises the
@@ -52,6 +60,11 @@ func (r *Repository) PutManifest(ctx context.Context, m format.Manifest) (string
 	}
 	if m.Format, m.Recipient = m.Version(), r.recipient(); m.Format > format.Format {
 		if err := r.InitFormat(ctx, m.Format); err != nil {
+			return "", err
+		}
+	}
+	if m.Base != nil {
+		if err := r.protect(ctx, m.Base.ID); err != nil {
 			return "", err
 		}
 	}

@@ -203,7 +203,7 @@ func (r *Repository) manifests(ctx context.Context, ids []string, known []format
 		}
 		group.Go(func() error {
 			read[i], errs[i] = r.Manifest(ctx, id)
-			read[i].Parts, read[i].PartCount = nil, len(read[i].Parts)
+			read[i].Parts, read[i].Hashes, read[i].PartCount = nil, nil, len(read[i].Parts)
 			return nil
 		})
 	}

@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/store"
+	"cnmsql.co/operator/instance/internal/backup/transfer"
 )
 
 // A chunk's object is its header, one line of JSON, followed by its encoded events.
@@ -23,6 +24,8 @@ const (
 	maxHeader   = 4 << 20
 	// parallelReads is how many small objects are read at once.
 	parallelReads = 8
+	// chunksAhead is how many chunks are in memory at a time, as stored. The archiver writes none above 4 MiB.
+	chunksAhead = 16
 )
 
 // Sealed is a chunk that is ready to be stored. A retry must store the same one: an attempt that timed out may still arrive.
@@ -129,6 +132,20 @@ type Events struct {
 
 // events reads a whole chunk.
 func (r *Repository) events(ctx context.Context, w format.Writer, n int64) (Events, error) {
+	stored, err := r.storedEvents(ctx, w, n)
+	if err != nil {
+		return Events{}, err
+	}
+	return r.decodeEvents(stored)
+}
+
+func (r *Repository) decodeEvents(e Events) (_ Events, err error) {
+	e.Data, err = r.decode(nil, format.ChunkKey(e.Chunk.Writer, e.Chunk.Number), e.Data, e.Chunk.Body, format.MaxChunk)
+	return e, err
+}
+
+// storedEvents reads a chunk, and leaves its Data encoded and unverified.
+func (r *Repository) storedEvents(ctx context.Context, w format.Writer, n int64) (Events, error) {
 	key := format.ChunkKey(w, n)
 	object, err := r.store.Get(ctx, r.key(key), store.Range{})
 	if err != nil {
@@ -148,23 +165,46 @@ func (r *Repository) events(ctx context.Context, w format.Writer, n int64) (Even
 	if _, err := body.ReadFrom(in); err != nil {
 		return Events{}, fmt.Errorf("reading %s: %w", key, err)
 	}
-	data, err := r.decode(nil, key, body.Bytes(), c.Body, format.MaxChunk)
-	return Events{Chunk: c, Data: data}, err
+	return Events{Chunk: c, Data: body.Bytes()}, nil
 }
 
 // Chunks yields, in order, the chunks of the spans that hold any of the wanted transactions. A transaction that two
-// spans hold may come twice. The caller owns each Data.
+// spans hold may come twice. It reads ahead. The caller owns each Data.
 func (r *Repository) Chunks(ctx context.Context, spans []format.Span, want gtid.Set) iter.Seq2[Events, error] {
+	wanted := func(ctx context.Context) iter.Seq2[chunkOf, error] { return r.wantedChunks(ctx, spans, want) }
+	stored := transfer.Ahead(ctx, chunksAhead, wanted, func(ctx context.Context, c chunkOf) (Events, error) {
+		e, err := r.storedEvents(ctx, c.span.Writer, c.number)
+		e.Skip = c.span.Dead
+		return e, err
+	})
 	return func(yield func(Events, error) bool) {
-		for _, s := range spans {
+		for e, err := range stored {
+			if err == nil {
+				e, err = r.decodeEvents(e)
+			}
+			if !yield(e, err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
+// chunkOf is one chunk of a span.
+type chunkOf struct {
+	span   *format.Span
+	number int64
+}
+
+func (r *Repository) wantedChunks(ctx context.Context, spans []format.Span, want gtid.Set) iter.Seq2[chunkOf, error] {
+	return func(yield func(chunkOf, error) bool) {
+		for i, s := range spans {
 			numbers, err := r.wanted(ctx, s, want)
 			if err != nil {
-				yield(Events{}, err)
+				yield(chunkOf{}, err)
 				return
 			}
 			for _, n := range numbers {
-				e, err := r.events(ctx, s.Writer, n)
-				if e.Skip = s.Dead; !yield(e, err) || err != nil {
+				if !yield(chunkOf{span: &spans[i], number: n}, nil) {
 					return
 				}
 			}

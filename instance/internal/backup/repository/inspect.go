@@ -20,8 +20,8 @@ type Inspector struct {
 	// faults are those of listed objects, by key, and recipients the keys of objects that do not name theirs.
 	faults     map[string]*protocol.Failure
 	recipients map[string]string
-	// sampledBase is the last base backup from which a part was read.
-	sampledBase  string
+	// sampled has the keys of the parts and manifests that were read as samples.
+	sampled      map[string]bool
 	sampledChunk bool
 	previous     *inventory
 }
@@ -39,7 +39,7 @@ type Inspection struct {
 
 // Inspector returns one that has read nothing yet.
 func (r *Repository) Inspector() *Inspector {
-	return &Inspector{r: r, faults: map[string]*protocol.Failure{}, recipients: map[string]string{}}
+	return &Inspector{r: r, faults: map[string]*protocol.Failure{}, recipients: map[string]string{}, sampled: map[string]bool{}}
 }
 
 // Inspect checks everything in a catalog, with one listing.
@@ -81,7 +81,9 @@ func (i *Inspector) Inspect(ctx context.Context, c format.Catalog) (Inspection, 
 func (i *Inspector) inspectSome(ctx context.Context, bases []format.Manifest, spans []format.Span) (format.Findings, error) {
 	var prefixes []string
 	for _, m := range bases {
-		prefixes = append(prefixes, format.BaseDir(m.ID))
+		if prefixes = append(prefixes, format.BaseDir(m.ID)); m.Base != nil {
+			prefixes = append(prefixes, format.BaseDir(m.Base.ID))
+		}
 	}
 	for _, s := range spans {
 		prefixes = append(prefixes, format.ChunkDir(s.Writer))
@@ -121,6 +123,9 @@ func (i *Inspector) examine(ctx context.Context, v *inventory, bases []format.Ma
 	sampled := false
 	for _, m := range slices.Backward(bases) {
 		fault, err := i.base(ctx, v, m, !sampled)
+		if fault == nil && err == nil && m.Base != nil {
+			fault, err = i.full(ctx, v, m, !sampled)
+		}
 		if err != nil {
 			return f, err
 		}
@@ -161,11 +166,11 @@ func (i *Inspector) base(ctx context.Context, v *inventory, m format.Manifest, s
 			return nil, err
 		}
 	}
-	if sample && i.sampledBase != m.ID && !i.faulty(last) && i.r.opens(m.Recipient) {
+	if sample && !i.sampled[last] && !i.faulty(last) && i.r.opens(m.Recipient) {
 		if err := i.note(last, i.r.verify(ctx, last)); err != nil {
 			return nil, err
 		}
-		i.sampledBase = m.ID
+		i.sampled[last] = true
 	}
 	if fault := i.faults[format.ManifestKey(m.ID)]; fault != nil {
 		return fault, nil

@@ -35,6 +35,9 @@ func newInventory(bases []format.Manifest) *inventory {
 	v := &inventory{documents: map[string]store.Object{}, parts: map[string]*partTotal{}, chunks: map[format.Writer][]numbers{}}
 	for _, m := range bases {
 		v.parts[m.ID] = &partTotal{expected: m.PartCount}
+		if m.Base != nil {
+			v.parts[m.Base.ID] = &partTotal{expected: m.Base.PartCount}
+		}
 	}
 	return v
 }

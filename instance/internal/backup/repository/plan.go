@@ -19,11 +19,15 @@ import (
 // without them. The plan's base has its Parts.
 func (r *Repository) Plan(ctx context.Context, c format.Catalog, backupID string, t protocol.Target) (format.Plan, error) {
 	inspector := r.Inspector()
-	if t.Kind == protocol.TargetLatest {
-		var err error
-		if c, err = r.WithEnd(ctx, c); err != nil {
-			return format.Plan{}, err
-		}
+	var err error
+	switch {
+	case c.Retains(backupID):
+		c, err = r.retained(ctx, c, backupID, t)
+	case t.Kind == protocol.TargetLatest:
+		c, err = r.WithEnd(ctx, c)
+	}
+	if err != nil {
+		return format.Plan{}, err
 	}
 	for {
 		c = r.Opening(c, format.Server{})
@@ -44,8 +48,7 @@ func (r *Repository) Plan(ctx context.Context, c format.Catalog, backupID string
 		case refusal != nil:
 			return format.Plan{}, refusal
 		default:
-			stored, err := r.Manifest(ctx, plan.Base.ID)
-			plan.Base.Parts = stored.Parts
+			plan.Base, err = r.withParts(ctx, plan.Base)
 			return plan, err
 		}
 	}

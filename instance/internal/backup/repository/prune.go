@@ -48,7 +48,12 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 	if kept := c.Kept(job.Retention, now); len(kept) > 0 && job.Retention > 0 {
 		result.KeptFrom = kept[0].ConsistentAt
 	}
-	c.Expired = c.Expire(job.Retention, now)
+	// A differential backup that expires now still counts, so that its base outlasts its grace period.
+	needs, err := r.needs(ctx, c, job.Active, now)
+	if err != nil {
+		return result, err
+	}
+	c.Expired = c.Expire(job.Retention, now).Keeping(needs, now)
 	if _, err := put(ctx, r, format.ExpiredKey, c.Expired, store.PutOptions{}); err != nil {
 		return result, err
 	}
@@ -80,10 +85,7 @@ func (r *Repository) sweepBases(ctx context.Context, c format.Catalog, active []
 		if err != nil {
 			return deleted, err
 		}
-		// A backup that started after the list of active ones was made has recent objects.
-		if !expired && slices.ContainsFunc(objects, func(o store.Object) bool {
-			return !strings.HasSuffix(o.Key, ".part") || now.Sub(o.Modified) < format.Grace
-		}) {
+		if !expired && !abandoned(objects, now) {
 			continue
 		}
 		if err := r.removeBase(ctx, id, objects); err != nil {
@@ -92,6 +94,15 @@ func (r *Repository) sweepBases(ctx context.Context, c format.Catalog, active []
 		deleted += len(objects)
 	}
 	return deleted, nil
+}
+
+// abandoned reports whether objects are the remains of a failed backup. One that started after the list of active ones
+// was made has recent objects.
+func abandoned(objects []store.Object, now time.Time) bool {
+	return !slices.ContainsFunc(objects, func(o store.Object) bool {
+		_, isNeed := format.ParseNeedKey(o.Key)
+		return !strings.HasSuffix(o.Key, ".part") && !isNeed || now.Sub(o.Modified) < format.Grace
+	})
 }
 
 // sweepChunks deletes obsolete chunks and the indexes of earlier writers.
@@ -119,7 +130,7 @@ func (r *Repository) sweepChunks(ctx context.Context, c format.Catalog, now time
 	return len(obsolete), r.remove(ctx, obsolete)
 }
 
-// Delete removes one base backup, unless a live archive needs it, or the whole archive.
+// Delete removes one base backup, unless a live archive or a differential backup needs it, or the whole archive.
 func (r *Repository) Delete(ctx context.Context, job protocol.DeleteJob, now time.Time) (protocol.DeleteResult, error) {
 	if job.BackupID == "" {
 		return protocol.DeleteResult{}, r.deleteAll(ctx)
@@ -137,16 +148,11 @@ func (r *Repository) Delete(ctx context.Context, job protocol.DeleteJob, now tim
 			return protocol.DeleteResult{}, err
 		}
 		c = r.Opening(c.With(found), format.Server{})
-		// An expired base is left to its grace period.
-		if needed := c.Needs(job.BackupID, job.Retention, now); needed || c.Expired.HasBase(job.BackupID) {
-			return protocol.DeleteResult{Kept: needed}, nil
+		if c.Needs(job.BackupID, job.Retention, now) {
+			return protocol.DeleteResult{Kept: true}, nil
 		}
 	}
-	objects, err := r.list(ctx, format.BaseDir(job.BackupID), store.Recursive)
-	if err == nil {
-		err = r.removeBase(ctx, job.BackupID, objects)
-	}
-	return protocol.DeleteResult{}, err
+	return r.deleteBase(ctx, job, now)
 }
 
 // deleteAll removes manifests first and archive.json last, so that an interrupted run leaves no backup that seems whole.

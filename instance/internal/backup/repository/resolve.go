@@ -76,7 +76,7 @@ func lineage(ctx context.Context, s store.Store, codec *store.Codec, q protocol.
 		}
 		// The keys say where the archive is, also if it was copied from elsewhere.
 		c.Info.ID, c.Info.Cluster = id, q.Cluster
-		if q.BackupID != "" && c.Has(q.BackupID) {
+		if q.BackupID != "" && (c.Has(q.BackupID) || c.Retains(q.BackupID)) {
 			return []format.Catalog{c}, nil
 		}
 		all = append(all, c)

@@ -32,6 +32,8 @@ type applier struct {
 	// total and done count transactions; size is that of the done ones.
 	total, done uint64
 	size        int64
+	// interrupted returns why to stop, or nil. It is checked between statements, which leaves the session usable.
+	interrupted func() error
 }
 
 // apply applies a batch and removes its file.
@@ -85,6 +87,7 @@ func (a *applier) adapt(ctx context.Context, b batch, stop *stopped) (retry bool
 	if !retry {
 		return false, nil
 	}
+	a.server.relaxed = true
 	return true, a.server.adopt(ctx, next)
 }
 
@@ -117,6 +120,7 @@ func (a *applier) run(ctx context.Context, b batch) (*stopped, error) {
 		}
 	}
 	start := a.server.SQL.Apply(file)
+	a.server.applying = true
 	if err := a.server.Exec(ctx, slices.Insert(start, len(start)-1, a.server.rules.flavor.Ignore(ignored)...)...); err != nil {
 		return nil, fmt.Errorf("starting the applier: %w", err)
 	}
@@ -124,10 +128,19 @@ func (a *applier) run(ctx context.Context, b batch) (*stopped, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := a.server.Exec(ctx, a.server.SQL.Reset...); err != nil {
-		return nil, fmt.Errorf("stopping the applier: %w", err)
+	return stop, a.server.stopApplier(ctx)
+}
+
+// stopApplier removes the channel, if there is one. The server lets running statements finish.
+func (s *Server) stopApplier(ctx context.Context) error {
+	if !s.applying {
+		return nil
 	}
-	return stop, nil
+	if err := s.Exec(ctx, s.SQL.Reset...); err != nil {
+		return fmt.Errorf("stopping the applier: %w", err)
+	}
+	s.applying = false
+	return nil
 }
 
 // link copies the file on a volume without hard links.
@@ -152,6 +165,9 @@ func link(from, to string) error {
 func (a *applier) await(ctx context.Context, b batch) (*stopped, error) {
 	left, line := b.gtids, branch.LineOf(b.gtids)
 	for idle := 0; idle < idlePolls; idle++ {
+		if err := a.interrupted(); err != nil {
+			return nil, err
+		}
 		if err := a.server.Exec(ctx, a.server.SQL.Wait(b.logged.String())); err != nil {
 			return nil, fmt.Errorf("waiting for the applier: %w", err)
 		}

@@ -50,9 +50,11 @@ func (r Restore) replay(ctx context.Context, s *Server, want gtid.Set) error {
 		})
 	})
 	group.Go(func() error {
-		a := applier{server: s, dir: r.relayDir(), meter: meter, total: want.Count()}
+		a := applier{server: s, dir: r.relayDir(), meter: meter, total: want.Count(), interrupted: func() error { return context.Cause(ctx) }}
+		statements, cancel := r.lingering(ctx)
+		defer cancel()
 		for next := range batches {
-			if err := a.apply(ctx, next); err != nil {
+			if err := a.apply(statements, next); err != nil {
 				return err
 			}
 		}

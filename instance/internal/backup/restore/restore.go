@@ -3,6 +3,7 @@ package restore
 import (
 	"context"
 	"fmt"
+	"iter"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -25,31 +26,56 @@ type Restore struct {
 	Repository *repository.Repository
 	Plan       format.Plan
 	Host       scratch.Host
-	// DataDir is the server's data directory and must be empty. LogDir takes the relay logs during replay.
+	// DataDir is the server's data directory and must be empty, unless CanResume. LogDir takes the relay logs during replay.
 	DataDir, LogDir string
 	Progress        transfer.Report
+	// Resumable records the progress in DataDir, so that a later Restore can continue.
+	Resumable bool
 }
 
-// Unpack writes the base backup into the data directory.
+// Unpack writes the base backup into the data directory. A differential one is merged with its full backup.
 func (r Restore) Unpack(ctx context.Context) error {
 	// The server that starts next shares this process's memory limit.
 	defer debug.FreeOSMemory()
+	from, _ := r.checkpoint()
+	if from.Replayed != nil {
+		return nil
+	}
 	base := r.Plan.Base
-	size, err := pack.Unpack(ctx, r.DataDir, len(base.Parts), parts(r.Repository, base, r.Progress.Start(protocol.StepRestoring, base.Size)))
+	backup := download(r.Repository, base, from.Unpacked, r.Progress.Start(protocol.StepRestoring, storedSize(base)))
+	if r.Resumable {
+		return r.unpackResumably(ctx, backup)
+	}
+	size, err := backup.Unpack(ctx, r.DataDir)
 	return checkSize(base, size, err)
 }
 
-func parts(repo *repository.Repository, base format.Manifest, meter *transfer.Meter) pack.Get {
-	return func(ctx context.Context, buffer []byte, n int) (data []byte, err error) {
-		err = meter.Resume(ctx, func() (progressed bool, err error) {
-			data, err = repo.Part(ctx, buffer, base.ID, n, base.Parts[n])
-			return false, err
-		})
-		if err == nil {
-			meter.Add(base.Parts[n].Size)
-		}
-		return data, err
+// storedSize is how much a restore downloads.
+func storedSize(base format.Manifest) int64 {
+	if base.Base != nil {
+		return base.Size + base.Base.Size
 	}
+	return base.Size
+}
+
+// download reads a plan's base backup from a cursor on.
+func download(repo *repository.Repository, base format.Manifest, from pack.Cursor, meter *transfer.Meter) pack.Backup {
+	source := func(d repository.Download) pack.Source {
+		return func(ctx context.Context, first int) iter.Seq2[[]byte, error] {
+			var skipped int64
+			for _, p := range d.Parts[:min(first, len(d.Parts))] {
+				skipped += p.Size
+			}
+			meter.Skip(skipped)
+			d.From, d.Meter = first, meter
+			return repo.Parts(ctx, d)
+		}
+	}
+	b := pack.Backup{From: from, Parts: source(repository.Download{BackupID: base.ID, Parts: base.Parts, Secondary: base.Base != nil})}
+	if full := base.Base; full != nil {
+		b.Base = source(repository.Download{BackupID: full.ID, Parts: full.Parts})
+	}
+	return b
 }
 
 // checkSize completes the result of reading all parts of a base backup.
@@ -58,14 +84,25 @@ func checkSize(base format.Manifest, size int64, err error) error {
 	if err == nil && (size != base.DataSize || size == 0) {
 		err = protocol.Failf(protocol.CauseObjectDamaged, "its files have %d bytes, and its manifest says %d; use another backup", size, base.DataSize)
 	}
-	if err != nil {
-		return fmt.Errorf("reading backup %s: %w", base.ID, err)
+	switch {
+	case err == nil:
+		return nil
+	case base.Base != nil:
+		return fmt.Errorf("reading differential backup %s and its full backup %s: %w", base.ID, base.Base.ID, err)
 	}
-	return nil
+	return fmt.Errorf("reading backup %s: %w", base.ID, err)
 }
 
 // Start starts the server on the unpacked data and checks that it has the base backup's transactions.
 func (r Restore) Start(ctx context.Context) (*Server, error) {
+	want := r.Plan.Base.GTIDs
+	if from, _ := r.checkpoint(); from.Replayed != nil {
+		want = from.Replayed.Executed
+	}
+	// This server does not flush, so a crash leaves data that no checkpoint describes.
+	if err := Forget(r.DataDir); err != nil {
+		return nil, err
+	}
 	if err := os.MkdirAll(r.relayDir(), 0o750); err != nil {
 		return nil, fmt.Errorf("creating the relay log directory: %w", err)
 	}
@@ -76,7 +113,7 @@ func (r Restore) Start(ctx context.Context) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("backup %s: %w", r.Plan.Base.ID, err)
 	}
-	if err := requireExecuted(ctx, s.Server, r.Plan.Base.GTIDs, protocol.CauseObjectDamaged); err != nil {
+	if err := requireExecuted(ctx, s.Server, want, protocol.CauseObjectDamaged); err != nil {
 		s.Kill()
 		return nil, fmt.Errorf("backup %s does not match its manifest: %w", r.Plan.Base.ID, err)
 	}

@@ -23,7 +23,9 @@ type Server struct {
 	incomplete []Table
 	// ignored are the tables whose rows the applier skips.
 	ignored []Table
-	log     logr.Logger
+	// applying is set while the channel exists, and relaxed once a statement has needed an exception.
+	applying, relaxed bool
+	log               logr.Logger
 }
 
 // ReadSettings returns the variables that a base backup records for replay.

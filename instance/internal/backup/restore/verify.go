@@ -88,7 +88,7 @@ type verification struct {
 func (v *verification) run(ctx context.Context, queries []string) error {
 	if v.Plan.Base.ID != v.newest.ID {
 		// A recovery would use the newest base, so its parts must be intact too.
-		size, err := pack.Check(ctx, len(v.newest.Parts), parts(v.Repository, v.newest, v.Progress.Start(protocol.StepChecking, v.newest.Size)))
+		size, err := download(v.Repository, v.newest, pack.Cursor{}, v.Progress.Start(protocol.StepChecking, storedSize(v.newest))).Check(ctx)
 		if err := checkSize(v.newest, size, err); err != nil {
 			return err
 		}

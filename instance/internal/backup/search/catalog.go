@@ -44,7 +44,11 @@ func Plan(p format.Plan) *protocol.PlanAnswer {
 }
 
 func storedBackup(m format.Manifest) protocol.StoredBackup {
-	return protocol.StoredBackup{
+	b := protocol.StoredBackup{
 		ID: m.ID, Name: m.Name, ServerVersion: m.Server.Version, ConsistentAt: m.ConsistentAt, GTIDs: m.Plain(), Size: m.Size, DataSize: m.DataSize,
 	}
+	if m.Base != nil {
+		b.BaseID = m.Base.ID
+	}
+	return b
 }

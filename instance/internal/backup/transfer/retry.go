@@ -11,7 +11,7 @@ import (
 const (
 	// shortOutage is how long Retry waits for a store to come back.
 	shortOutage = 2 * time.Minute
-	// longOutage is how long Resume waits. A recovery that gives up must download everything again.
+	// longOutage is how long Resume waits. A Job that gives up must download everything again.
 	longOutage = time.Hour
 	// reportOutageAfter keeps a brief interruption out of the status.
 	reportOutageAfter = 10 * time.Second

@@ -23,6 +23,8 @@ type Meter struct {
 	mu       sync.Mutex
 	now      protocol.Progress
 	reported time.Time
+	// skipped is the part of now.Bytes that an earlier attempt transferred.
+	skipped int64
 }
 
 // Start reports the beginning of a step. A total of 0 means unknown.
@@ -34,6 +36,11 @@ func (r Report) Start(step string, total int64) *Meter {
 
 // Add counts further bytes.
 func (m *Meter) Add(n int64) { m.Update(func(p *protocol.Progress) { p.Bytes += n }) }
+
+// Skip counts bytes that an earlier attempt transferred. They do not count for the rate.
+func (m *Meter) Skip(n int64) {
+	m.Update(func(p *protocol.Progress) { p.Bytes, m.skipped = p.Bytes+n, m.skipped+n })
+}
 
 // Update changes the counts. Percent and SecondsLeft follow from them, and progress ends a reported outage.
 func (m *Meter) Update(change func(*protocol.Progress)) {
@@ -53,7 +60,9 @@ func (m *Meter) send() {
 	if p.Bytes > 0 && p.TotalBytes > 0 {
 		done := min(float64(p.Bytes)/float64(p.TotalBytes), 1)
 		p.Percent = int32(100 * done)
-		p.SecondsLeft = int64(time.Since(m.started).Seconds() * (1 - done) / done)
+		if p.Bytes > m.skipped {
+			p.SecondsLeft = int64(time.Since(m.started).Seconds() * float64(max(p.TotalBytes-p.Bytes, 0)) / float64(p.Bytes-m.skipped))
+		}
 	}
 	m.reported = time.Now()
 	m.report(p)

@@ -1,0 +1,98 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/stores"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// IsFull reports whether a Backup has stored all files of a data directory. Those of earlier versions have no type.
+func IsFull(b *api.Backup) bool {
+	return b.Status.Phase == api.BackupCompleted && b.Status.Method == api.BackupMethodClone && b.Status.Type != api.BackupDifferential
+}
+
+// baseDonor returns the instance whose pages a differential Backup will be compared with; empty if that is not known.
+func (r *reconciler) baseDonor(ctx context.Context, b *api.Backup, c *api.Cluster) (string, error) {
+	if b.Spec.Type != api.BackupDifferential {
+		return "", nil
+	}
+	all, err := r.list(ctx, b, IndexCluster)
+	return baseDonorIn(all, b, c), err
+}
+
+// baseDonorIn is the donor of the newest full backup. If its Backup is gone, the donor of a differential one stands in:
+// that one's pages were similar too.
+func baseDonorIn(all []api.Backup, b *api.Backup, c *api.Cluster) string {
+	var newest *api.BackupStatus
+	for i := range all {
+		s := &all[i].Status
+		if (IsFull(&all[i]) || s.BaseBackupID != "") && s.ArchiveID == string(c.UID) && stores.SameLocation(s.Store, storeOf(b, c)) &&
+			(newest == nil || newest.ConsistentAt.Before(s.ConsistentAt)) {
+			newest = s
+		}
+	}
+	if newest == nil {
+		return ""
+	}
+	for i := range all {
+		if s := &all[i].Status; newest.BaseBackupID != "" && s.BackupID == newest.BaseBackupID {
+			return s.InstanceName
+		}
+	}
+	return newest.InstanceName
+}
+
+// donor prefers the base's donor among the eligible replicas, because another instance's pages mostly differ.
+func (s snapshot) donor(target api.BackupTarget) string {
+	primary := s.cluster.Status.CurrentPrimary
+	if base := s.reports[s.baseDonor]; base != nil && s.baseDonor != primary &&
+		chooseDonor(s.cluster, target, reports{primary: s.reports[primary], s.baseDonor: base}) == s.baseDonor {
+		return s.baseDonor
+	}
+	return chooseDonor(s.cluster, target, s.reports)
+}
+
+// fullBecause is why the Job must not store a differential backup; empty if it may.
+func (s snapshot) fullBecause() string {
+	if s.backup.Spec.Type != api.BackupDifferential {
+		return ""
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.reports)) {
+		if !s.reports[name].Can(protocol.CapabilityBaseFormats) {
+			return fmt.Sprintf("instance %s runs an earlier instance manager, which could not open the archive afterwards; finish the rollout", name)
+		}
+	}
+	return ""
+}
+
+// recordType adds to the status of a completed Backup what kind of backup was stored, and returns that for a message.
+func recordType(next *api.BackupStatus, result *protocol.BackupResult) (remark string) {
+	if next.Method != api.BackupMethodClone {
+		return ""
+	}
+	next.Type, next.BaseBackupID = api.BackupFull, result.BaseID
+	switch {
+	case result.BaseID != "":
+		next.Type, next.FullBecause = api.BackupDifferential, ""
+		return "; it needs the full backup " + result.BaseID
+	case result.FullBecause != "":
+		next.FullBecause = result.FullBecause
+	case next.FullBecause == "":
+		return ""
+	}
+	return "; it is a full backup, because " + next.FullBecause
+}
+
+// runningID is the backup ID of the running Backup of b's Cluster; empty if there is none.
+func (r *reconciler) runningID(ctx context.Context, b *api.Backup) (string, error) {
+	list, err := r.list(ctx, b, indexRunning)
+	if len(list) == 0 {
+		return "", err
+	}
+	return list[0].Status.BackupID, nil
+}
