@@ -249,12 +249,12 @@ bench-clients: build image bin/kubectl ## Measure the downtime that five drivers
 	@bin/bench-clients $(BENCH)
 
 .PHONY: bench-backup
-bench-backup: ## Measure backup and restore (SIZE=2GiB); needs zstd
+bench-backup: ## Measure backup and restore (SIZE=2GiB LARGE=); needs zstd
 	@command -v zstd >/dev/null || { echo "install zstd, which the backup is compared with" >&2; exit 1; }
 	@go build -o bin/bench-instance ./cmd/instance && go test -c -o bin/bench-backup ./instance/job
 	@root=$$($(if $(older-mysql),e2e/lab/versions/rootfs.sh $(older-mysql),$(LAB) mysql-root)) && minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh minio)} && \
 	CNMSQL_MYSQL_ROOT=$$root CNMSQL_MINIO=$$minio CNMSQL_BENCH_INSTANCE=$(CURDIR)/bin/bench-instance CNMSQL_BENCH_SIZE=$(patsubst %B,%,$(or $(SIZE),2GiB)) \
-	  bin/bench-backup -test.run '^TestBenchmark$$'
+	  CNMSQL_BENCH_LARGE=$(patsubst %B,%,$(LARGE)) bin/bench-backup -test.run '^TestBenchmark$$'
 
 .PHONY: bench-seed
 bench-seed: ## Measure seeding a replica cluster by dump (SIZE=2GiB)

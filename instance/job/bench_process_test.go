@@ -59,6 +59,9 @@ func backupChild(ctx context.Context, dir string) error {
 		var entry struct{ Step string }
 		if json.Unmarshal([]byte(line), &entry) == nil && entry.Step != "" {
 			fmt.Println("step", entry.Step)
+			if entry.Step == protocol.StepRestarting {
+				enlarge(dir)
+			}
 		}
 	}, funcr.Options{})
 	return job.Run(ctx, o)
@@ -73,14 +76,17 @@ func restoreChild(ctx context.Context, dir string) error {
 	}
 	r := restore.Restore{
 		Host:    scratch.Host{Reaper: mysqltest.Reaper(), RunDir: dir, Command: mysqltest.Mysqld(os.Getenv(mysqltest.RootVariable), filepath.Join(dir, "my.cnf"))},
-		DataDir: filepath.Join(dir, "data"), LogDir: filepath.Join(dir, "binlog"), Progress: func(protocol.Progress) {},
+		DataDir: filepath.Join(dir, "data"), LogDir: filepath.Join(dir, "binlog"), Progress: func(protocol.Progress) {}, Resumable: true,
 	}
 	if r.Repository, r.Plan, err = repository.Resolve(ctx, request, format.Server{}); err != nil {
 		return err
 	}
+	fmt.Println("step", protocol.StepRestoring)
 	if err := errors.Join(os.Mkdir(r.DataDir, 0o750), r.Unpack(ctx)); err != nil {
 		return err
 	}
+	unix.Sync()
+	fmt.Println("step", protocol.StepRestarting)
 	s, err := r.Start(ctx)
 	if err != nil {
 		return err
@@ -165,11 +171,14 @@ func shell(t *testing.T, line string, files ...*os.File) {
 	execute(t, mysqld.Command{Args: []string{"bash", "-o", "pipefail", "-c", line}, Files: files})
 }
 
-func (b *bench) measureBackup(t *testing.T) child {
+// measureBackup takes a backup, which later restores start from. change may be nil.
+func (b *bench) measureBackup(t *testing.T, id string, change func(job *protocol.BackupJob, dir string)) child {
 	t.Helper()
-	dir, j := shortDir(t), b.backupJob(t, "base")
+	dir, j := shortDir(t), b.backupJob(t, id)
 	defer os.RemoveAll(dir)
-	j.Backup.Checksums = false
+	if j.Backup.Checksums, b.base = false, id; change != nil {
+		change(j.Backup, dir)
+	}
 	writeJSON(t, jobOptions(dir).JobFile, j)
 	return runChild(t, "backup", dir)
 }
@@ -178,7 +187,7 @@ func (b *bench) measureBackup(t *testing.T) child {
 func (b *bench) measureRestore(t *testing.T, to protocol.TargetKind) (*mysqltest.Server, child) {
 	t.Helper()
 	g, request := mysqltest.New(t, "restored", mysqltest.Options{Parameters: benchParameters}), b.request(protocol.Target{Kind: to})
-	request.ArchiveID = b.destination.ArchiveID
+	request.Store, request.ArchiveID, request.BackupID = b.store, b.destination.ArchiveID, b.base
 	writeJSON(t, filepath.Join(g.Dir, protocol.RecoveryFile), request)
 	c := runChild(t, "restore", g.Dir)
 	started := time.Now()

@@ -41,6 +41,9 @@ type bench struct {
 	// transactions is the length of the log that is replayed, window that of one measurement of the commit rate.
 	transactions int64
 	window       time.Duration
+	// base is the backup that restores start from, and store the way to it.
+	base  string
+	store protocol.Store
 }
 
 // TestBenchmark is "make bench-backup".
@@ -58,6 +61,7 @@ func TestBenchmark(t *testing.T) {
 	if size < 1<<30 {
 		b.transactions, b.window = 2000, 2*time.Second
 	}
+	b.store = b.destination.Store
 	defer b.table.Flush()
 	fmt.Fprintf(b.table, "\nMySQL %s and MinIO on loopback, %d cores, %d MiB of rows\nmeasure\tcnmsql\tbaseline\tratio\ttarget\tbaseline is\n",
 		mysqltest.Flavor(t).Version, runtime.NumCPU(), size>>20)
@@ -67,15 +71,17 @@ func TestBenchmark(t *testing.T) {
 
 	b.load(t, size/10)
 	b.destination.ArchiveID = "small"
-	smallBackup := b.measureBackup(t)
+	smallBackup := b.measureBackup(t, "base", nil)
 	var smallRestore child
 	t.Run("small", func(t *testing.T) { _, smallRestore = b.measureRestore(t, protocol.TargetImmediate) })
 
 	b.load(t, size)
 	b.destination.ArchiveID = "full"
-	backup, copied := b.measureBackup(t), b.cloneTarUpload(t)
+	backup, copied := b.measureBackup(t, "base", nil), b.cloneTarUpload(t)
 	b.row("backup", "s", (backup.took[protocol.StepCloning] + backup.took[protocol.StepUploading]).Seconds(), copied.Seconds(), "<= 1.2", "CLONE LOCAL, tar | zstd -3, upload")
 	b.row("  with server starts", "s", backup.total.Seconds(), copied.Seconds(), "", "the same")
+	t.Run("differential", b.compareDifferential)
+	t.Run("large", func(t *testing.T) { b.compareLarge(t, backup) })
 	var loaded time.Duration
 	t.Run("dump", func(t *testing.T) { loaded = b.loadDump(t) })
 	logs := b.writeLog(t)
@@ -86,6 +92,7 @@ func TestBenchmark(t *testing.T) {
 		b.row("restore", "s", restore.total.Seconds(), loaded.Seconds(), "<= 0.2", "loading a mysqldump")
 		b.compareReplay(t, g, logs)
 	})
+	t.Run("latency", b.compareLatency)
 	b.compareCommitRate(t)
 	tenth := fmt.Sprintf("the same at %d MiB", size/10>>20)
 	b.row("backup memory", "MiB", backup.memory, smallBackup.memory, "about 1", tenth)
@@ -94,7 +101,7 @@ func TestBenchmark(t *testing.T) {
 }
 
 func (b *bench) row(name, unit string, ours, baseline float64, target, what string) {
-	fmt.Fprintf(b.table, "%s\t%.1f %s\t%.1f %s\t%.2f\t%s\t%s\n", name, ours, unit, baseline, unit, ours/baseline, target, what)
+	fmt.Fprintf(b.table, "%s\t%.1f %s\t%.1f %s\t%.3f\t%s\t%s\n", name, ours, unit, baseline, unit, ours/baseline, target, what)
 }
 
 // begin announces a step, and keeps earlier writes out of its time.

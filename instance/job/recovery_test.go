@@ -259,8 +259,8 @@ func (s *scenario) damage(t *testing.T) {
 		change        func([]byte) []byte
 		want          protocol.Cause
 	}{
-		{"damaged part", "base/first/*0.part", flip, protocol.CauseObjectDamaged},
-		{"missing part", "base/first/*0.part", remove, protocol.CauseObjectMissing},
+		{"damaged part", "base/first/0*0.part", flip, protocol.CauseObjectDamaged},
+		{"missing part", "base/first/0*0.part", remove, protocol.CauseObjectMissing},
 		{"parts without a manifest", "base/first/manifest.json", remove, protocol.CauseBackupNotFound},
 		{"manifest of a later version", "base/first/manifest.json", future, protocol.CauseUnknownFormat},
 		{"damaged chunk", "binlog/*/*.chunk", flip, protocol.CauseObjectDamaged},

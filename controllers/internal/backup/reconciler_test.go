@@ -33,6 +33,9 @@ func TestOnAnAPIServer(t *testing.T) {
 		"a foreign object is not adopted":                   {nil, foreign},
 		"a deleted Job or Cluster fails the backup":         {nil, canceled},
 
+		"a differential backup records its base": {nil, storesDifferential},
+		"earlier managers get a full backup":     {nil, fullForOldManagers},
+
 		"an evicted backup is retried a limited number of times": {nil, evicted},
 		"an evicted backup ends with its Cluster":                {nil, evictedWithoutCluster},
 		"the scratch volume fits the donor and is not retained":  {retainedScratch, scratchVolume},

@@ -42,6 +42,8 @@ type world struct {
 	// progress is what every Job reports, and polls counts the requests for it.
 	progress atomic.Pointer[protocol.Progress]
 	polls    atomic.Int64
+	// oldManagers makes the instances report no capabilities.
+	oldManagers atomic.Bool
 }
 
 func newWorld(t *testing.T, server *apitest.Server, change func(*api.Cluster)) *world {
@@ -78,7 +80,9 @@ func newWorld(t *testing.T, server *apitest.Server, change func(*api.Cluster)) *
 
 func (w *world) Report(_ types.NamespacedName, instance string) (protocol.Report, time.Duration, bool) {
 	r := *healthyReports()[instance]
-	r.ClusterUID = string(w.cluster.UID)
+	if r.ClusterUID = string(w.cluster.UID); !w.oldManagers.Load() {
+		r.Capabilities = protocol.Capabilities()
+	}
 	return r, 0, true
 }
 

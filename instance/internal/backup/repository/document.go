@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/store"
@@ -48,15 +49,17 @@ func formatOf[D document](d D) int {
 	return format.Format
 }
 
-// newestFormat is the highest version that a kind of document has.
-func newestFormat[D document](d D) int {
+// knownFormats are the versions that a kind of document has.
+func knownFormats[D document](d D) []int {
 	switch any(d).(type) {
-	case format.Info, format.Manifest:
-		return format.FormatBases
+	case format.Info:
+		return []int{format.Format, format.FormatReused, format.FormatBases}
 	case format.Index:
-		return format.FormatReused
+		return []int{format.Format, format.FormatReused}
+	case format.Manifest:
+		return []int{format.Format, format.FormatBases}
 	}
-	return format.Format
+	return []int{format.Format}
 }
 
 func unmarshal[D document](key string, line []byte) (D, error) {
@@ -65,9 +68,8 @@ func unmarshal[D document](key string, line []byte) (D, error) {
 	if err := json.Unmarshal(line, &e); err != nil || e.Format == 0 {
 		return d, damaged(key, "it is not a JSON document with a format version")
 	}
-	if newest := newestFormat(d); e.Format < format.Format || e.Format > newest {
-		return d, protocol.Failf(protocol.CauseUnknownFormat,
-			"%s has format %d and this version reads up to format %d: upgrade the operator", key, e.Format, newest)
+	if !slices.Contains(knownFormats(d), e.Format) {
+		return d, protocol.Failf(protocol.CauseUnknownFormat, "%s has format %d, which this version cannot read: upgrade the operator", key, e.Format)
 	}
 	if describe(e.Document).SHA256 != e.SHA256 {
 		return d, damaged(key, "its SHA-256 is not the recorded one")
