@@ -8,6 +8,7 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
@@ -108,10 +109,10 @@ func (l Listing) pack(ctx context.Context, add content, hashed bool, put Put) it
 	}
 	buffers := make(chan []byte, workers)
 	for range workers {
-		buffers <- make([]byte, 0, PartSize)
+		buffers <- nil
 	}
 	return transfer.Ahead(ctx, lead, layouts, func(ctx context.Context, next layout) ([]byte, error) {
-		buffer := <-buffers
+		buffer := slices.Grow(<-buffers, PartSize)
 		defer func() { buffers <- buffer }()
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
