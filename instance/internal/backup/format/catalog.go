@@ -32,6 +32,8 @@ type Catalog struct {
 type Unreadable struct {
 	ID string
 	protocol.Failure
+	// Modified is when a damaged manifest was last written. The backup is no later than that.
+	Modified time.Time
 }
 
 // Has reports whether a base backup has a manifest, readable or not.

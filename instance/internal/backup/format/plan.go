@@ -132,7 +132,7 @@ func (h history) choices(backupID string) ([]Manifest, error) {
 // checkNewest refuses the latest point or the newest backup if a lost index or an unreadable manifest would silently
 // make it an earlier one. With archived binary logs the latest point does not depend on which base is used.
 func (c Catalog) checkNewest(backupID string, t protocol.Target) error {
-	uncertain := t.Kind == protocol.TargetLatest && !c.backedUpSinceLastChunk()
+	uncertain := t.Kind == protocol.TargetLatest && !c.backedUpSince(c.LastStored)
 	if uncertain && c.IndexLost() {
 		return c.history().refuse(protocol.CauseObjectMissing, "%s is missing, so the latest point is not known", IndexKey(c.LastWriter))
 	}
@@ -140,20 +140,22 @@ func (c Catalog) checkNewest(backupID string, t protocol.Target) error {
 		return c.history().refuse(c.Truncated.Cause, "the latest point is not known: %s", c.Truncated.Message)
 	}
 	newest := t.Kind == protocol.TargetImmediate || t.Kind == protocol.TargetLatest && c.Index == nil
-	if !newest || backupID != "" || len(c.Unreadable) == 0 {
-		return nil
+	for _, u := range c.Unreadable {
+		if newest && backupID == "" && !c.backedUpSince(u.Modified) {
+			return c.history().refuse(u.Cause, "it is not known which backup is the newest: %s", u.Message)
+		}
 	}
-	return c.history().refuse(c.Unreadable[0].Cause, "it is not known which backup is the newest: %s", c.Unreadable[0].Message)
+	return nil
 }
 
 // IndexLost reports whether a writer has chunks and no index.
 func (c Catalog) IndexLost() bool { return c.LastWriter.Compare(c.index().Writer) > 0 }
 
-// backedUpSinceLastChunk reports whether a base backup has all that the lost end of the archive may have had. Without
-// archiving, nothing else ever repairs that end.
-func (c Catalog) backedUpSinceLastChunk() bool {
-	return !c.LastStored.IsZero() && slices.ContainsFunc(c.history().bases, func(m Manifest) bool {
-		return m.StartedAt.After(c.LastStored.Add(maxDonorLag))
+// backedUpSince reports whether a base backup has all that a lost object from this time may have had. Without
+// archiving, nothing else ever makes up for that object.
+func (c Catalog) backedUpSince(stored time.Time) bool {
+	return !stored.IsZero() && slices.ContainsFunc(c.history().bases, func(m Manifest) bool {
+		return m.StartedAt.After(stored.Add(maxDonorLag))
 	})
 }
 

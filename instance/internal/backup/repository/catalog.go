@@ -214,7 +214,11 @@ func (r *Repository) manifests(ctx context.Context, ids []string, known []format
 			bases = append(bases, read[i])
 		case protocol.CauseObjectMissing: // The backup is unfinished.
 		case protocol.CauseObjectDamaged, protocol.CauseUnknownFormat:
-			unreadable = append(unreadable, format.Unreadable{ID: ids[i], Failure: *protocol.FailureOf(err)})
+			u, err := r.unreadableBase(ctx, ids[i], err)
+			if err != nil {
+				return nil, nil, err
+			}
+			unreadable = append(unreadable, u)
 		default:
 			return nil, nil, err
 		}
@@ -223,4 +227,16 @@ func (r *Repository) manifests(ctx context.Context, ids []string, known []format
 		return cmp.Or(a.ConsistentAt.Compare(b.ConsistentAt), cmp.Compare(a.ID, b.ID))
 	})
 	return bases, unreadable, nil
+}
+
+// unreadableBase describes a backup whose manifest gave an error.
+func (r *Repository) unreadableBase(ctx context.Context, id string, cause error) (format.Unreadable, error) {
+	u := format.Unreadable{ID: id, Failure: *protocol.FailureOf(cause)}
+	if u.Cause != protocol.CauseObjectDamaged {
+		return u, nil
+	}
+	v := newInventory(nil)
+	err := r.take(ctx, v, format.BaseDir(id), func(store.Object) {})
+	u.Modified = v.documents[format.ManifestKey(id)].Modified
+	return u, err
 }
