@@ -214,7 +214,8 @@ test-mysql: ## Test against a real mysqld and S3 server
 	minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh)}; \
 	[ -x "$$minio" ] || { echo "the S3 server $$minio is missing; unset CNMSQL_MINIO to install one" >&2; exit 1; }; \
 	older=$$($(if $(and $(CNMSQL_TEST_ALL),$(shell command -v micromamba)),$(older-roots))); \
-	CNMSQL_OLDER_ROOTS=$$older CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_MINIO=$$minio go test -count=1 -p 2 -parallel 2 -timeout $(if $(CNMSQL_TEST_ALL),1h,20m) $(chosen)
+	other=$$($(if $(CNMSQL_TEST_ALL),$(if $(mariadb),,$(LAB) mariadb-root 11.8))); \
+	CNMSQL_OTHER_FLAVOR_ROOT=$$other CNMSQL_OLDER_ROOTS=$$older CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_MINIO=$$minio go test -count=1 -p 2 -parallel 2 -timeout $(if $(CNMSQL_TEST_ALL),1h,20m) $(chosen)
 
 test-demo: bin/kubectl ## Run the demo and check that no acknowledged write is lost
 	@.ci/with-lab $(MAKE) demo

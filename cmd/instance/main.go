@@ -20,12 +20,14 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"k8s.io/client-go/rest"
 
 	"cnmsql.co/operator/cmd/internal/program"
 	"cnmsql.co/operator/instance/manager"
+	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/sidecar"
 	"cnmsql.co/operator/instance/watchdog"
 	"cnmsql.co/operator/internal/hostsfile"
@@ -45,7 +47,7 @@ func command(args []string, out io.Writer) error {
 			return err
 		}
 		return hostsfile.Copy(hostsfile.Path, filepath.Join(filepath.Dir(args[1]), hostsfile.Name))
-	case len(args) == 1 && args[0] == "run":
+	case slices.Equal(args, []string{"run"}), slices.Equal(args, []string{"run", protocol.FlagImport}):
 		// Do this first, so that an early signal is not lost.
 		signals := make(chan os.Signal, 2)
 		signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)

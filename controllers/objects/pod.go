@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/podlayout"
 )
 
@@ -165,12 +166,21 @@ func resources(c *api.Cluster) corev1.ResourceRequirements {
 	return *r
 }
 
+// managerCommand does not change once the Cluster is established, because spec.bootstrap cannot.
+func managerCommand(c *api.Cluster) []string {
+	command := []string{PathController + "/instance", "run"}
+	if c.Import() != nil {
+		return append(command, protocol.FlagImport)
+	}
+	return command
+}
+
 func serverContainer(c *api.Cluster, instance string) corev1.Container {
 	return corev1.Container{
 		Name:                     ContainerMySQL,
 		Image:                    c.Spec.ImageName,
 		ImagePullPolicy:          c.Spec.ImagePullPolicy,
-		Command:                  []string{PathController + "/instance", "run"},
+		Command:                  managerCommand(c),
 		Env:                      env(c, instance),
 		EnvFrom:                  c.Spec.EnvFrom,
 		Resources:                resources(c),

@@ -105,7 +105,11 @@ func (o Options) run(ctx context.Context, progress transfer.Report) (protocol.Jo
 		defer space.Reaper.Close()
 	}
 	if job.Backup != nil {
-		r, err := basebackup.Take(ctx, repo, space, *job.Backup, progress)
+		take := basebackup.Take
+		if job.Backup.Logical != nil {
+			take = basebackup.TakeLogical
+		}
+		r, err := take(ctx, repo, space, *job.Backup, progress)
 		return protocol.JobResult{Backup: &r}, err
 	}
 	r, err := restore.Verify(ctx, repo, space, *job.Verify, progress)

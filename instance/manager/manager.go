@@ -315,7 +315,7 @@ func (m *manager) provision(ctx context.Context) {
 	volume, err := provision.Ensure(ctx, provision.Plan{
 		Dialect: m.Dialect, ClusterUID: m.ClusterUID, Instance: m.Instance, Layout: m.paths().Layout(),
 		Fenced: m.configurer.Fenced, Origin: m.data.origin, Accounts: m.data.accounts, Database: m.data.database, Donor: m.donor, Recovery: m.recovery(),
-		Copy: m.copies.join(), Seeding: newSeeding(m), Adoption: m.adoption,
+		Copy: m.copies.join(), Seeding: newSeeding(m), Importing: newImporting(m), Adoption: m.adoption,
 		Command: m.configurer.Prepare, Reaper: m.reaper, Supervisor: m.supervisor, Server: m.server,
 		Limit: m.data.maxStart, Progress: m.progress, Log: m.log.WithName("provision"),
 	})

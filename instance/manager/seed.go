@@ -48,6 +48,8 @@ func firstOrigin(c *api.Cluster) (provision.Origin, bool) {
 		return provision.Recover, true
 	case seeding:
 		return provision.Seed, true
+	case c.Import() != nil:
+		return provision.Import, true
 	}
 	return provision.InitDB, true
 }

@@ -25,6 +25,10 @@ type Database struct {
 	TimeZone      string
 	// PostInitSQL are scripts that root runs in order.
 	PostInitSQL []string
+
+	// imported is true if an import has created the database. loadedZones are the time zones that it has loaded.
+	imported    bool
+	loadedZones [][]string
 }
 
 // statements create the database and its owner. literal is true if the server reads the database name in a GRANT
@@ -34,7 +38,7 @@ func (d Database) statements(dialect *flavor.Dialect, literal bool) []string {
 	if d.Heartbeat && dialect.Stamps {
 		list = append(list, dialect.Heartbeat.CreateDatabase, dialect.Heartbeat.CreateTable)
 	}
-	if d.Name != "" {
+	if d.Name != "" && !d.imported {
 		list = append(list, dialect.Accounts.CreateDatabase(d.Name, d.CharacterSet, d.Collation))
 	}
 	if d.Owner.User == "" {

@@ -1,5 +1,5 @@
-// Package provision creates an instance's data directory. The first instance of a Cluster starts empty, from a
-// backup, or as a copy of the source of a replica cluster. Every other instance clones the primary.
+// Package provision creates an instance's data directory. The first instance of a Cluster starts empty, from a base
+// backup, from a logical backup, or as a copy of the source of a replica cluster. Every other instance clones the primary.
 //
 // Invariants:
 //

@@ -252,6 +252,8 @@ func (m *provisioner) createData(ctx context.Context) error {
 		return m.seedData(ctx)
 	case InitDB:
 		err = m.initDB(ctx, accounts)
+	case Import:
+		err = m.importData(ctx, accounts)
 	case Join:
 		if err = m.setStage(Joining); err == nil {
 			err = m.join(ctx)
@@ -323,6 +325,9 @@ func (m *provisioner) initDB(ctx context.Context, accounts Accounts) error {
 }
 
 func (m *provisioner) setStage(s Stage) error {
+	if s == Initialising && m.p.Importing.expected() {
+		s = importing
+	}
 	return writeState(m.p.Layout.State, State{ClusterUID: m.p.ClusterUID, Instance: m.p.Instance, Stage: s, Since: time.Now().UTC()})
 }
 

@@ -19,6 +19,8 @@ type Origin string
 const (
 	// InitDB creates a new, empty database for the first instance of a Cluster.
 	InitDB Origin = "initdb"
+	// Import is InitDB on the content of a logical backup.
+	Import Origin = "import"
 	// Join clones the current primary.
 	Join Origin = "join"
 	// Recover restores a backup and replays archived transactions: the first instance of a Cluster with
@@ -61,6 +63,8 @@ type Plan struct {
 	// Recovery is required for the origins Recover and Seed, Seeding for Seed and for a Recovery that seeds.
 	Recovery *Recovery
 	Seeding  *Seeding
+	// Importing is required for the origin Import.
+	Importing *Importing
 	// Command writes my.cnf and returns the same mysqld command that the Supervisor runs. Ensure appends options to it
 	// to initialize the data directory.
 	Command func(context.Context) (mysqld.Command, error)

@@ -20,6 +20,9 @@ const (
 	Initialising Stage = "initialising"
 	Joining      Stage = "joining"
 	Complete     Stage = "complete"
+	// importing is how the file has Initialising in a Cluster that waits for an import. A manager that would ignore the
+	// import does not know this stage, and refuses the volume.
+	importing Stage = "importing"
 )
 
 // State is the content of the state file: the volume's owner and its provisioning stage.
@@ -47,6 +50,9 @@ func ReadState(dir string) (*State, error) {
 	var s State
 	if err := json.Unmarshal(b, &s); err != nil {
 		return nil, &Refusal{ReasonUnreadableState, fmt.Sprintf("%s is damaged (%v): restore it, or re-clone the instance with kubectl cnmsql reinit", path, err)}
+	}
+	if s.Stage == importing {
+		s.Stage = Initialising
 	}
 	return &s, nil
 }

@@ -14,7 +14,7 @@ func (d Database) loadTimeZones(ctx context.Context, s *mysql.Server) error {
 	if !d.LoadTimeZones && d.TimeZone == "" {
 		return nil
 	}
-	statements, err := timezone.Statements(nil)
+	statements, err := timezone.Statements(d.loadedZones)
 	if err != nil {
 		return err
 	}
@@ -35,17 +35,21 @@ func (m *provisioner) recoverTimeZones(ctx context.Context, s *scratch.Server) e
 	if err != nil || mycnf.NamedTimeZone(in.Parameters, in.AdditionalFiles) == "" {
 		return err
 	}
-	rows, err := s.Rows(ctx, timezone.ListLoaded)
+	loaded, err := loadedTimeZones(ctx, s)
 	if err != nil {
 		return err
-	}
-	var loaded [][]string
-	for _, row := range rows {
-		loaded = append(loaded, []string{row["name"], row["id"]})
 	}
 	statements, err := timezone.Statements(loaded)
 	if err != nil {
 		return err
 	}
 	return s.Exec(ctx, statements...)
+}
+
+func loadedTimeZones(ctx context.Context, s *scratch.Server) (loaded [][]string, err error) {
+	rows, err := s.Rows(ctx, timezone.ListLoaded)
+	for _, row := range rows {
+		loaded = append(loaded, []string{row["name"], row["id"]})
+	}
+	return loaded, err
 }

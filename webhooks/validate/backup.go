@@ -77,7 +77,7 @@ func ScheduledBackupAdvice(s *api.ScheduledBackup) []string {
 }
 
 func backupOptions(o *api.BackupOptions) field.ErrorList {
-	errs := append(jobTemplate(spec.Child("jobTemplate"), o.JobTemplate), backupType(o)...)
+	errs := slices.Concat(jobTemplate(spec.Child("jobTemplate"), o.JobTemplate), backupType(o), logicalOptions(o))
 	if path := spec.Child("cluster", "name"); o.Cluster.Name == "" {
 		errs = append(errs, field.Required(path, "name the Cluster to back up"))
 	} else {

@@ -40,6 +40,7 @@ func bootstrap(c *api.Cluster) field.ErrorList {
 	errs := slices.Concat(
 		name(path.Child("database"), initdb.Database, maxDatabaseName),
 		name(path.Child("owner"), initdb.Owner, maxUserName),
+		importSource(c),
 	)
 	if slices.Contains(serverDatabases, strings.ToLower(initdb.Database)) {
 		errs = append(errs, field.Invalid(path.Child("database"), initdb.Database, "is reserved for a system schema: use another name"))
@@ -116,7 +117,7 @@ func bootstrapChange(before, after *api.Cluster) field.ErrorList {
 	if before.Established() && !equality.Semantic.DeepEqual(before.Spec.Bootstrap, after.Spec.Bootstrap) {
 		return field.ErrorList{field.Forbidden(spec.Child("bootstrap"), "is immutable once the Cluster is initialized: revert the change")}
 	}
-	return nil
+	return importChange(before, after)
 }
 
 // Unfollowed warns about changes that have no effect because they apply only when the first instance is initialized,

@@ -126,6 +126,7 @@ func seedBootstrap(c *api.Cluster) field.ErrorList {
 	}
 	path, initdb := spec.Child("bootstrap", "initdb"), c.Spec.Bootstrap.InitDB
 	refuse(len(initdb.PostInitSQL) > 0, path.Child("postInitSQL"), fromSource)
+	refuse(initdb.Import != nil, importPath, "a replica cluster gets its data from its source: remove this field, or remove spec.replica")
 	refuse(initdb.CharacterSet != "", path.Child("characterSet"), fromSource)
 	refuse(initdb.Collation != "", path.Child("collation"), fromSource)
 	return errs

@@ -95,6 +95,9 @@ func (r *reconciler) begin(ctx context.Context, s snapshot, donor string) (decis
 	next.BackupID, next.ArchiveID, next.JobName = string(b.UID), string(c.UID), backupJobName(b)
 	next.Store = storeOf(b, c)
 	next.DestinationPath = stores.URL(next.Store, c.Name, next.ArchiveID, "base", next.BackupID)
+	if b.Spec.Method == api.BackupMethodLogical {
+		next.Method, next.DestinationPath = b.Spec.Method, stores.URL(next.Store, c.Name, next.ArchiveID, "logical", next.BackupID)
+	}
 	next.BeginGTID = s.reports[donor].MySQL.Executed.String()
 	next.FullBecause = s.fullBecause()
 	next.StartedAt = new(metav1.NewTime(s.now))
@@ -177,6 +180,7 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 		Source: jobs.Source{Instance: donor.Instance, Volumes: report.Volumes},
 		Job: protocol.Job{Destination: stores.Destination(c, store), Backup: &protocol.BackupJob{
 			ID: b.Status.BackupID, Name: b.Name, Donor: donor, Server: jobs.ServerSettings(c),
+			Logical:   dumped(b),
 			Checksums: c.Spec.Backup.Verifies(),
 			Timeline:  protocol.ArchiveTimeline(&c.Status), DonorChosenAt: chosenAt,
 			Differential: b.Spec.Type == api.BackupDifferential && b.Status.FullBecause == "",

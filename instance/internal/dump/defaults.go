@@ -13,10 +13,7 @@ func (c *copier) repairDefaults(ctx context.Context, t *table) error {
 		if !col.lossyDefault {
 			continue
 		}
-		// The join provides a row if the table has none. Without the derived table, MariaDB returns NULL for a NOT NULL column.
-		query := "SELECT CONVERT(DEFAULT(t." + col.quoted() + ") USING utf8mb4) FROM (SELECT 1) AS one LEFT JOIN" +
-			" (SELECT " + col.quoted() + " FROM " + t.String() + " LIMIT 1) AS t ON TRUE"
-		want, err := c.snapshot.control.value(ctx, query)
+		want, err := c.snapshot.control.value(ctx, defaultQuery(t, col))
 		if err != nil {
 			return fmt.Errorf("reading the default of column %s: %w", col.quoted(), asSchemaChange(err))
 		}
@@ -28,4 +25,11 @@ func (c *copier) repairDefaults(ctx context.Context, t *table) error {
 		}
 	}
 	return nil
+}
+
+// defaultQuery reads a column's default. The join provides a row if the table has none. Without the derived table,
+// MariaDB returns NULL for a NOT NULL column.
+func defaultQuery(t *table, col column) string {
+	return "SELECT CONVERT(DEFAULT(t." + col.quoted() + ") USING utf8mb4) FROM (SELECT 1) AS one LEFT JOIN" +
+		" (SELECT " + col.quoted() + " FROM " + t.String() + " LIMIT 1) AS t ON TRUE"
 }

@@ -114,7 +114,7 @@ func startPlain(t testing.TB, root string, options ...string) string {
 	socket := filepath.Join(dir, "mysql.sock")
 	base := []string{"--no-defaults", "--datadir=" + filepath.Join(dir, "data"), "--tmpdir=" + dir}
 	options = slices.Concat(base, []string{"--skip-networking", "--socket=" + socket, "--log-bin=binlog", "--server-id=7", "--binlog-format=ROW"}, options)
-	if tools := mysqltest.Dialect(t).DataTools(); tools == nil {
+	if tools := dialectAt(root).DataTools(); tools == nil {
 		execute(t, mysqltest.MysqldWith(root, append(base, "--initialize-insecure")...))
 		options = append(options, "--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--loose-mysqlx=OFF", "--secure-file-priv=NULL")
 	} else {

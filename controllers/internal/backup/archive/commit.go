@@ -21,6 +21,7 @@ var conditions = []struct {
 	healthy metav1.ConditionStatus
 }{
 	{api.ConditionRecovered, metav1.ConditionTrue},
+	{api.ConditionImported, metav1.ConditionTrue},
 	{api.ConditionContinuousArchiving, metav1.ConditionTrue},
 	{api.ConditionArchiveForked, metav1.ConditionFalse},
 	{api.ConditionRecoverable, metav1.ConditionTrue},

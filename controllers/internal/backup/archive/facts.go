@@ -97,12 +97,12 @@ func (f *facts) inArchive(b *api.Backup) bool {
 	return b.Status.ArchiveID == string(f.cluster.UID) && stores.SameLocation(b.Status.Store, f.cluster.BackupStore())
 }
 
-// newest is the Backup in the archive that last stopped in a phase; nil without one.
+// newest is the base Backup in the archive that last stopped in a phase; nil without one.
 func (f *facts) newest(phase api.BackupPhase) *api.Backup {
 	var newest *api.Backup
 	for i := range f.backups {
 		b := &f.backups[i]
-		if b.Status.Phase == phase && b.Status.StoppedAt != nil && f.inArchive(b) && (newest == nil || newest.Status.StoppedAt.Before(b.Status.StoppedAt)) {
+		if b.Status.Phase == phase && !b.IsLogical() && b.Status.StoppedAt != nil && f.inArchive(b) && (newest == nil || newest.Status.StoppedAt.Before(b.Status.StoppedAt)) {
 			newest = b
 		}
 	}

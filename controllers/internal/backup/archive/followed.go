@@ -35,7 +35,7 @@ func (p *pass) followedFile(ctx context.Context, f file) file {
 
 // warnOfFollowedStore reports why the instances do not get the present settings of the source's store.
 func (p *pass) warnOfFollowedStore() {
-	if !p.recovering() && p.sourceProblem.blocks() {
+	if !p.recovering() && !p.importing() && p.sourceProblem.blocks() {
 		p.warn("source", api.ReasonSourceSecretInvalid, "cannot use the store of the replica cluster's source: %s", p.sourceProblem.message)
 	} else {
 		delete(p.memory.warned, "source")

@@ -36,11 +36,16 @@ func (i identity) outdated() bool { return i.wanted != "" && i.wanted != i.role 
 // usesRole reports whether the store that the instances need now is reached with an IAM role.
 func (f *facts) usesRole() bool {
 	inherits := func(s api.Store) bool { return s.ObjectStore != nil && s.ObjectStore.Credentials.InheritFromIAMRole }
-	if !f.recovering() {
+	var r api.BackupReference
+	switch {
+	case f.recovering():
+		r = api.BackupReference{Backup: f.cluster.Recovery().Backup, Source: f.cluster.Recovery().Source}
+	case f.importing():
+		r = f.cluster.Import().BackupReference
+	default:
 		return inherits(f.cluster.BackupStore())
 	}
 	// A Backup's store is not known here, so a role in the template stands for its use.
-	r := f.cluster.Recovery()
 	return r.Backup != nil && objects.ServiceAccount(f.cluster, "").Annotations[annotationRole] != "" ||
 		slices.ContainsFunc(f.cluster.Spec.ExternalClusters, func(e api.ExternalCluster) bool { return e.Name == r.Source && inherits(e.Store) })
 }

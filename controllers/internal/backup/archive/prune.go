@@ -32,11 +32,11 @@ func pruneJobName(c *api.Cluster) string {
 
 // pruneDue reports whether retention is to run now: after each backup, and daily once the archive may hold data.
 func pruneDue(f *facts, s *api.ClusterStatus) bool {
-	last := s.LastRetentionRunTime
+	last, logical := s.LastRetentionRunTime, f.lastLogical()
 	if last == nil {
-		return s.Backup.LastSuccessful != nil || f.newest(api.BackupFailed) != nil
+		return s.Backup.LastSuccessful != nil || f.newest(api.BackupFailed) != nil || logical != nil
 	}
-	return last.Before(s.Backup.LastSuccessful) || f.now.Sub(last.Time) >= pruneInterval
+	return last.Before(s.Backup.LastSuccessful) || last.Before(logical) || f.now.Sub(last.Time) >= pruneInterval
 }
 
 func (p *pass) prune(ctx context.Context) error {
@@ -60,7 +60,8 @@ func (p *pass) prune(ctx context.Context) error {
 		return p.retryAfter(ctx, name, state, pruneRetry)
 	}
 	result := state.Result.Prune
-	if done, err := p.deleteBackups(ctx, withoutBases(p.facts, expired(p.facts, result.KeptFrom))); !done || err != nil {
+	gone := append(withoutBases(p.facts, expired(p.facts, result.KeptFrom)), expiredLogical(p.facts, result.LogicalKeptFrom)...)
+	if done, err := p.deleteBackups(ctx, gone); !done || err != nil {
 		return err
 	}
 	delete(p.memory.warned, "prune")
@@ -106,7 +107,14 @@ func expired(f *facts, keptFrom time.Time) []*api.Backup {
 	// consistentAt is stored in microseconds: the kept base must not compare as older than itself.
 	keptFrom = keptFrom.Truncate(time.Microsecond)
 	return f.stored(func(b *api.Backup) bool {
-		return b.Status.ConsistentAt != nil && b.Status.ConsistentAt.Time.Before(keptFrom)
+		return !b.IsLogical() && b.Status.ConsistentAt != nil && b.Status.ConsistentAt.Time.Before(keptFrom)
+	})
+}
+
+// expiredLogical is expired for logical backups.
+func expiredLogical(f *facts, keptFrom time.Time) []*api.Backup {
+	return f.stored(func(b *api.Backup) bool {
+		return b.IsLogical() && b.Status.ConsistentAt != nil && b.Status.ConsistentAt.Time.Before(keptFrom.Truncate(time.Microsecond))
 	})
 }
 

@@ -108,6 +108,7 @@ func (p *pass) run(ctx context.Context) error {
 	}
 	p.warnOfPurges()
 	p.warnOfRecovery()
+	p.warnOfImport()
 	p.warnOfFollowedStore()
 	p.measure()
 	p.poll()
@@ -117,7 +118,7 @@ func (p *pass) run(ctx context.Context) error {
 // poll covers what sends no notification: progress, the user's claim, and objects that the Cluster does not own.
 func (p *pass) poll() {
 	switch c := p.cluster; {
-	case p.recovering(), p.storeProblem.waits(), p.sourceProblem.waits():
+	case p.recovering(), p.importing(), p.storeProblem.waits(), p.sourceProblem.waits():
 		p.requeue(pollBusy)
 	case c.Archiving().Enabled && !c.Hibernated(), p.storeProblem != nil, p.followsArchive():
 		p.requeue(statusInterval)

@@ -58,12 +58,20 @@ func recoveryTarget(r *api.RecoveryConfiguration) (protocol.Target, error) {
 }
 
 func checkRestorable(name string, b *api.Backup) error {
+	if b != nil && b.IsLogical() {
+		return protocol.Failf(protocol.CauseLogicalBackup,
+			"%s.backup: Backup %s is a logical backup, which is no base of a recovery; name it in %s.backup instead", fieldRecovery, name, fieldImport)
+	}
+	return checkCompleted(fieldRecovery, name, b)
+}
+
+func checkCompleted(field, name string, b *api.Backup) error {
 	switch {
 	case b == nil:
 		return protocol.Failf(protocol.CauseBackupNotFound,
-			"%s.backup: Backup %s does not exist in this namespace; correct the name, or use source to recover from the store", fieldRecovery, name)
+			"%s.backup: Backup %s does not exist in this namespace; correct the name, or use source to read it from the store", field, name)
 	case b.Status.Phase == api.BackupFailed:
-		return protocol.Failf(protocol.CauseBackupNotFound, "%s.backup: Backup %s failed; name a completed one", fieldRecovery, name)
+		return protocol.Failf(protocol.CauseBackupNotFound, "%s.backup: Backup %s failed; name a completed one", field, name)
 	case b.Status.Phase != api.BackupCompleted:
 		return waiting("waiting for Backup %s to complete", name)
 	}

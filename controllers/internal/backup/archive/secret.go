@@ -102,6 +102,9 @@ func (p *pass) destination(s protocol.Store) protocol.Destination {
 
 func (p *pass) recoveryFile(ctx context.Context) file {
 	f := file{key: protocol.RecoveryFile, server: objects.SourceStoreServer, problem: &p.sourceProblem}
+	if p.importing() {
+		return p.importFile(ctx, f)
+	}
 	if !p.recovering() {
 		return p.followedFile(ctx, f)
 	}
@@ -120,7 +123,7 @@ func (p *pass) recoveryFile(ctx context.Context) file {
 	switch {
 	case err != nil:
 	case named != nil:
-		q.Store, err = p.reachBackup(ctx, named)
+		q.Store, err = p.reachBackup(ctx, fieldRecovery, named)
 	default:
 		q.Store, err = p.reach(ctx, q.field, q.source, f.server)
 	}

@@ -13,8 +13,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// reachBackup resolves the store of the Backup that a recovery names, with the credentials and keys of today.
-func (p *pass) reachBackup(ctx context.Context, b *api.Backup) (protocol.Store, error) {
+// reachBackup resolves the store of the Backup that a field names, with the credentials and keys of today.
+func (p *pass) reachBackup(ctx context.Context, field string, b *api.Backup) (protocol.Store, error) {
 	origin := &api.Cluster{}
 	if err := p.Client.Get(ctx, client.ObjectKey{Namespace: b.Namespace, Name: b.Spec.Cluster.Name}, origin); client.IgnoreNotFound(err) != nil {
 		return protocol.Store{}, fmt.Errorf("reading Cluster %s: %w", b.Spec.Cluster.Name, err)
@@ -22,11 +22,11 @@ func (p *pass) reachBackup(ctx context.Context, b *api.Backup) (protocol.Store, 
 	const remedy = "recreate it, or add an entry to spec.externalClusters with the same store and the present "
 	access, err := stores.Reopen(ctx, p.Live, b, sourceCandidates(p.cluster, origin, b), remedy+"credentials")
 	if err != nil {
-		return protocol.Store{}, fmt.Errorf("%s.backup: %w", fieldRecovery, err)
+		return protocol.Store{}, fmt.Errorf("%s.backup: %w", field, err)
 	}
 	if key := stores.EncryptionKey(b.Status.Store); key != nil && access.Keys == "" {
 		return protocol.Store{}, protocol.Failf(protocol.CauseStoreMisconfigured,
-			"%s.backup: Backup %s is encrypted with key %q of Secret %s, which is missing; %sencryptionKey", fieldRecovery, b.Name, key.Key, key.Name, remedy)
+			"%s.backup: Backup %s is encrypted with key %q of Secret %s, which is missing; %sencryptionKey", field, b.Name, key.Key, key.Name, remedy)
 	}
 	store, err := p.reach(ctx, "Backup "+b.Name, access.Store, objects.SourceStoreServer)
 	store.EncryptionKey = access.Keys

@@ -25,6 +25,7 @@ const (
 // summarize computes the status except for the results of Jobs.
 func summarize(f *facts, next *api.ClusterStatus) {
 	f.set(next, api.ConditionRecovered, recovered(f, next))
+	f.set(next, api.ConditionImported, imported(f))
 	f.set(next, api.ConditionStoreAccessible, storeAccessible(f))
 	if !f.cluster.Archiving().Enabled {
 		if next.ContinuousArchiving != nil {

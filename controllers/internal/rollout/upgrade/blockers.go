@@ -120,6 +120,6 @@ func (c change) backupMissing() (reason, message string) {
 
 // protects compares whole seconds, which is all that the API server stores.
 func (c change) protects(b api.Backup) bool {
-	return b.Spec.Cluster.Name == c.Cluster.Name && b.DeletionTimestamp == nil && b.Status.Phase == api.BackupCompleted &&
+	return b.Spec.Cluster.Name == c.Cluster.Name && b.DeletionTimestamp == nil && b.Status.Phase == api.BackupCompleted && !b.IsLogical() &&
 		b.Status.StartedAt != nil && !b.Status.StartedAt.Time.Before(c.FirstSeen.Truncate(time.Second))
 }

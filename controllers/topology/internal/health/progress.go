@@ -47,6 +47,10 @@ func Progress(name string, i *snapshot.Instance) string {
 			return fmt.Sprintf("%s is being cloned (%d %%)", name, pr.Percent/10*10)
 		case pr.Step == protocol.StepCheckingSource:
 			return name + " is checking the source"
+		case pr.Step == protocol.StepImporting:
+			return fmt.Sprintf("%s is importing the logical backup (%d %%)", name, Percent(pr))
+		case pr.Step == protocol.StepChecking:
+			return fmt.Sprintf("%s is checking the imported tables (%d %%)", name, Percent(pr))
 		case pr.Step == protocol.StepDumping:
 			return fmt.Sprintf("%s is copying the source's tables (about %d %%)", name, Percent(pr))
 		}

@@ -124,17 +124,22 @@ func BootstrapRunning(p *plan.Plan) bool {
 	return true
 }
 
-// recoveryBlocked sets the phase Blocked, with the cause as its reason, while the first instance cannot be recovered.
+// recoveryBlocked sets the phase Blocked, with the cause as its reason, while the first instance cannot be recovered or
+// imported.
 func recoveryBlocked(p *plan.Plan, first *snapshot.Instance) bool {
-	c := meta.FindStatusCondition(p.Status.Conditions, api.ConditionRecovered)
+	what, condition := "recovery", api.ConditionRecovered
+	if p.Cluster.Import() != nil {
+		what, condition = "the import", api.ConditionImported
+	}
+	c := meta.FindStatusCondition(p.Status.Conditions, condition)
 	switch {
 	case first.Joined():
 		return false
 	case c != nil && c.Status == metav1.ConditionFalse && c.Reason != api.ReasonProvisioning:
-		p.SetOutcome(api.PhaseBlocked, c.Reason, "recovery cannot proceed: %s", c.Message)
+		p.SetOutcome(api.PhaseBlocked, c.Reason, "%s cannot proceed: %s", what, c.Message)
 	case first != nil && first.Report != nil && first.Report.Provision.Cause != "":
 		pr := first.Report.Provision
-		p.SetOutcome(api.PhaseBlocked, string(pr.Cause), "recovery cannot proceed: %s", pr.LastError)
+		p.SetOutcome(api.PhaseBlocked, string(pr.Cause), "%s cannot proceed: %s", what, pr.LastError)
 	default:
 		return false
 	}

@@ -16,7 +16,7 @@ const maxDocument = 64 << 20
 
 // document is a JSON document of the store.
 type document interface {
-	format.Info | format.Manifest | format.Index | format.Expired | format.Chunk
+	format.Info | format.Manifest | format.Index | format.Expired | format.Chunk | format.Logical
 }
 
 // envelope wraps every document with its format and checksum, so that damage that leaves valid JSON is noticed too.

@@ -60,6 +60,7 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 	for _, sweep := range []func() (int, error){
 		func() (int, error) { return r.sweepBases(ctx, c, job.Active, now) },
 		func() (int, error) { return r.sweepChunks(ctx, c, now) },
+		func() (int, error) { return r.sweepLogical(ctx, job, now, &result) },
 	} {
 		n, err := sweep()
 		if result.Deleted += n; err != nil {
@@ -135,6 +136,9 @@ func (r *Repository) Delete(ctx context.Context, job protocol.DeleteJob, now tim
 	if job.BackupID == "" {
 		return protocol.DeleteResult{}, r.deleteAll(ctx)
 	}
+	if logical, err := r.deleteLogical(ctx, job.BackupID); logical || err != nil {
+		return protocol.DeleteResult{}, err
+	}
 	if _, err := r.Manifest(ctx, job.BackupID); err != nil && !absent(err) && protocol.CauseOf(err) != protocol.CauseObjectDamaged {
 		return protocol.DeleteResult{}, err
 	}
@@ -169,7 +173,7 @@ func (r *Repository) deleteAll(ctx context.Context) error {
 		switch {
 		case o.Key == format.InfoKey:
 			info = append(info, o)
-		case strings.HasPrefix(o.Key, format.BasePrefix) && !strings.HasSuffix(o.Key, ".part"):
+		case strings.HasPrefix(o.Key, format.BasePrefix) && !strings.HasSuffix(o.Key, ".part"), strings.HasSuffix(o.Key, "/manifest.json"):
 			manifests = append(manifests, o)
 		default:
 			data = append(data, o)

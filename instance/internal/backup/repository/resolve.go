@@ -16,7 +16,8 @@ func Resolve(ctx context.Context, q protocol.Recovery, server format.Server) (*R
 	if err != nil {
 		return nil, format.Plan{}, err
 	}
-	return ResolveIn(ctx, s, codec, q, server)
+	r, plan, err := ResolveIn(ctx, s, codec, q, server)
+	return r, plan, explainLogical(ctx, s, codec, q, err)
 }
 
 // ResolveIn is Resolve in a store that is open already.

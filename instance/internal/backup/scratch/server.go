@@ -73,6 +73,7 @@ func (h Host) Start(ctx context.Context, options ...string) (*Server, error) {
 	config.Net, config.Addr, config.Logger = "unix", socket, &driver.NopLogger{}
 	config.User, config.Passwd = "cnmsql_tmp_"+rand.Text()[:16], rand.Text()+"a1-"
 	config.Params = map[string]string{d.Recovery().StatementTimeout: "0", "wait_timeout": "31536000", "sql_select_limit": "18446744073709551615"}
+	config.MaxAllowedPacket = 1 << 30 // the server's limit applies
 	connector, err := driver.NewConnector(config)
 	if err != nil {
 		return nil, fmt.Errorf("configuring the connection: %w", err)

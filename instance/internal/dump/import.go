@@ -1,0 +1,289 @@
+package dump
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	mysql "github.com/go-sql-driver/mysql"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/config/timezone"
+)
+
+// ImportOptions configures Import.
+type ImportOptions struct {
+	// Target is as for Copy. Its driver must allow packets of 1 GiB.
+	Target   *sql.DB
+	Dialect  *flavor.Dialect
+	Contents Contents
+	// Rows opens a range of the script of the rows. The ranges ascend, and each is read before the next is opened.
+	Rows func(ctx context.Context, offset, length int64) io.Reader
+	// Loaded receives the bytes of that script that have been loaded, and Checked those whose rows have been compared
+	// since. Calls may overlap. Neither may be nil.
+	Loaded, Checked func(bytes int64)
+}
+
+// Imported describes what Import loaded.
+type Imported struct {
+	Databases []string
+	Tables    int
+	Rows      int64
+	// Definers are the accounts that the views and stored programs need. Import creates none.
+	Definers []Definer
+	// Warnings name what the target lacks or has in another form.
+	Warnings []string
+}
+
+// Definer is an account, or a role if it has no host.
+type Definer struct{ User, Host string }
+
+// importer is the state of one Import. It shares the preparation of the target with Copy.
+type importer struct {
+	*copier
+	options  ImportOptions
+	contents Contents
+	refused  refusals
+	result   Imported
+	// warnings has the server's first warning about the rows of each table, by index in contents.
+	warnings []string
+}
+
+// Import loads the output of Export into an empty server of any series and flavor, without writing to its binary log. It
+// refuses what the server cannot hold exactly, before it reads any rows, and compares the checksum of every table.
+//
+// After an error or a crash the target's data directory must be discarded.
+func Import(ctx context.Context, o ImportOptions) (Imported, error) {
+	contents, err := o.Contents.Only(nil) // a copy, which is translated
+	if err != nil {
+		return Imported{}, err
+	}
+	c := &copier{Options: Options{Target: o.Target, Dialect: o.Dialect}, dialect: dialectOf(o.Dialect), skipped: map[Skipped]bool{}}
+	if c.target, err = openSession(ctx, o.Target, writeVariables); err != nil {
+		return Imported{}, err
+	}
+	defer c.target.close()
+	m := &importer{copier: c, options: o, contents: contents, warnings: make([]string, len(contents.Tables))}
+	m.result.Warnings = slices.Clone(contents.Warnings)
+	for _, stage := range []func(context.Context) error{
+		c.checkEmpty, m.translate, c.relax, m.allowLargeRows, m.loadEventZones, m.createStoredTables, m.createStoredObjects,
+		m.loadRows, m.checkRows, m.createStoredTriggers, c.restoreReadOnlySchemas, c.restore,
+	} {
+		if err := stage(ctx); err != nil {
+			return Imported{}, err
+		}
+		if err := m.refused.err(); err != nil {
+			return Imported{}, err
+		}
+	}
+	return m.result, nil
+}
+
+func (m *importer) translate(ctx context.Context) error {
+	target, err := readAbilities(ctx, m.target, m.dialect)
+	if err != nil {
+		return err
+	}
+	m.contents, err = translate(m.contents, target)
+	// A lost connection would look like a server that lacks everything.
+	if lost := m.target.exec(ctx, "DO 0"); lost != nil {
+		return lost
+	}
+	for _, d := range m.contents.Databases {
+		m.result.Databases = append(m.result.Databases, d.Name)
+		m.catalog.schemas = append(m.catalog.schemas, schema{name: d.Name, create: string(d.Create), collation: d.Collation})
+	}
+	for _, o := range m.contents.Objects {
+		m.catalog.objects = append(m.catalog.objects, object{Name: Name{o.Database, o.Name}, kind: objectKind(o.Kind), definer: o.Definer})
+		if user, host := splitDefiner(o.Definer); !slices.Contains(m.result.Definers, Definer{user, host}) {
+			m.result.Definers = append(m.result.Definers, Definer{user, host})
+		}
+	}
+	return err
+}
+
+func (m *importer) allowLargeRows(ctx context.Context) error {
+	old, err := m.target.value(ctx, "SELECT @@global.max_allowed_packet")
+	if err != nil {
+		return err
+	}
+	m.undo = append(m.undo, flavor.SetGlobal("max_allowed_packet", old))
+	return m.target.exec(ctx, flavor.SetGlobal("max_allowed_packet", strconv.Itoa(1<<30)))
+}
+
+// loadEventZones fills the time zone tables if an event has a named zone.
+func (m *importer) loadEventZones(ctx context.Context) error {
+	if !slices.ContainsFunc(m.contents.Objects, func(o StoredObject) bool { return timezone.Canonical(o.TimeZone) != "" }) {
+		return nil
+	}
+	loaded, err := m.target.rows(ctx, timezone.ListLoaded)
+	if err != nil {
+		return fmt.Errorf("listing the time zones: %w", err)
+	}
+	statements, err := timezone.Statements(loaded)
+	if err != nil {
+		return err
+	}
+	return m.target.exec(ctx, statements...)
+}
+
+// refuse records that the server rejected a definition, and returns any other error.
+func (m *importer) refuse(user string, err error) error {
+	const errnoDiskFull, errnoStorageEngine, errnoTableFull = 1021, 1030, 1114
+	rejected, ok := errors.AsType[*mysql.MySQLError](err)
+	if !ok || hasErrno(err, errnoDiskFull, errnoStorageEngine, errnoTableFull) {
+		return err
+	}
+	// A syntax error quotes the statement from where it stopped.
+	message := rejected.Message
+	if _, near, found := strings.Cut(message, " near "); found && rejected.Number == flavor.ErrnoSyntax {
+		message = "it has no such syntax near " + strings.Join(strings.Fields(near), " ")
+	}
+	m.refused.add(user, fmt.Sprintf("the server rejects its definition with error %d (%.200s)", rejected.Number, message), "change or drop it")
+	return nil
+}
+
+func (m *importer) createStoredTables(ctx context.Context) error {
+	for _, d := range m.contents.Databases {
+		name := flavor.Identifier(d.Name)
+		err := m.target.exec(ctx, "DROP DATABASE IF EXISTS "+name, string(d.Create), "ALTER DATABASE "+name+" COLLATE "+flavor.Identifier(d.Collation))
+		if err != nil {
+			return m.refuse("database "+name, err)
+		}
+	}
+	for _, t := range m.contents.Tables {
+		if err := m.refuse("table "+t.String(), m.createStoredTable(ctx, t)); err != nil {
+			return fmt.Errorf("creating table %s: %w", t, err)
+		}
+	}
+	if len(m.refused.reasons) > 0 {
+		return nil
+	}
+	return m.checkDefinitions(ctx)
+}
+
+// changedDefinition are the warnings with which a server creates another table than the statement describes: without a
+// default of a TEXT column, with a shorter key, or with another type.
+var changedDefinition = []string{"1101", "1071", "1246"}
+
+func (m *importer) createStoredTable(ctx context.Context, t StoredTable) error {
+	err := m.target.exec(ctx, "USE "+flavor.Identifier(t.Database), string(t.Create))
+	if hasErrno(err, errnoNoSuchTablespace) && t.tablespace() != "" {
+		err = m.target.exec(ctx, "CREATE TABLESPACE "+t.tablespace(), string(t.Create))
+	}
+	if err != nil {
+		return err
+	}
+	warnings, err := m.target.rows(ctx, "SHOW WARNINGS")
+	if err != nil {
+		return err
+	}
+	for _, w := range warnings {
+		if slices.Contains(changedDefinition, w[1]) {
+			m.refused.add("table "+t.String(), "the server would change its definition ("+w[2]+")", "change that column or key")
+		}
+	}
+	return m.target.exec(ctx, t.Complete...)
+}
+
+// checkDefinitions finds what a definition leaves to the server's defaults.
+func (m *importer) checkDefinitions(ctx context.Context) error {
+	lost, err := notCloned(ctx, m.target, m.dialect)
+	if err != nil {
+		return err
+	}
+	for _, name := range lost {
+		m.refused.add("table "+name.String(), "replicas and backups of this server would lack its rows", "run ALTER TABLE ... ENGINE = InnoDB")
+	}
+	created, err := readColumns(ctx, m.target, m.dialect)
+	if err != nil {
+		return err
+	}
+	var asText []string
+	for _, t := range m.contents.Tables {
+		got, found := created[Name{t.Database, t.Name}]
+		if !found { // with lower_case_table_names
+			got = created[Name{strings.ToLower(t.Database), strings.ToLower(t.Name)}]
+		}
+		for i, want := range t.Columns {
+			name := t.String() + "." + flavor.Identifier(want.Name)
+			switch {
+			case len(got) != len(t.Columns):
+				return fmt.Errorf("table %s was created with %d columns instead of %d", t, len(got), len(t.Columns))
+			case want.Type == "json" && got[i].dataType != "json":
+				asText = append(asText, name)
+			case canonical(want.Collation) != canonical(got[i].collation):
+				m.refused.add("column "+name, "the server gave it the collation "+got[i].collation+" instead of "+want.Collation, "state its collation")
+			}
+		}
+	}
+	if len(asText) > 0 {
+		m.result.Warnings = append(m.result.Warnings, "this server stores and compares JSON as text, in "+someOf(asText))
+	}
+	return nil
+}
+
+func (m *importer) create(ctx context.Context, o StoredObject) (err error) {
+	before, after := m.contents.session(o)
+	err = m.target.exec(ctx, append(before, string(o.Create))...)
+	if restoreErr := m.target.exec(ctx, append(after, "SET SESSION character_set_results = binary")...); err == nil {
+		err = restoreErr
+	}
+	return err
+}
+
+// createStoredObjects creates all objects, so that the server refuses them before the rows are loaded. It then drops the
+// triggers, which must not see the rows.
+func (m *importer) createStoredObjects(ctx context.Context) error {
+	var views []step
+	for _, o := range m.contents.Objects {
+		if o.is(kindView) {
+			views = append(views, m.viewStep(ctx, o))
+			continue
+		}
+		err := m.create(ctx, o)
+		if err == nil && o.is(kindTrigger) {
+			err = m.target.exec(ctx, "DROP TRIGGER "+Name{o.Database, o.Name}.String())
+		}
+		if err := m.refuse(o.String(), err); err != nil {
+			return fmt.Errorf("creating %s: %w", o, err)
+		}
+	}
+	return m.withMissingDefiners(ctx, func() error { return runInDependencyOrder(views) })
+}
+
+// storedFunctionCall matches the call of a function in a named database.
+var storedFunctionCall = regexp.MustCompile("`\\." + quotedName + `\(`)
+
+// viewStep skips a view that needs a database which is not loaded.
+func (m *importer) viewStep(ctx context.Context, view StoredObject) step {
+	return step{
+		run:   func() error { return m.create(ctx, view) },
+		waits: func(err error) bool { return errors.As(err, new(*mysql.MySQLError)) },
+		giveUp: func(err error) error {
+			if hasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase) || hasErrno(err, errnoNoSuchRoutine) && storedFunctionCall.Match(view.Create) {
+				m.result.Warnings = append(m.result.Warnings, fmt.Sprintf("%s was left out, because it needs a database that was not loaded (%v)", view, err))
+				return nil
+			}
+			return m.refuse(view.String(), err)
+		},
+	}
+}
+
+func (m *importer) createStoredTriggers(ctx context.Context) error {
+	for _, o := range m.contents.Objects {
+		if !o.is(kindTrigger) {
+			continue
+		}
+		if err := m.create(ctx, o); err != nil {
+			return fmt.Errorf("creating %s: %w", o, err)
+		}
+	}
+	return nil
+}

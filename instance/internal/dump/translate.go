@@ -1,0 +1,244 @@
+package dump
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Only what means the same on the target is translated.
+var (
+	// sameCollation has the names of one order in both flavors.
+	sameCollation = map[string]string{"utf8mb4_0900_bin": "utf8mb4_nopad_bin", "utf8mb4_nopad_bin": "utf8mb4_0900_bin"}
+	// impliedModes describe what a server without the mode always does.
+	impliedModes = []string{"NO_AUTO_CREATE_USER", "TIME_TRUNCATE_FRACTIONAL"}
+	// skippedClauses replace the version comments of MySQL's definitions that MariaDB would skip.
+	skippedClauses = map[string]string{
+		"80023 INVISIBLE": "INVISIBLE", "80000 INVISIBLE": "IGNORED", "80016 DEFAULT ENCRYPTION='N'": "", "80016 ENCRYPTION='N'": "",
+	}
+	// pluginTypes exist only in MariaDB.
+	pluginTypes = []string{"uuid", "inet4", "inet6"}
+)
+
+// abilities is what a target server has.
+type abilities struct {
+	collations map[string]bool
+	// accepts reports whether a query runs and returns 1.
+	accepts func(query string) bool
+	// roleDefiners: a role can be a definer.
+	roleDefiners bool
+}
+
+func readAbilities(ctx context.Context, s *session, d dialect) (abilities, error) {
+	a := abilities{collations: map[string]bool{"default": true}, roleDefiners: d.namedRoles}
+	for _, query := range []string{
+		"SELECT COLLATION_NAME FROM information_schema.COLLATIONS",
+		"SELECT FULL_COLLATION_NAME FROM information_schema.COLLATION_CHARACTER_SET_APPLICABILITY",
+	} {
+		rows, err := s.rows(ctx, query)
+		if err != nil && !hasErrno(err, flavor.ErrnoUnknownColumn) {
+			return a, fmt.Errorf("listing the collations: %w", err)
+		}
+		for _, r := range rows {
+			a.collations[canonical(r[0])] = true
+		}
+	}
+	answers := map[string]bool{}
+	a.accepts = func(query string) bool {
+		if _, asked := answers[query]; !asked {
+			var err error
+			value := "1"
+			if strings.HasPrefix(query, "SET ") {
+				err = s.exec(ctx, query, "SET SESSION sql_mode = "+loadMode)
+			} else {
+				value, err = s.value(ctx, query)
+			}
+			answers[query] = err == nil && value == "1"
+		}
+		return answers[query]
+	}
+	return a, nil
+}
+
+// canonical spells a collation as current servers do.
+func canonical(collation string) string {
+	return strings.Replace(strings.ToLower(collation), "utf8_", "utf8mb3_", 1)
+}
+
+// refusals collects what a target cannot load, so that one message names all of it.
+type refusals struct {
+	reasons []refusal
+	users   map[refusal][]string
+}
+
+type refusal struct{ fact, remedy string }
+
+func (r *refusals) add(user, fact, remedy string) {
+	reason := refusal{fact, remedy}
+	if r.users == nil {
+		r.users = map[refusal][]string{}
+	}
+	if r.users[reason] == nil {
+		r.reasons = append(r.reasons, reason)
+	}
+	if !slices.Contains(r.users[reason], user) {
+		r.users[reason] = append(r.users[reason], user)
+	}
+}
+
+func (r *refusals) err() error {
+	const mostReasons, mostUsers = 6, 4
+	if len(r.reasons) == 0 {
+		return nil
+	}
+	var sentences []string
+	for _, reason := range r.reasons[:min(len(r.reasons), mostReasons)] {
+		users := r.users[reason]
+		if more := len(users) - mostUsers; more > 0 {
+			users = append(users[:mostUsers:mostUsers], fmt.Sprintf("and %d more", more))
+		}
+		sentences = append(sentences, fmt.Sprintf("%s: %s; %s.", strings.Join(users, ", "), strings.ToValidUTF8(reason.fact, "?"), reason.remedy))
+	}
+	if more := len(r.reasons) - mostReasons; more > 0 {
+		sentences = append(sentences, fmt.Sprintf("There are %d more problems.", more))
+	}
+	return protocol.Failf(protocol.CauseImportFailed, "this server cannot load the backup exactly. %s Make the changes on the source and take a new backup, "+
+		"or edit the SQL files of kubectl cnmsql backup download and load them yourself", strings.Join(sentences, " "))
+}
+
+// translator adapts definitions to a target.
+type translator struct {
+	abilities
+	refusals
+}
+
+// translate returns the contents as the target needs them, or names what it lacks. It changes the slices of c.
+func translate(c Contents, target abilities) (Contents, error) {
+	t := &translator{abilities: target}
+	for i := range c.Databases {
+		d := &c.Databases[i]
+		user := "database " + flavor.Identifier(d.Name)
+		if d.readOnly() && !t.reads("80022") {
+			t.add(user, "the server has no read-only databases", "run ALTER DATABASE ... READ ONLY = 0")
+		}
+		d.Collation, d.Create = t.collation(user, d.Collation), t.definition(user, d.Create, true)
+	}
+	for i := range c.Tables {
+		t.table(&c.Tables[i])
+	}
+	for i := range c.Objects {
+		t.object(&c.Objects[i])
+	}
+	return c, t.err()
+}
+
+func (t *translator) table(table *StoredTable) {
+	user := "table " + table.String()
+	table.Create, table.Columns = t.definition(user, table.Create, true), slices.Clone(table.Columns)
+	for i := range table.Columns {
+		c := &table.Columns[i]
+		c.Collation = t.collation(user, c.Collation)
+		if slices.Contains(pluginTypes, c.Type) && !t.accepts("SELECT CAST(NULL AS "+c.Type+") IS NULL") {
+			t.add("column "+table.String()+"."+flavor.Identifier(c.Name), "the server has no type "+strings.ToUpper(c.Type), "change it to VARCHAR or BINARY")
+		}
+	}
+}
+
+func (t *translator) object(o *StoredObject) {
+	user := o.String()
+	o.Collation, o.DatabaseCollation = t.collation(user, o.Collation), t.collation(user, o.DatabaseCollation)
+	o.Create = t.definition(user, o.Create, !strings.Contains(o.SQLMode, "NO_BACKSLASH_ESCAPES"))
+	var modes []string
+	for mode := range strings.FieldsFuncSeq(o.SQLMode, func(r rune) bool { return r == ',' }) {
+		switch {
+		case t.accepts("SET SESSION sql_mode = " + flavor.Quote(mode)):
+			modes = append(modes, mode)
+		case !slices.Contains(impliedModes, mode):
+			t.add(user, "the server has no SQL mode "+mode, "create it again in a session without that mode")
+		}
+	}
+	o.SQLMode = strings.Join(modes, ",")
+	if _, host := splitDefiner(o.Definer); host == "" && !t.roleDefiners {
+		t.add(user, "the definer "+o.Definer+" is a role, which the server does not allow", "create it again with a user as its definer")
+	}
+}
+
+// splitDefiner reads user@host. A role has no host.
+func splitDefiner(definer string) (user, host string) {
+	if at := strings.LastIndexByte(definer, '@'); at >= 0 {
+		return definer[:at], definer[at+1:]
+	}
+	return definer, ""
+}
+
+func (t *translator) collation(user, name string) string {
+	switch same := sameCollation[canonical(name)]; {
+	case name == "" || t.collations[canonical(name)]:
+	case t.collations[same]:
+		return same
+	default:
+		t.add(user, "the server has no collation "+name, "use one that both servers have, such as utf8mb4_unicode_520_ci, "+
+			"with ALTER DATABASE, with ALTER TABLE ... CONVERT TO, and with SET NAMES before you create a view or stored program again")
+	}
+	return name
+}
+
+// reads reports whether the target runs the content of a version comment.
+func (t *translator) reads(version string) bool {
+	return t.accepts("SELECT 0 /*!" + version + " + 1 */")
+}
+
+// clausePattern finds the clauses to translate. It also matches quotes and other comments, to skip what is inside them.
+func clausePattern(texts string) *regexp.Regexp {
+	return regexp.MustCompile(`(?is)/\*!(\d{5} [^*]*?) ?\*/|\b(COLLATE(?:\s*=\s*|\s+))(\w+)|(\bgeomcollection\b)|` +
+		quotedName + `|` + texts + `|/\*[^!].*?\*/|(?:--\s|#)[^\n]*`)
+}
+
+var (
+	clauses        = clausePattern(`'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"`)
+	literalClauses = clausePattern(`'[^']*'|"[^"]*"`)
+)
+
+// definition translates a CREATE statement. escapes is whether a backslash in its strings is an escape.
+func (t *translator) definition(user string, create []byte, escapes bool) []byte {
+	pattern := literalClauses
+	if escapes {
+		pattern = clauses
+	}
+	text := string(create)
+	var out []byte
+	done := 0
+	for _, at := range pattern.FindAllStringSubmatchIndex(text, -1) {
+		group := func(n int) string { return text[max(at[2*n], 0):max(at[2*n+1], 0)] }
+		with := group(0)
+		switch {
+		case group(1) != "":
+			with = t.versionComment(user, group(1), with)
+		case group(3) != "":
+			with = group(2) + t.collation(user, group(3))
+		case group(4) != "" && strings.HasPrefix(text, "CREATE TABLE"):
+			with = "geometrycollection"
+		}
+		out, done = append(append(out, text[done:at[0]]...), with...), at[1]
+	}
+	return append(out, text[done:]...)
+}
+
+// versionComment keeps a target from silently skipping a clause. content is the version, a space and the clause.
+func (t *translator) versionComment(user, content, whole string) string {
+	version, clause, _ := strings.Cut(content, " ")
+	if t.reads(version) {
+		return "/*!" + version + " " + string(t.definition(user, []byte(clause), true)) + " */"
+	}
+	same, known := skippedClauses[content]
+	if !known {
+		t.add(user, "the server would ignore "+clause, "remove that clause")
+		return whole
+	}
+	return same
+}

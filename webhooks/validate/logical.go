@@ -1,0 +1,72 @@
+package validate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+var importPath = spec.Child("bootstrap", "initdb", "import")
+
+// logicalOptions checks spec.logical of a Backup or a ScheduledBackup.
+func logicalOptions(o *api.BackupOptions) field.ErrorList {
+	path := spec.Child("logical")
+	switch {
+	case o.Logical == nil:
+		return nil
+	case o.Method != api.BackupMethodLogical:
+		return field.ErrorList{field.Forbidden(path, "only a logical backup can leave out databases: set method to logical, or remove this field")}
+	}
+	return dumpedDatabases(path.Child("databases"), o.Logical.Databases)
+}
+
+func dumpedDatabases(path *field.Path, databases []api.DatabaseName) field.ErrorList {
+	var errs field.ErrorList
+	for i, database := range databases {
+		if errs = append(errs, name(path.Index(i), string(database), maxDatabaseName)...); slices.Contains(serverDatabases, strings.ToLower(string(database))) {
+			errs = append(errs, field.Invalid(path.Index(i), string(database), "is a system database, which no logical backup has: remove it"))
+		}
+	}
+	return errs
+}
+
+// importSource checks bootstrap.initdb.import of a Cluster that is not established yet. Afterwards its source may be
+// removed.
+func importSource(c *api.Cluster) field.ErrorList {
+	i := c.Import()
+	if i == nil {
+		return nil
+	}
+	errs := dumpedDatabases(importPath.Child("databases"), i.Databases)
+	n := slices.IndexFunc(c.Spec.ExternalClusters, func(e api.ExternalCluster) bool { return e.Name == i.Source })
+	switch source := importPath.Child("source"); {
+	case i.Backup != nil && i.Source != "":
+		return append(errs, field.Forbidden(source, "backup and source exclude each other: remove one"))
+	case i.Backup != nil && i.BackupID != "":
+		return append(errs, field.Forbidden(importPath.Child("backupID"), "backup already selects the backup: remove backupID, or use source"))
+	case i.Backup != nil && i.ArchiveID != "":
+		return append(errs, field.Forbidden(importPath.Child("archiveID"), "backup already selects the archive: remove archiveID, or use source"))
+	case i.Backup != nil:
+		return append(errs, named(importPath.Child("backup", "name"), i.Backup.Name)...)
+	case i.Source == "":
+		return append(errs, field.Required(source, "set source to an entry of spec.externalClusters, or backup.name to a Backup with method logical"))
+	case n < 0:
+		return append(errs, field.Invalid(source, i.Source,
+			fmt.Sprintf("is not in spec.externalClusters: add an entry named %q with the store of that Cluster", i.Source)))
+	case !hasStore(&c.Spec.ExternalClusters[n]):
+		return append(errs, field.Invalid(source, i.Source, "has no store to import from: add objectStore or volumeStore to that entry of spec.externalClusters"))
+	}
+	return errs
+}
+
+// importChange refuses to add an import once the first instance may be creating an empty server.
+func importChange(before, after *api.Cluster) field.ErrorList {
+	if before.Import() == nil && after.Import() != nil && before.Recovery() == nil && before.Status.PrimaryTransition != nil {
+		return field.ErrorList{field.Forbidden(importPath, "the first instance is already starting without it: delete the Cluster and create it again")}
+	}
+	return nil
+}
