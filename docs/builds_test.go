@@ -30,7 +30,7 @@ func goOf(t *testing.T, module string) string {
 func TestPagesRequireTheRightGoVersion(t *testing.T) {
 	lab := "go1"
 	for _, module := range []string{".", "e2e", "e2e/lab", "config/helm", "e2e/lab/components/apps", "e2e/lab/components/certmanager",
-		"e2e/lab/components/kubernetes", "e2e/lab/components/coredns"} {
+		"e2e/lab/components/kubernetes", "e2e/lab/components/coredns", "e2e/lab/components/csi", "e2e/lab/components/csisidecars"} {
 		lab = slices.MaxFunc([]string{lab, goOf(t, module)}, version.Compare)
 	}
 	for page, needs := range map[string]string{

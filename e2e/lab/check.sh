@@ -1,12 +1,13 @@
 #!/bin/bash
-# check.sh [cluster|nodes|leftovers]... tests the lab by using it; without an
-# argument, all three in this order. Each line says PASS or FAIL.
+# check.sh [cluster|nodes|csi|leftovers]... tests the lab by using it; without an
+# argument, all four in this order. Each line says PASS or FAIL.
 #
 #   cluster    brings a lab of one node up, adds two, and uses what pods use
 #   nodes      cuts, heals, kills and starts nodes of that lab
+#   csi        installs the CSI driver on that lab; fills, snapshots and expands volumes
 #   leftovers  up and down with one node, then a crash: nothing stays
 #
-# It takes about five minutes (leftovers alone, half a minute), and needs exclusive use of the lab.
+# It takes about seven minutes (leftovers alone, one), and needs exclusive use of the lab.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 passed=0 failed=0 tmp=$(mktemp -d)
@@ -138,6 +139,38 @@ nodes() {
   ok "its loaded images are there" has lab.local/extra:7 ./lab exec "$n" ctr -n k8s.io images ls -q
 }
 
+kc() { k -n csi-check "$@"; }
+csi_pod() { k apply -f "check/$1.yaml" && kc wait --for=condition=Ready "pod/$2" --timeout=120s; }
+mebibytes() { kc exec "$1" -- busybox df -Pm "$2" | awk 'NR == 2 { print $2 }'; }
+overflows() { has 'No space' bash -c "./lab kubectl -n csi-check exec source -- busybox dd if=/dev/zero of=$1/big bs=1M count=300 2>&1 || true" && kc exec source -- rm "$1/big"; }
+csi_files() { find "$dir/csi" -name '*.img' | sort; }
+
+csi() {
+  ok "install the CSI driver" ./lab csi
+  ok "install it again" ./lab csi
+  csi_files >"$tmp/csi-files"
+  ok "a pod has volumes with XFS and ext4" csi_pod csi source
+  ok "XFS has a limit" overflows /xfs
+  ok "ext4 has a limit" overflows /ext4
+  kc exec source -- testapp write /xfs/f before
+  ok "a snapshot is restored on another node" csi_pod csi-restore copy
+  ok "the source is thawed" timeout 20 ./lab kubectl -n csi-check exec source -- testapp write /xfs/f after
+  ok "the copy has the data of the snapshot" has before kc exec copy -- cat /xfs/f
+  ok "the copy fills its larger volume" is 536 mebibytes copy /xfs
+  kc patch pvc source-xfs -p '{"spec":{"resources":{"requests":{"storage":"400Mi"}}}}' >/dev/null
+  ok "XFS expands while it is in use" kc wait '--for=jsonpath={.status.capacity.storage}=400Mi' pvc/source-xfs --timeout=90s
+  ok "its file system has grown" is 336 mebibytes source /xfs
+  ok "the kubelet has its statistics" within 120 has 'persistentvolumeclaim="source-xfs"' bash -c './lab kubectl get --raw /api/v1/nodes/n1/proxy/metrics | grep volume_stats_used'
+  ok "delete the volumes and the snapshot" k delete namespace csi-check --timeout=120s
+  ok "their files are gone" within 60 is "$(cat "$tmp/csi-files")" csi_files
+}
+
+# freeze_volume leaves what a crash during a snapshot does: a frozen volume, and a writer that cannot be killed.
+freeze_volume() {
+  local at; at=$(./lab exec n1 findmnt -rn -t xfs -o TARGET | grep csi.lab.local) &&
+    ./lab exec n1 fsfreeze -f "$at" && { timeout 3 ./lab kubectl -n csi-check exec source -- touch /xfs/blocked; [ $? = 124 ]; }
+}
+
 # trace prints what a lab could leave on the machine.
 trace() {
   grep -c . /proc/self/mountinfo
@@ -146,6 +179,7 @@ trace() {
   pgrep -a -f 'cnmsql-lab|init-root|init-node|init-forwarder' | grep -v -e check.sh -e pgrep
   ls -d "$dir" /etc/cni /opt/* /run/* /var/lib/* /var/log/* 2>/dev/null
   ip -o link | wc -l
+  losetup -n -O BACK-FILE | grep '/pvc-.*\.img'
 }
 # namespaces prints those in which something runs. A process that has ended keeps its own until the machine's init collects it.
 namespaces() { ps -e -o stat= -o pidns= -o netns= | awk '$1 !~ /^[ZX]/ { print "pid namespace", $2; print "net namespace", $3 }' | grep '[0-9]$' | sort -u; }
@@ -165,6 +199,13 @@ leftovers() {
   ok "its logs were kept" test -s "$tmp/logs/n1/kubelet.log" -a -s "$tmp/logs/cp/kube-apiserver.log"
   ok "nothing is left" nothing_left
   ok "up again, in memory" ./lab up --without-cert-manager --in-memory
+  ok "install the CSI driver" ./lab csi
+  ok "a pod has its volumes" csi_pod csi source
+  ok "one is frozen" freeze_volume
+  ok "the lab crashes meanwhile" kill -9 "$(cut -d' ' -f1 "$dir/root.pid")"
+  ok "down after the crash" ./lab down
+  ok "nothing is left" nothing_left
+  ok "up again" ./lab up --without-cert-manager --in-memory
   ok "the lab crashes" crash
   ok "status says that it is not up" within 10 has 'not up' bash -c './lab status 2>&1 || true'
   ok "down after the crash" ./lab down
@@ -173,13 +214,13 @@ leftovers() {
 }
 
 if [ $# = 0 ]; then
-  set -- cluster nodes leftovers
+  set -- cluster nodes csi leftovers
   if ./lab status >/dev/null 2>&1; then echo "check.sh: a lab is up; lab down stops it" >&2; exit 2; fi
 fi
 for part in "$@"; do
   case $part in
-    cluster | nodes | leftovers) $part ;;
-    *) echo "usage: check.sh [cluster|nodes|leftovers]..." >&2; exit 2 ;;
+    cluster | nodes | csi | leftovers) $part ;;
+    *) echo "usage: check.sh [cluster|nodes|csi|leftovers]..." >&2; exit 2 ;;
   esac
 done
 echo "$passed passed, $failed failed, $SECONDS s"

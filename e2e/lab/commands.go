@@ -21,6 +21,7 @@ func commands() []command {
 		{"start", "nX", "start a killed node", 1, 1, nodeCommand("start")},
 		{"forward", "LISTEN TARGET", "forward a local port to HOST:PORT in the lab, until interrupted", 2, 2, forward},
 		{"load", "IMAGE.tar...", "import docker archives into every node", 1, -1, load},
+		{"csi", "[--build-only]", "install a CSI driver with size limits, expansion and snapshots; builds it if it is missing", 0, 1, csiCommand},
 		{"image", "[--user U[:G]] [--label K=V]... OUT.tar TAG ENTRYPOINT DEST=SRC|DEST->TARGET...", "write a docker archive", 3, -1, imageCommand},
 		{"programs", "", "print the directory of kubectl, etcd and the other programs; builds what is missing", 0, 0, programs},
 		{"mysql-root", "", "print the path of MySQL's root filesystem", 0, 0, mysqlRoot},

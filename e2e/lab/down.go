@@ -40,6 +40,7 @@ func down(_ context.Context, l lab, args []string) error {
 // step even if one fails.
 func (l lab) clean(say func(string, ...any)) error {
 	var errs []error
+	released := l.releaseVolumes()
 	for _, p := range []struct{ name, file string }{{"forwarder", l.dir.ForwarderID()}, {"root", l.dir.RootID()}} {
 		id, err := proc.ReadIdentity(p.file)
 		if err != nil {
@@ -48,7 +49,7 @@ func (l lab) clean(say func(string, ...any)) error {
 		}
 		errs = append(errs, id.End(endLimit))
 	}
-	errs = append(errs, host.KillAll(endLimit))
+	errs = append(errs, host.KillAll(endLimit), released())
 	changed, err := host.RestoreSysctls(l.dir.Sysctls())
 	if len(changed) > 0 {
 		say("restored %s", strings.Join(changed, ", "))

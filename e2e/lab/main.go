@@ -78,7 +78,7 @@ func dispatch(ctx context.Context, args []string) error {
 // mayRun fails early and clearly for commands that would later fail obscurely without root.
 func mayRun(name string, user int) error {
 	switch name {
-	case "build", "programs", "up", "down":
+	case "build", "programs", "up", "down", "csi":
 		if user != 0 {
 			return fmt.Errorf("lab %s creates network namespaces, mounts and control groups and installs Debian packages: run it as root", name)
 		}

@@ -96,7 +96,7 @@ func TestCommandsOnALabThatIsNotUpSayHowToStartIt(t *testing.T) {
 	for _, c := range commands() {
 		args := map[string][]string{
 			"status": nil, "kubeconfig": nil, "kubectl": {"get", "pods"}, "exec": {"n1", "true"}, "cut": {"n1"}, "heal": {"n1"},
-			"kill": {"n1"}, "start": {"n1"}, "forward": {"127.0.0.1:0", "x:1"}, "load": {"x.tar"},
+			"kill": {"n1"}, "start": {"n1"}, "forward": {"127.0.0.1:0", "x:1"}, "load": {"x.tar"}, "csi": nil,
 		}
 		a, ok := args[c.name]
 		if !ok {
