@@ -330,7 +330,7 @@ uninstall: $(filter bin/kubectl,$(KUBECTL)) ## Remove the CRDs, unless Clusters 
 	  crd=$$($(KUBECTL) get crd $$kind --ignore-not-found -o name); [ -n "$$crd" ] || continue; \
 	  left=$$($(KUBECTL) get $$kind -A -o name); \
 	  [ -z "$$left" ] || { echo "there are still $$kind; reclaimPolicy Delete would delete their data. Set Retain, then: kubectl delete $$kind --all -A"; exit 1; }; done
-	@for kind in databases.mysql.cnmsql.co databaseusers.mysql.cnmsql.co; do \
+	@for kind in databases.mysql.cnmsql.co databaseusers.mysql.cnmsql.co restores.mysql.cnmsql.co; do \
 	  crd=$$($(KUBECTL) get crd $$kind --ignore-not-found -o name); [ -n "$$crd" ] || continue; \
 	  left=$$($(KUBECTL) get $$kind -A -o 'jsonpath={.items[*].metadata.finalizers}'); \
 	  [ -z "$$left" ] || { echo "some $$kind still have finalizers. While the operator runs: kubectl delete $$kind --all -A"; exit 1; }; done

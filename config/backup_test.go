@@ -39,10 +39,22 @@ func TestTheBackupSamplesAreAdmittedWithoutWarnings(t *testing.T) {
 	}
 }
 
+func TestTheRestoreSampleIsAdmittedWithoutWarnings(t *testing.T) {
+	var restore api.Restore
+	text := read(t, "samples/restore.yaml")
+	unmarshal(t, text, &restore)
+	errs := slices.Concat(validate.Restore(&restore), loadCRDOf(t, "restores").update(t.Context(), nil, object(t, string(text))))
+	if warnings := validate.RestoreAdvice(&restore); len(errs)+len(warnings) > 0 {
+		t.Errorf("errors %v, warnings %q", errs.ToAggregate(), warnings)
+	}
+}
+
 // Removing a finalizer changes no spec, so it works without the operator.
 func TestBackupWebhooksAreCalledOnlyForANewOrChangedSpec(t *testing.T) {
 	all := of[*admissionv1.ValidatingWebhookConfiguration](t, build(t, "default"))[0].Webhooks
-	for resource, path := range map[string]string{"backups": webhooks.PathValidateBackup, "scheduledbackups": webhooks.PathValidateScheduledBackup} {
+	for resource, path := range map[string]string{
+		"backups": webhooks.PathValidateBackup, "scheduledbackups": webhooks.PathValidateScheduledBackup, "restores": webhooks.PathValidateRestore,
+	} {
 		n := slices.IndexFunc(all, func(w admissionv1.ValidatingWebhook) bool { return *w.ClientConfig.Service.Path == path })
 		if n < 0 {
 			t.Fatalf("no webhook calls %s", path)

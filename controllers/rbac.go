@@ -18,7 +18,7 @@ package controllers
 // The schedule and archive reconcilers create and delete Backups, and a patch sets their finalizer. Jobs take, verify
 // and delete backups; the garbage collector deletes a Job's Secret. A Deployment serves a volume store.
 //
-// A patch of a Database or DatabaseUser sets its finalizer. Image catalogs are only read.
+// A patch of a Database, DatabaseUser or Restore sets its finalizer. Image catalogs are only read.
 //
 // ResourceQuotas and PersistentVolumes are read to check a Pod's replacement
 // (controllers/internal/reconcile/preflight).
@@ -29,6 +29,8 @@ package controllers
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=backups,verbs=create;delete;get;list;patch;watch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=scheduledbackups,verbs=get;list;watch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=backups/status;scheduledbackups/status,verbs=patch
+// +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=restores,verbs=list;patch;watch
+// +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=restores/status,verbs=patch
 // +kubebuilder:rbac:groups=batch,resources=jobs,verbs=create;delete;get;list;patch;watch
 // +kubebuilder:rbac:groups=apps,resources=deployments,verbs=create;delete;list;patch;watch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=clusters,verbs=get;list;patch;watch

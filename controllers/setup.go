@@ -25,6 +25,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/accounts/sourcesecrets"
 	"cnmsql.co/operator/controllers/internal/backup"
 	"cnmsql.co/operator/controllers/internal/backup/archive"
+	"cnmsql.co/operator/controllers/internal/backup/restore"
 	"cnmsql.co/operator/controllers/internal/backup/schedule"
 	"cnmsql.co/operator/controllers/internal/monitoring"
 	"cnmsql.co/operator/controllers/internal/reconcile/leader"
@@ -198,6 +199,12 @@ func setupBackups(ctx context.Context, mgr manager.Manager, o Options, instances
 		return err
 	}
 	if err := schedule.SetupWithManager(ctx, mgr, schedule.Options{MaxConcurrentReconciles: n}); err != nil {
+		return err
+	}
+	err = restore.SetupWithManager(mgr, restore.Options{
+		Instances: instances, OperatorImage: o.OperatorImage, Unavailable: o.Rights.NoRestores, MaxConcurrentReconciles: n,
+	})
+	if err != nil {
 		return err
 	}
 	return archive.SetupWithManager(ctx, mgr, archive.Options{

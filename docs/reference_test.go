@@ -29,6 +29,8 @@ func TestTheReferenceListsEveryField(t *testing.T) {
 		{"Backup status", "backups", "status", reflect.TypeFor[api.BackupStatus](), 10},
 		{"ScheduledBackup spec", "scheduledbackups", "spec", reflect.TypeFor[api.ScheduledBackupSpec](), 10},
 		{"ScheduledBackup status", "scheduledbackups", "status", reflect.TypeFor[api.ScheduledBackupStatus](), 4},
+		{"Restore spec", "restores", "spec", reflect.TypeFor[api.RestoreSpec](), 8},
+		{"Restore status", "restores", "status", reflect.TypeFor[api.RestoreStatus](), 10},
 		{"Database spec", "databases", "spec", reflect.TypeFor[api.DatabaseSpec](), 4},
 		{"Database status", "databases", "status", reflect.TypeFor[api.DatabaseStatus](), 4},
 		{"DatabaseUser spec", "databaseusers", "spec", reflect.TypeFor[api.DatabaseUserSpec](), 4},

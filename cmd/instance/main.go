@@ -6,7 +6,7 @@
 //	instance listening      wait until the manager handles SIGTERM
 //	instance watchdog       kill the server if the manager hangs; the manager starts this
 //	instance archive        upload the binary log; the manager starts this
-//	instance job            take, verify, prune or delete backups, in a Job
+//	instance job            take, verify, prune or delete backups, or restore tables, in a Job
 //	instance query          answer the plugin's query about the archive
 //	instance store          serve a volume store; --read-only for a recovery source
 //	instance sidecar CMD... run a sidecar's command as process 1 of its container

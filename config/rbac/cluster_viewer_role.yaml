@@ -10,7 +10,7 @@ rules:
   resources: [clusters, clusters/scale, clusters/status]
   verbs: [get, list, watch]
 - apiGroups: [mysql.cnmsql.co]
-  resources: [backups, backups/status, scheduledbackups, scheduledbackups/status]
+  resources: [backups, backups/status, scheduledbackups, scheduledbackups/status, restores, restores/status]
   verbs: [get, list, watch]
 - apiGroups: [mysql.cnmsql.co]
   resources: [databases, databases/status, databaseusers, databaseusers/status, imagecatalogs, clusterimagecatalogs]

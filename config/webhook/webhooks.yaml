@@ -145,6 +145,31 @@ webhooks:
     service:
       name: operator-webhook
       namespace: system
+      path: /validate-mysql-cnmsql-co-v1alpha1-restore
+  failurePolicy: Fail
+  matchConditions:
+  - expression: request.operation == 'CREATE' || object.spec != oldObject.spec
+    name: the-specification-changes
+  matchPolicy: Equivalent
+  name: validation.restores.mysql.cnmsql.co
+  rules:
+  - apiGroups:
+    - mysql.cnmsql.co
+    apiVersions:
+    - v1alpha1
+    operations:
+    - CREATE
+    - UPDATE
+    resources:
+    - restores
+  sideEffects: None
+  timeoutSeconds: 5
+- admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: operator-webhook
+      namespace: system
       path: /validate-mysql-cnmsql-co-v1alpha1-scheduledbackup
   failurePolicy: Fail
   matchConditions:

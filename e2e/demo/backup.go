@@ -8,9 +8,6 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
 	"cnmsql.co/operator/instance/gtid"
@@ -58,13 +55,8 @@ func (d *demo) setBackup(ctx context.Context, backup *api.BackupConfiguration) e
 	return err
 }
 
-// recovered is the Cluster that the demo recovers.
-func (d *demo) recovered() client.ObjectKey {
-	return client.ObjectKey{Namespace: d.cluster.Namespace, Name: d.cluster.Name + "-recovered"}
-}
-
-// dropAndRecover drops the application's table, and recovers a new Cluster to the moment before.
-func (d *demo) dropAndRecover(ctx context.Context) error {
+// dropAndRestore drops the application's table, and brings it back into the running Cluster.
+func (d *demo) dropAndRestore(ctx context.Context) error {
 	var drop gtid.Set
 	err := d.say.step("accident: DROP TABLE ledger", func() (err error) {
 		drop, err = d.dropTable(ctx)
@@ -76,33 +68,22 @@ func (d *demo) dropAndRecover(ctx context.Context) error {
 	if err := d.findDrop(ctx, drop); err != nil {
 		return err
 	}
-	key := d.recovered()
-	return d.say.step(fmt.Sprintf("recovery: a new Cluster %s from the bucket, with targetBeforeGTID %s", key.Name, drop), func() error {
-		if err := d.deleteCluster(ctx, key); err != nil { // of an earlier run
-			return err
+	command := fmt.Sprintf("restore %s --tables app.ledger --target-before-gtid %s --wait", d.cluster.Name, drop)
+	return d.say.step("restore: kubectl cnmsql "+command, func() error {
+		out, err := d.env.Plugin(ctx, d.cluster.Namespace, append(strings.Fields(command), "--timeout", "10m")...)
+		for line := range strings.Lines(out) {
+			d.say.detail(strings.TrimSpace(line))
 		}
-		c := d.flavor.RecoveredCluster(key, d.cluster.Name, d.bucket.Store(), api.RecoveryTarget{TargetBeforeGTID: drop.String()})
-		c.Spec.Bootstrap.Recovery.Secret = &corev1.LocalObjectReference{Name: d.cluster.Name + "-app"}
-		if d.group {
-			c = framework.AsGroup(c)
-		}
-		if err := d.env.Client.Create(ctx, c); err != nil {
-			return err
-		}
-		if err := d.env.AwaitReady(ctx, key, 10*time.Minute, d.say.detail); err != nil {
-			return err
-		}
-		db, err := d.env.Database(ctx, key)
 		if err != nil {
 			return err
 		}
-		missing, invented, err := d.writer.Verdict(ctx, db, c.ServiceName("rw"), 30*time.Second)
+		missing, invented, err := d.writer.Verdict(ctx, d.db, d.cluster.Name+"-rw", 30*time.Second)
 		if err != nil {
 			return err
 		}
 		d.say.detail(fmt.Sprintf("the table is back: %d acknowledged, %d missing, %d unexpected", d.writer.Ledger.Count(), len(missing), len(invented)))
 		if len(missing)+len(invented) > 0 {
-			return errors.New("the recovered table does not match the ledger")
+			return errors.New("the restored table does not match the ledger")
 		}
 		return nil
 	})

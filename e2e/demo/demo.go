@@ -59,7 +59,7 @@ type gap struct {
 
 func (d *demo) run(ctx context.Context) error {
 	for _, part := range []func(context.Context) error{
-		d.install, d.create, d.firstData, d.backUp, d.disrupt, d.verifyLedger, d.dropAndRecover, d.showStatus,
+		d.install, d.create, d.firstData, d.backUp, d.disrupt, d.verifyLedger, d.dropAndRestore, d.showStatus,
 	} {
 		if err := part(ctx); err != nil {
 			return err
@@ -347,10 +347,10 @@ func (d *demo) showStatus(ctx context.Context) error {
 	return nil
 }
 
-// end deletes the Clusters, so that their servers stop using the machine.
+// end deletes the Cluster, so that its servers stop using the machine.
 func (d *demo) end(ctx context.Context) error {
-	return d.say.step("cleanup: kubectl delete mysql "+d.cluster.Name+" "+d.recovered().Name, func() error {
-		return d.deleteCluster(ctx, d.cluster, d.recovered())
+	return d.say.step("cleanup: kubectl delete mysql "+d.cluster.Name, func() error {
+		return d.deleteCluster(ctx, d.cluster)
 	})
 }
 

@@ -132,7 +132,7 @@ func (in *installation) remove(ctx context.Context) error {
 	if err := in.deleteOwn(ctx, namespace()); err != nil {
 		return err
 	}
-	for _, kind := range []string{"Cluster", "Backup", "ScheduledBackup", "Database", "DatabaseUser", "ImageCatalog", "ClusterImageCatalog"} {
+	for _, kind := range []string{"Cluster", "Backup", "ScheduledBackup", "Restore", "Database", "DatabaseUser", "ImageCatalog", "ClusterImageCatalog"} {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(api.GroupVersion.WithKind(kind + "List"))
 		if err := in.client.List(ctx, list); client.IgnoreNotFound(err) != nil && !meta.IsNoMatchError(err) {

@@ -42,8 +42,7 @@ func backupPage() manualPage {
 			{starts: "kubectl cnmsql mysql demo-new < resume.sql", after: expectOnlyReportResumed},
 			{starts: "kubectl cnmsql backup find demo", prints: "app.orders", after: noteFoundGTID},
 			{starts: "kubectl cnmsql recover demo demo-recovered", prints: "demo-recovered is ready"},
-			{starts: "kubectl exec svc/demo-recovered-rw"},
-			{starts: "kubectl cnmsql mysql demo -- app < orders.sql", after: expectOrders("demo", "first", "second", "third")},
+			{starts: "kubectl cnmsql restore demo --tables app.orders", prints: " completed; tables: 1, rows: 3", after: expectOrders("demo", "first", "second", "third")},
 			{starts: "kubectl delete mysql demo-new demo-recovered", prints: `"demo-recovered" deleted`},
 
 			{starts: "# verification.yaml"},

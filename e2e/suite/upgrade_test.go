@@ -174,7 +174,7 @@ func uninstall(t *testing.T, e *framework.Environment) {
 	must(t, e.ScaleOperator(ctx, 0)) // first, so that no operator runs without its permissions
 	_, err := e.Kubectl(ctx, "delete", "--ignore-not-found", "--timeout=3m", "-k", "../../config/operator")
 	must(t, err)
-	for _, plural := range []string{"backups", "scheduledbackups", "databases", "databaseusers", "imagecatalogs", "clusterimagecatalogs"} {
+	for _, plural := range []string{"backups", "scheduledbackups", "restores", "databases", "databaseusers", "imagecatalogs", "clusterimagecatalogs"} {
 		crd := plural + ".mysql.cnmsql.co"
 		left, err := e.Kubectl(ctx, "get", crd, "--all-namespaces", "-o", "name")
 		must(t, err)

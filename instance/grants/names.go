@@ -59,7 +59,7 @@ func CheckHost(host string) error {
 
 // CheckSchema returns why a schema cannot be declared.
 func CheckSchema(name string) error {
-	if slices.Contains(systemSchemas, strings.ToLower(name)) {
+	if IsSystemSchema(name) {
 		return errors.New("is a schema of the server or the operator: choose another one")
 	}
 	return checkSchemaName(name)
@@ -118,3 +118,6 @@ func CheckComment(text string) error {
 	}
 	return nil
 }
+
+// IsSystemSchema reports whether a schema belongs to the server or the operator.
+func IsSystemSchema(name string) bool { return slices.Contains(systemSchemas, strings.ToLower(name)) }

@@ -1,4 +1,5 @@
-// Package job is "instance job": the process of a Job that takes, verifies, prunes or deletes backups.
+// Package job is "instance job": the process of a Job that takes, verifies, prunes or deletes backups, or restores
+// tables from one.
 //
 // It has no access to the Kubernetes API. It reads a protocol.Job from a file, serves its progress on the probe port,
 // and writes a protocol.JobResult as its termination message.

@@ -19,6 +19,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/basebackup"
+	"cnmsql.co/operator/instance/internal/backup/partial"
 	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
@@ -84,6 +85,18 @@ func (o Options) run(ctx context.Context, progress transfer.Report) (protocol.Jo
 	if err != nil {
 		return protocol.JobResult{}, err
 	}
+	space := scratch.Scratch{
+		Reaper: o.Reaper, Mysqld: o.Mysqld, Program: o.Program, Log: o.Log.WithName("mysqld"),
+		Dir: cmp.Or(o.ScratchDir, protocol.JobScratchDir), RunDir: cmp.Or(o.RunDir, "/run/cnmsql"), TmpDir: o.TmpDir,
+	}
+	if space.Reaper == nil {
+		space.Reaper = mysqld.NewReaper(o.Log)
+		defer space.Reaper.Close()
+	}
+	if job.Restore != nil {
+		r, err := partial.Run(ctx, space, *job.Restore, progress, o.Log)
+		return protocol.JobResult{Restore: &r}, err
+	}
 	repo, err := repository.Open(job.Destination)
 	if err != nil {
 		return protocol.JobResult{}, err
@@ -95,14 +108,6 @@ func (o Options) run(ctx context.Context, progress transfer.Report) (protocol.Jo
 	case job.Delete != nil:
 		r, err := repo.Delete(ctx, *job.Delete, time.Now())
 		return protocol.JobResult{Delete: &r}, err
-	}
-	space := scratch.Scratch{
-		Reaper: o.Reaper, Mysqld: o.Mysqld, Program: o.Program, Log: o.Log.WithName("mysqld"),
-		Dir: cmp.Or(o.ScratchDir, protocol.JobScratchDir), RunDir: cmp.Or(o.RunDir, "/run/cnmsql"), TmpDir: o.TmpDir,
-	}
-	if space.Reaper == nil {
-		space.Reaper = mysqld.NewReaper(o.Log)
-		defer space.Reaper.Close()
 	}
 	if job.Backup != nil {
 		take := basebackup.Take
@@ -125,13 +130,13 @@ func readJob(path string) (job protocol.Job, err error) {
 		return job, fmt.Errorf("reading the Job: %w", err)
 	}
 	tasks := 0
-	for _, set := range []bool{job.Backup != nil, job.Verify != nil, job.Prune != nil, job.Delete != nil} {
+	for _, set := range []bool{job.Backup != nil, job.Verify != nil, job.Prune != nil, job.Delete != nil, job.Restore != nil} {
 		if set {
 			tasks++
 		}
 	}
 	if tasks != 1 {
-		return job, fmt.Errorf("%s has %d of backup, verify, prune and delete; it must have one", path, tasks)
+		return job, fmt.Errorf("%s has %d of backup, verify, prune, delete and restore; it must have one", path, tasks)
 	}
 	return job, nil
 }
@@ -158,6 +163,8 @@ func encodeResult(r protocol.JobResult) ([]byte, error) {
 		text = &r.Backup.Warning
 	case r.Prune != nil:
 		text = &r.Prune.Warning
+	case r.Restore != nil:
+		text = &r.Restore.Warning
 	}
 	for {
 		b, err := json.Marshal(r)

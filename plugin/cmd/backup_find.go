@@ -106,7 +106,7 @@ func (s *archiveSearch) print(o Options, source *api.Cluster, found view.Matches
 	if match.BackupID != "" {
 		archive += " --backup-id " + match.BackupID
 	}
-	return printManifest(o, c,
+	return printManifest(o, c, append(suggestRestore(source, match, archive),
 		fmt.Sprintf("A new Cluster with everything before the transaction of %s. Apply it, or run:", view.Stamp(match.Commit)),
-		fmt.Sprintf("kubectl cnmsql recover %s %s --namespace %s%s --target-before-gtid %s --wait", source.Name, name, source.Namespace, archive, match.GTID))
+		fmt.Sprintf("kubectl cnmsql recover %s %s --namespace %s%s --target-before-gtid %s --wait", source.Name, name, source.Namespace, archive, match.GTID))...)
 }

@@ -168,7 +168,7 @@ func (s scaffold) quantities(c *api.Cluster) error {
 }
 
 // manifest encodes a Cluster as a user would write it, without empty fields.
-func manifest(c *api.Cluster) ([]byte, error) {
+func manifest(c runtime.Object) ([]byte, error) {
 	all, err := runtime.DefaultUnstructuredConverter.ToUnstructured(c)
 	if err != nil {
 		return nil, fmt.Errorf("encoding the manifest: %w", err)

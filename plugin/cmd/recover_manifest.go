@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/webhooks/validate"
@@ -65,8 +66,8 @@ func growTo(storage *api.StorageConfiguration, grown *resource.Quantity) {
 	}
 }
 
-// printManifest writes valid YAML: the comments, then the Cluster.
-func printManifest(o Options, c *api.Cluster, comments ...string) error {
+// printManifest writes valid YAML: the comments, then the object.
+func printManifest(o Options, c runtime.Object, comments ...string) error {
 	text, err := manifest(c)
 	if err != nil {
 		return err

@@ -33,6 +33,7 @@ func register(server webhook.Server, scheme *runtime.Scheme, clusters client.Rea
 	server.Register(PathValidate, oneRequestEach(validation(scheme)))
 	server.Register(PathValidateBackup, oneRequestEach(backupValidation(scheme)))
 	server.Register(PathValidateScheduledBackup, oneRequestEach(scheduledBackupValidation(scheme)))
+	server.Register(PathValidateRestore, oneRequestEach(restoreValidation(scheme)))
 	server.Register(PathValidateDatabase, oneRequestEach(databaseValidation(scheme, clusters)))
 	server.Register(PathValidateDatabaseUser, oneRequestEach(databaseUserValidation(scheme, clusters)))
 }

@@ -1836,27 +1836,13 @@ spec:
                 description: VolumeSnapshots hold the data of a backup with method
                   volumeSnapshot.
                 properties:
-                  binlog:
-                    description: Binlog is the snapshot of the binary log volume,
-                      if the instance has one.
-                    properties:
-                      name:
-                        description: Name of the VolumeSnapshot.
-                        type: string
-                      restoreSize:
-                        description: RestoreSize is the smallest volume that it can
-                          be restored to, in bytes.
-                        format: int64
-                        type: integer
-                    required:
-                    - name
-                    type: object
                   cutAt:
-                    description: CutAt is when the last of them was taken.
+                    description: CutAt is when the CSI driver took it.
                     format: date-time
                     type: string
                   data:
-                    description: Data is the snapshot of the data volume.
+                    description: Data is the snapshot of the data volume. A recovery
+                      does not need the binary log volume.
                     properties:
                       name:
                         description: Name of the VolumeSnapshot.

@@ -1509,13 +1509,6 @@ spec:
                         description: 'Online must be true: the server keeps running
                           during a snapshot. Default: true.'
                         type: boolean
-                      seedMaxAge:
-                        description: |-
-                          SeedMaxAge lets new and re-cloned replicas start from a snapshot backup of at most this age, such as 24h. Default:
-                          they clone the primary.
-                        maxLength: 16
-                        pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
-                        type: string
                     type: object
                   volumeStore:
                     description: VolumeStore is an existing PersistentVolumeClaim.
@@ -6547,6 +6540,10 @@ spec:
                           BackupVerified has the result.
                         format: date-time
                         type: string
+                      volumeSnapshot:
+                        description: VolumeSnapshot is the source of the Job's scratch
+                          volume, if the run starts from a snapshot backup.
+                        type: string
                     type: object
                 type: object
               catalog:
@@ -7621,6 +7618,21 @@ spec:
                       Warning lists what needed attention when the recovery ended: disabled scheduled events, tables without their rows,
                       and tables that a replication group cannot write to.
                     type: string
+                type: object
+              recoverySnapshot:
+                description: RecoverySnapshot is the VolumeSnapshot from which a running
+                  recovery creates the first data volume.
+                properties:
+                  name:
+                    description: Name of the VolumeSnapshot.
+                    type: string
+                  restoreSize:
+                    description: RestoreSize is the smallest volume that it can be
+                      restored to, in bytes.
+                    format: int64
+                    type: integer
+                required:
+                - name
                 type: object
               reinit:
                 description: |-

@@ -85,7 +85,7 @@ func (r *reconciler) startDelete(ctx context.Context, b *api.Backup, state jobs.
 			return 0, err
 		}
 		if other != "" {
-			return slow, r.deleting(ctx, b, "waiting for another Job that deletes data of this Cluster")
+			return slow, r.deleting(ctx, b, "waiting for another Job that deletes or restores data of this Cluster")
 		}
 	}
 	spec, err := r.deleteSpec(ctx, b)

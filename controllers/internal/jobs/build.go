@@ -25,15 +25,16 @@ import (
 // Container is the name of the container that runs the task.
 const Container = "job"
 
-// LabelTask on a Job and its Pod is backup, verify, prune or delete.
+// LabelTask on a Job and its Pod is backup, verify, prune, delete or restore.
 const LabelTask = "mysql.cnmsql.co/backup-task"
 
 // The values of LabelTask.
 const (
-	taskBackup = "backup"
-	taskVerify = "verify"
-	taskPrune  = "prune"
-	taskDelete = "delete"
+	taskBackup  = "backup"
+	taskVerify  = "verify"
+	taskPrune   = "prune"
+	taskDelete  = "delete"
+	taskRestore = "restore"
 )
 
 // Annotations of a Job.
@@ -125,11 +126,13 @@ func task(j protocol.Job) string {
 		return taskVerify
 	case j.Prune != nil:
 		return taskPrune
+	case j.Restore != nil:
+		return taskRestore
 	}
 	return taskDelete
 }
 
-func needsServer(j protocol.Job) bool { return j.Backup != nil || j.Verify != nil }
+func needsServer(j protocol.Job) bool { return j.Backup != nil || j.Verify != nil || restores(j) }
 
 // builder has a Spec with its optional parts filled in.
 type builder struct {
@@ -175,6 +178,9 @@ func (b builder) job() *batchv1.Job {
 	}
 	job.Namespace, job.Name = b.Owner.GetNamespace(), b.Name
 	job.Labels[api.LabelCluster] = b.cluster.Name
+	if restores(b.Job) {
+		job.Labels[labelReads] = b.Job.Restore.Source.Cluster
+	}
 	metav1.SetMetaDataAnnotation(&job.ObjectMeta, annotationCopyPassword, "true")
 	job.Annotations[annotationTTL] = strconv.Itoa(int(seconds(ttl)))
 	return job

@@ -1,4 +1,5 @@
-// Package jobs runs "instance job" as a Kubernetes Job: to take, verify, prune or delete backups.
+// Package jobs runs "instance job" as a Kubernetes Job: to take, verify, prune or delete backups, or to restore
+// tables from one.
 //
 // Invariants:
 //   - A Job runs at most one Pod. It has no API token, and everything it needs is in a Secret that the Job owns.

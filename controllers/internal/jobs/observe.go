@@ -36,7 +36,7 @@ type State struct {
 	FailureSeen time.Time
 }
 
-// MaxRetries is how often a backup or a verification starts again after an interruption.
+// MaxRetries is how often a backup, a verification or a restore starts again after an interruption.
 const MaxRetries = 5
 
 // Interrupted reports whether the Job's Pod was evicted or deleted, so that another attempt may succeed.
@@ -178,7 +178,9 @@ func parse(kind, text string) *protocol.JobResult {
 		r.Failure.Cause = cmp.Or(r.Failure.Cause, protocol.CauseOther)
 		return r
 	}
-	has := map[string]bool{taskBackup: r.Backup != nil, taskVerify: r.Verify != nil, taskPrune: r.Prune != nil, taskDelete: r.Delete != nil}
+	has := map[string]bool{
+		taskBackup: r.Backup != nil, taskVerify: r.Verify != nil, taskPrune: r.Prune != nil, taskDelete: r.Delete != nil, taskRestore: r.Restore != nil,
+	}
 	if !has[kind] {
 		return nil
 	}

@@ -222,7 +222,8 @@ func (r *Runner) Stop(ctx context.Context, namespace, name string) (gone bool, e
 }
 
 // Deleting returns the name of an unfinished prune or delete Job of a Cluster, or "". Both rewrite the archive's list
-// of expired data, so callers start only one at a time.
+// of expired data, so callers start only one at a time. It also returns a restore Job that reads the Cluster's backups,
+// because nothing may be deleted meanwhile.
 func Deleting(ctx context.Context, reader client.Reader, namespace, cluster string) (string, error) {
 	var list batchv1.JobList
 	if err := reader.List(ctx, &list, client.InNamespace(namespace), client.MatchingLabels{api.LabelCluster: cluster}); err != nil {
@@ -234,7 +235,7 @@ func Deleting(ctx context.Context, reader client.Reader, namespace, cluster stri
 			return job.Name, nil
 		}
 	}
-	return "", nil
+	return reading(ctx, reader, namespace, cluster)
 }
 
 // NamespaceTerminating reports whether the namespace is being deleted, so that no Job can start in it.

@@ -72,6 +72,11 @@ func (t *table) transactional() bool { return t.engine == "InnoDB" && t.kind != 
 // readTables returns all tables and sequences, sorted by name. With providers, that includes a hosted service's InnoDB
 // tables. No snapshot covers its other ones, and the user cannot convert them.
 func readTables(ctx context.Context, s *session, d dialect, providers bool) ([]*table, error) {
+	return readSomeTables(ctx, s, d, providers, func(Name) bool { return true })
+}
+
+// readSomeTables is readTables for the tables that want accepts.
+func readSomeTables(ctx context.Context, s *session, d dialect, providers bool, want func(Name) bool) ([]*table, error) {
 	which := userTables
 	if providers {
 		which += " OR ENGINE = 'InnoDB' AND " + providerTables
@@ -81,6 +86,7 @@ func readTables(ctx context.Context, s *session, d dialect, providers bool) ([]*
 	if err != nil {
 		return nil, fmt.Errorf("listing the tables: %w", err)
 	}
+	rows = slices.DeleteFunc(rows, func(r []string) bool { return !want(Name{r[0], r[1]}) })
 	columns, err := readColumns(ctx, s, d)
 	if err != nil {
 		return nil, err

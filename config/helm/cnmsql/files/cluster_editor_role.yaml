@@ -23,6 +23,13 @@ rules:
 - apiGroups: [mysql.cnmsql.co]
   resources: [backups/status, scheduledbackups/status]
   verbs: [get]
+# A user who can create a Restore can read a Cluster's backups and replace its tables.
+- apiGroups: [mysql.cnmsql.co]
+  resources: [restores]
+  verbs: [create, delete, deletecollection, get, list, patch, update, watch]
+- apiGroups: [mysql.cnmsql.co]
+  resources: [restores/status]
+  verbs: [get]
 # A user who can create a Database or DatabaseUser can read, change and drop the data of the namespace's Clusters.
 - apiGroups: [mysql.cnmsql.co]
   resources: [databases, databaseusers, imagecatalogs]

@@ -1385,6 +1385,10 @@ spec:
                 description: TableCount is the number of restored tables.
                 format: int32
                 type: integer
+              volumeSnapshot:
+                description: VolumeSnapshot is the source of the Job's scratch volume,
+                  if that backup is a snapshot.
+                type: string
               warning:
                 description: Warning lists what was not restored or needs attention,
                   each with its remedy.

@@ -154,6 +154,7 @@ rules:
   - backups/status
   - databases/status
   - databaseusers/status
+  - restores/status
   - scheduledbackups/status
   verbs:
   - patch
@@ -192,6 +193,7 @@ rules:
   resources:
   - databases
   - databaseusers
+  - restores
   verbs:
   - list
   - patch

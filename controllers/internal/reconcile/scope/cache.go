@@ -30,6 +30,7 @@ func Cache(namespaces ...string) (cache.Options, error) {
 			&api.Cluster{}:             {Label: labels.Everything()},
 			&api.Backup{}:              {Label: labels.Everything(), Transform: trimBackup},
 			&api.ScheduledBackup{}:     {Label: labels.Everything()},
+			&api.Restore{}:             {Label: labels.Everything()},
 			&api.Database{}:            {Label: labels.Everything()},
 			&api.DatabaseUser{}:        {Label: labels.Everything()},
 			&api.ImageCatalog{}:        {Label: labels.Everything()},

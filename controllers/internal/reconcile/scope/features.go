@@ -39,6 +39,9 @@ var features = []feature{
 		{"jobs.batch", func() client.ObjectList { return &batchv1.JobList{} }},
 		{"deployments.apps", func() client.ObjectList { return &appsv1.DeploymentList{} }},
 	}},
+	{name: "Restores", why: func(r *Rights) *error { return &r.NoRestores }, kinds: []kind{
+		{"restores.mysql.cnmsql.co", func() client.ObjectList { return &api.RestoreList{} }},
+	}},
 	{name: "databases and accounts", why: func(r *Rights) *error { return &r.NoAccounts }, kinds: []kind{
 		{"databases.mysql.cnmsql.co", func() client.ObjectList { return &api.DatabaseList{} }},
 		{"databaseusers.mysql.cnmsql.co", func() client.ObjectList { return &api.DatabaseUserList{} }},
@@ -89,6 +92,8 @@ func CacheFor(r Rights) (cache.Options, error) {
 		switch o.(type) {
 		case *api.Backup, *api.ScheduledBackup:
 			why = r.NoBackups
+		case *api.Restore:
+			why = r.NoRestores
 		case *api.Database, *api.DatabaseUser:
 			why = r.NoAccounts
 		case *api.ImageCatalog:

@@ -26,6 +26,8 @@ type Rights struct {
 	Nodes bool
 	// NoBackups is why the backup controllers cannot run, as after an upgrade without the new CRDs; nil if they can.
 	NoBackups error
+	// NoRestores is the same for Restores, which also need the backup controllers.
+	NoRestores error
 	// NoAccounts is the same for Databases and DatabaseUsers, NoCatalogs for ImageCatalogs, and NoClusterCatalogs for
 	// ClusterImageCatalogs. A kind that is unavailable must not be watched or read through the cache.
 	NoAccounts, NoCatalogs, NoClusterCatalogs error

@@ -26,7 +26,7 @@ func TestCacheHoldsOnlyLabelledObjects(t *testing.T) {
 	}
 	for o, by := range options.ByObject {
 		switch o.(type) {
-		case *api.Cluster, *corev1.Node, *api.Backup, *api.ScheduledBackup,
+		case *api.Cluster, *corev1.Node, *api.Backup, *api.ScheduledBackup, *api.Restore,
 			*api.Database, *api.DatabaseUser, *api.ImageCatalog, *api.ClusterImageCatalog:
 			if !by.Label.Matches(foreign) {
 				t.Errorf("%T is restricted to %v", o, by.Label)

@@ -1,0 +1,69 @@
+package dump
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"slices"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// Selection names whole databases and single tables, as the server spells them.
+type Selection struct {
+	Databases []string
+	Tables    []Name
+}
+
+// Extract has the definitions of a Selection, from a server on which nothing commits. It omits what does not exist.
+type Extract struct {
+	// Tables are sorted by name, and include sequences.
+	Tables []*Table
+	// Programs are the routines, views and events of the whole databases.
+	Programs []Program
+	// Collations has the default collation of every database on the server.
+	Collations map[string]string
+
+	db      *sql.DB
+	dialect dialect
+}
+
+// Select reads the definitions of a selection. db must stay open for as long as the Extract is loaded.
+func Select(ctx context.Context, db *sql.DB, d *flavor.Dialect, selection Selection) (*Extract, error) {
+	x := &Extract{db: db, dialect: dialectOf(d), Collations: map[string]string{}}
+	s, err := x.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer s.close()
+	schemas, err := s.rows(ctx, "SELECT SCHEMA_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA")
+	if err != nil {
+		return nil, fmt.Errorf("listing the databases: %w", err)
+	}
+	for _, r := range schemas {
+		x.Collations[r[0]] = r[1]
+	}
+	tables, err := readSomeTables(ctx, s, x.dialect, false, func(n Name) bool {
+		return slices.Contains(selection.Databases, n.Schema) || slices.Contains(selection.Tables, n)
+	})
+	if err != nil {
+		return nil, err
+	}
+	byName := map[Name]*Table{}
+	for _, t := range tables {
+		if byName[t.Name], err = newTable(t); err != nil {
+			return nil, fmt.Errorf("table %s: %w", t, err)
+		}
+		x.Tables = append(x.Tables, byName[t.Name])
+	}
+	if err := readTriggers(ctx, s, byName); err != nil {
+		return nil, err
+	}
+	x.Programs, err = readPrograms(ctx, s, selection.Databases)
+	return x, err
+}
+
+// open returns a session whose reads may pause for as long as the target does.
+func (x *Extract) open(ctx context.Context) (*session, error) {
+	return openSession(ctx, x.db, append(slices.Clone(readVariables), "net_write_timeout = 604800", "wait_timeout = 604800"))
+}

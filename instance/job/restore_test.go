@@ -1,0 +1,58 @@
+package job_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/go-logr/logr/funcr"
+	. "github.com/onsi/gomega"
+
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/job"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func TestADroppedTableIsRestoredIntoItsServer(t *testing.T) {
+	mysqltest.Extended(t)
+	g, dir := NewWithT(t), t.TempDir()
+	s := newSource(t, protocol.Store{Directory: dir}, nil)
+	s.session(t, "CREATE DATABASE app", "CREATE TABLE app.orders (id int PRIMARY KEY)", "INSERT INTO app.orders VALUES (1)",
+		"CREATE USER loader IDENTIFIED BY 'secret'", "GRANT SELECT, REFERENCES, INSERT, UPDATE, DELETE, CREATE, ALTER, DROP ON *.* TO loader")
+	if mysqltest.IsMySQL(t) {
+		s.session(t, "GRANT SESSION_VARIABLES_ADMIN ON *.* TO loader")
+	}
+	s.backup(t, "base")
+	s.session(t, "INSERT INTO app.orders VALUES (2)")
+	s.archive(t)
+	before := executed(t, s.db)
+	s.session(t, "DROP TABLE app.orders")
+	task := &protocol.RestoreJob{
+		ID: "01", Name: "default/undo", UID: "uid", Tables: []protocol.TableName{{Database: "app", Name: "orders"}},
+		Source:  s.request(protocol.Target{Kind: protocol.TargetBeforeGTID, GTIDs: executed(t, s.db).Minus(before)}),
+		Cluster: protocol.ClusterLogin{Instances: []string{s.Address()}, User: "loader", Password: "secret", CA: string(read(t, s.PKI.CA))},
+	}
+	g.Expect(runJob(t.Context(), t, protocol.Job{Restore: task}).Failure).To(HaveField("Cause", protocol.CauseTargetBeyondArchive))
+
+	// The DROP reaches the archive while the Job waits for it.
+	task.ArchiveWait = timeout
+	o := jobOptions(shortDir(t))
+	o.Log = funcr.NewJSON(func(line string) {
+		if strings.Contains(line, "the archive has not reached") {
+			s.archive(t)
+		}
+	}, funcr.Options{})
+	writeJSON(t, o.JobFile, protocol.Job{Restore: task})
+	check(t, job.Run(t.Context(), o))
+	g.Expect(s.Query(t, "SELECT SUM(id) FROM app.orders")).To(Equal("3"))
+
+	parts, err := filepath.Glob(filepath.Join(dir, "shop", "*", "base", "base", "0*.part"))
+	g.Expect(parts, err).NotTo(BeEmpty())
+	damaged := read(t, parts[0])
+	damaged[len(damaged)/2] ^= 1
+	check(t, os.WriteFile(parts[0], damaged, 0o600))
+	g.Expect(runJob(t.Context(), t, protocol.Job{Restore: task}).Restore).To(HaveField("Rows", int64(2)), "the ledger answers without the store")
+	task.ID, task.Into = "02", "copy"
+	g.Expect(runJob(t.Context(), t, protocol.Job{Restore: task}).Failure).To(HaveField("Cause", protocol.CauseObjectDamaged))
+}

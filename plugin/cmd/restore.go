@@ -1,0 +1,237 @@
+package cmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/plugin/view"
+	"cnmsql.co/operator/webhooks/validate"
+)
+
+// restoration is the flags of "restore".
+type restoration struct {
+	waiting
+	// spec has the flags that need no parsing.
+	spec               api.RestoreSpec
+	target             api.RecoveryTarget
+	tables, databases  []string
+	into, backup, name string
+	dryRun, yes        bool
+}
+
+func restoreCommand(o Options) *cobra.Command {
+	var r restoration
+	cmd := &cobra.Command{
+		Use:   "restore [CLUSTER]",
+		Short: "Load tables or databases from a backup into a running Cluster",
+		Long: "Create a Restore. Its Job recovers a point in time, by default the latest, and loads the tables through the primary. " +
+			"An existing table is refused unless you give --into or --replace. Put a name with a dot or a comma in backquotes. " + namesCluster,
+		Example: "  kubectl cnmsql restore demo --tables app.orders --target-before-gtid GTID --into app_restored --wait\n" +
+			"  kubectl cnmsql restore demo --databases app --backup nightly-1 --replace --wait",
+		Args:              arguments(0, 1),
+		ValidArgsFunction: complete(o),
+		RunE:              func(cmd *cobra.Command, args []string) error { return r.run(cmd, o, first(args)) },
+	}
+	f := cmd.Flags()
+	f.StringArrayVar(&r.tables, "tables", nil, "the tables to restore, as DATABASE.TABLE, separated by commas")
+	f.StringArrayVar(&r.databases, "databases", nil, "the databases to restore whole, separated by commas")
+	f.StringVar(&r.into, "into", "", "the database to load into (default: each table's own)")
+	f.BoolVar(&r.spec.Replace, "replace", false, "swap existing tables for the restored ones, and keep the old ones")
+	f.StringVar(&r.target.TargetTime, "target-time", "", "restore the data as of this RFC 3339 time")
+	f.StringVar(&r.target.TargetGTID, "target-gtid", "", "restore the data as of this GTID set")
+	f.StringVar(&r.target.TargetBeforeGTID, "target-before-gtid", "", "restore the data from just before this transaction")
+	f.BoolVar(&r.target.TargetImmediate, "target-immediate", false, "restore the data of the base backup")
+	f.StringVar(&r.backup, "backup", "", "the Backup to start from; without a target, restore its data")
+	f.StringVar(&r.spec.BackupID, "backup-id", "", "like --backup, for a backup in the store")
+	f.StringVar(&r.spec.ArchiveID, "archive-id", "", "the archive of an earlier Cluster of the same name")
+	f.StringVar(&r.spec.Source, "source", "", "the entry of spec.externalClusters whose store has the data")
+	f.StringVar(&r.name, "name", "", "the Restore's name (default: the Cluster's name and the time)")
+	f.BoolVar(&r.dryRun, "dry-run", false, "print the plan and the manifest; create nothing")
+	f.BoolVarP(&r.yes, "yes", "y", false, "do not ask for confirmation of --replace")
+	r.flags(cmd, "the tables are back, and show the progress", api.DefaultJobDeadline)
+	cmd.MarkFlagsMutuallyExclusive("dry-run", "wait")
+	return cmd
+}
+
+// parse completes the spec.
+func (r *restoration) parse(o Options) error {
+	if len(r.tables)+len(r.databases) == 0 {
+		return errors.New("name what to restore with --tables or --databases; for a whole new Cluster, use kubectl cnmsql recover")
+	}
+	tables, err := parseNames(r.tables, 2)
+	if err != nil {
+		return fmt.Errorf("--tables: %w", err)
+	}
+	for _, t := range tables {
+		r.spec.Tables = append(r.spec.Tables, api.TableName{Database: api.DatabaseName(t[0]), Name: t[1]})
+	}
+	databases, err := parseNames(r.databases, 1)
+	if err != nil {
+		return fmt.Errorf("--databases: %w", err)
+	}
+	for _, d := range databases {
+		r.spec.Databases = append(r.spec.Databases, api.DatabaseName(d[0]))
+	}
+	if r.into != "" {
+		into, err := parseNames([]string{r.into}, 1)
+		if err != nil || len(into) != 1 {
+			return fmt.Errorf("--into %s: name one database, in backquotes if it has a dot or a comma", r.into)
+		}
+		r.spec.Into = api.DatabaseName(into[0][0])
+	}
+	if r.backup != "" {
+		r.spec.Backup = &corev1.LocalObjectReference{Name: r.backup}
+	}
+	if r.target != (api.RecoveryTarget{}) {
+		r.spec.RecoveryTarget = &r.target
+	}
+	target, err := validate.RestoreTarget(&r.spec)
+	switch {
+	case err != nil:
+		return errors.New(targetFlags.Replace(err.Error()))
+	case target.Time.After(o.Now()):
+		return fmt.Errorf("--target-time %s is in the future: check its time zone, or leave it out for the latest point", r.target.TargetTime)
+	}
+	return nil
+}
+
+func (r *restoration) run(cmd *cobra.Command, o Options, name string) error {
+	if err := r.parse(o); err != nil {
+		return err
+	}
+	c, namespace, err := o.Connect()
+	if err != nil {
+		return err
+	}
+	cluster, err := find(cmd.Context(), c, namespace, name)
+	if err != nil {
+		return err
+	}
+	r.spec.Cluster.Name = cluster.Name
+	restore := &api.Restore{
+		TypeMeta:   metav1.TypeMeta{APIVersion: api.GroupVersion.String(), Kind: "Restore"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: cluster.Namespace, Name: r.name}, Spec: r.spec,
+	}
+	if r.name == "" {
+		restore.Name = cluster.Name + o.Now().UTC().Format("-20060102-150405")
+	}
+	if err := refuseRestore(cmd.Context(), c, restore, cluster); err != nil {
+		return err
+	}
+	plan, err := r.plan(cmd, o, c, cluster, &restore.Spec)
+	if err != nil {
+		return err
+	}
+	if r.dryRun {
+		return printManifest(o, restore, plan...)
+	}
+	for _, line := range slices.Concat(plan, validate.RestoreAdvice(restore)) {
+		_, _ = fmt.Fprintln(o.Out, line)
+	}
+	return r.create(cmd.Context(), o, c, restore)
+}
+
+// refuseRestore returns what would make the Restore fail, or wait for longer than its user expects.
+func refuseRestore(ctx context.Context, c client.Reader, restore *api.Restore, cluster *api.Cluster) error {
+	spec := &restore.Spec
+	if errs := slices.Concat(validate.Restore(restore), validate.RestoreInto(restore, cluster)); len(errs) > 0 {
+		return fmt.Errorf("the Restore would be refused: %w", errs.ToAggregate())
+	}
+	switch {
+	case cluster.Hibernated():
+		return fmt.Errorf("the Cluster %s is hibernated: wake it first", cluster.Name)
+	case cluster.Status.ReadOnly():
+		return fmt.Errorf("the Cluster %s is a read-only replica cluster: restore into its source, or promote it first", cluster.Name)
+	case spec.Source != "" && !slices.ContainsFunc(cluster.Spec.ExternalClusters, func(e api.ExternalCluster) bool { return e.Name == spec.Source && e.IsSet() }):
+		return fmt.Errorf("--source %s: add an entry of that name with a store to spec.externalClusters of %s", spec.Source, cluster.Name)
+	case spec.Backup == nil && spec.Source == "" && !cluster.BackupStore().IsSet():
+		return fmt.Errorf("the Cluster %s has no backup store: give --backup or --source", cluster.Name)
+	case spec.Backup == nil:
+		return nil
+	}
+	b := &api.Backup{}
+	switch err := c.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: spec.Backup.Name}, b); {
+	case apierrors.IsNotFound(err):
+		return fmt.Errorf("--backup %s: there is no such Backup; see kubectl cnmsql backup list", spec.Backup.Name)
+	case b.Status.Phase == api.BackupFailed:
+		return fmt.Errorf("--backup %s: it failed; name a completed one", spec.Backup.Name)
+	}
+	return nil
+}
+
+// plan checks a target in the Cluster's own store. The Job checks it again, so only a final refusal is an error. It sets
+// the archive if the target is from before the Cluster was recovered.
+func (r *restoration) plan(cmd *cobra.Command, o Options, c client.Client, cluster *api.Cluster, spec *api.RestoreSpec) ([]string, error) {
+	target, err := validate.RestoreTarget(spec)
+	if err != nil || spec.Backup != nil || spec.Source != "" {
+		return nil, err
+	}
+	a, err := queryStore(cmd, o, c, cluster, protocol.Query{Plan: &protocol.PlanQuery{ArchiveID: spec.ArchiveID, BackupID: spec.BackupID, Target: target}})
+	switch cause := protocol.CauseOf(err); {
+	case err == nil:
+		if id := a.Plan.ArchiveID; id != "" && id != string(cluster.UID) {
+			spec.ArchiveID = id
+		}
+		return view.Plan(*a.Plan), nil
+	case cmd.Context().Err() != nil:
+		return nil, err
+	case cause == protocol.CauseLogicalBackup:
+		return nil, nil
+	case slices.Contains(finalCauses, cause), r.dryRun && cause != protocol.CauseOther:
+		return nil, fmt.Errorf("cannot restore (%s): %w", cause, err)
+	}
+	_, _ = fmt.Fprintf(o.Err, "Warning: the target is not confirmed yet: %v\n", err)
+	if spec.ArchiveID == "" && precedesRecovery(cluster, target) {
+		spec.ArchiveID = cluster.Status.Recovery.ArchiveID
+	}
+	return nil, nil
+}
+
+func (r *restoration) create(ctx context.Context, o Options, c client.Client, restore *api.Restore) error {
+	if r.spec.Replace {
+		what := strings.Join(slices.Concat(r.databases, r.tables), ",")
+		if r.into != "" {
+			what += " in " + r.into
+		}
+		question := fmt.Sprintf("Replace %s of %s? Later changes stay only in the old tables, which are kept.", what, r.spec.Cluster.Name)
+		if err := confirm(o, r.yes, question); err != nil {
+			return err
+		}
+	}
+	switch err := c.Create(ctx, restore, fieldOwner); {
+	case meta.IsNoMatchError(err), apierrors.IsNotFound(err):
+		return fmt.Errorf("creating the Restore: %w; apply the CRDs of this release", err)
+	case apierrors.IsAlreadyExists(err):
+		return fmt.Errorf("the Restore %s already exists, and each runs once: choose another --name", restore.Name)
+	case err != nil:
+		return fmt.Errorf("creating the Restore: %w", permitted(err, "create Restores"))
+	}
+	_, _ = fmt.Fprintf(o.Out, "Restore %s created\n", restore.Name)
+	if !r.wait {
+		return nil
+	}
+	return r.until(ctx, o.Out, "kubectl delete myrestore "+restore.Name, func(ctx context.Context) (bool, string, error) {
+		now := &api.Restore{}
+		switch err := c.Get(ctx, client.ObjectKeyFromObject(restore), now); {
+		case apierrors.IsNotFound(err), err == nil && now.UID != restore.UID:
+			return false, "", fmt.Errorf("the Restore %s was deleted", restore.Name)
+		case err != nil:
+			return false, "", permitted(err, "read Restores")
+		case now.Status.Phase == api.RestoreFailed:
+			return false, "", errors.New(view.RestoreState(now))
+		}
+		return now.Status.Phase == api.RestoreCompleted, view.RestoreState(now), nil
+	})
+}

@@ -1,0 +1,63 @@
+package cmd
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// namePart is a name in backquotes, or one without a backquote, dot or comma, and the separator after it.
+var namePart = regexp.MustCompile("^\\s*(?:((?:`[^`]*`)+)|([^`.,]*?))\\s*([.,]|$)")
+
+// parseNames splits the values of a flag into names of the given number of parts.
+func parseNames(values []string, parts int) (names [][]string, err error) {
+	for _, rest := range values {
+		var name []string
+		for separator := ","; separator != ""; {
+			m := namePart.FindStringSubmatch(rest)
+			if m == nil {
+				return nil, errors.New("a backquote is misplaced: put the whole name in backquotes, and double a backquote in it")
+			}
+			part := m[2]
+			if m[1] != "" {
+				part = strings.ReplaceAll(m[1][1:len(m[1])-1], "``", "`")
+			}
+			name, separator, rest = append(name, part), m[3], rest[len(m[0]):]
+			switch {
+			case part == "":
+				return nil, errors.New("a name is empty")
+			case separator == ".":
+			case len(name) != parts:
+				return nil, fmt.Errorf("write %s, and put a name with a dot or a comma in backquotes", [...]string{1: "DATABASE", 2: "DATABASE.TABLE"}[parts])
+			default:
+				names, name = append(names, name), nil
+			}
+		}
+	}
+	return names, nil
+}
+
+// plainTable needs no quoting, for a shell or for parseNames.
+var plainTable = regexp.MustCompile(`^[\w-]+\.[\w-]+$`)
+
+// suggestRestore returns comments with the command that brings the tables of a transaction back into the Cluster.
+func suggestRestore(c *api.Cluster, match protocol.Match, flags string) []string {
+	tables, into := "DATABASE.TABLE", "restored"
+	plain := len(match.Tables) > 0
+	for _, name := range match.Tables {
+		plain = plain && plainTable.MatchString(name)
+	}
+	if plain {
+		database, _, _ := strings.Cut(match.Tables[0], ".")
+		tables, into = strings.Join(match.Tables, ","), fmt.Sprintf("%.55s_restored", database)
+	}
+	return []string{
+		fmt.Sprintf("To load tables from before this transaction into %s (without --into, a dropped table returns to its place):", c.Name),
+		fmt.Sprintf("kubectl cnmsql restore %s --namespace %s%s --tables %s --target-before-gtid %s --into %s --wait",
+			c.Name, c.Namespace, flags, tables, match.GTID, into),
+	}
+}

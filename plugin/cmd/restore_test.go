@@ -1,0 +1,92 @@
+package cmd
+
+import (
+	"reflect"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func TestTableNamesMayBeBackquoted(t *testing.T) {
+	for text, want := range map[string][][]string{
+		"app.orders, app.it's":    {{"app", "orders"}, {"app", "it's"}},
+		"`a.b`.`c,``d`,e.`` `` `": nil,
+		"`a.b`.`c,``d`,e.f g":     {{"a.b", "c,`d"}, {"e", "f g"}},
+		"orders":                  nil,
+		"a.b.c":                   nil,
+		"a.b,":                    nil,
+		"a.`b":                    nil,
+		"a.``":                    nil,
+	} {
+		if got, err := parseNames([]string{text}, 2); !reflect.DeepEqual(got, want) || (err == nil) != (want != nil) {
+			t.Errorf("%s: %q, %v", text, got, err)
+		}
+	}
+}
+
+func TestRestoreDryRunPrintsThePlanAndTheManifest(t *testing.T) {
+	w := newBackupWorld(t, storedCluster())
+	w.instance.archive = "earlier"
+	out, err := w.line("restore c1 --tables app.`v1.orders` --databases logs --into copy --dry-run --target-before-gtid " + badGTID)
+	wantAll(t, out, err, "# Restore backup base-1")
+	var got api.Restore
+	want := api.RestoreSpec{
+		BackupReference: api.BackupReference{ArchiveID: "earlier"}, RecoveryTarget: &api.RecoveryTarget{TargetBeforeGTID: badGTID},
+		Databases: []api.DatabaseName{"logs"}, Tables: []api.TableName{{Database: "app", Name: "v1.orders"}}, Into: "copy",
+	}
+	want.Cluster.Name = "c1"
+	if err := yaml.UnmarshalStrict([]byte(out), &got); err != nil || got.Kind != "Restore" || !reflect.DeepEqual(got.Spec, want) {
+		t.Errorf("%v:\n%s", err, out)
+	}
+}
+
+func TestBadRestoreArgumentsAreRefused(t *testing.T) {
+	for line, part := range map[string]string{
+		"":                                    "--tables or --databases",
+		"--tables orders":                     "DATABASE.TABLE",
+		"--databases mysql":                   "spec.databases[0]",
+		"--databases app --into a.b":          "--into",
+		"--databases app --replace":           "--yes",
+		"--databases app --backup none":       "--backup none",
+		"--databases app --source none":       "--source none",
+		"--databases app --target-gtid 0-1-5": "spec.recoveryTarget",
+		"--databases app --target-time 2036-01-01T00:00:00Z": "in the future",
+	} {
+		_, err := newBackupWorld(t, storedCluster()).line("restore c1 " + line)
+		wantError(t, err, part)
+	}
+}
+
+func TestRestoreWaitsForATargetThatIsNotArchivedYet(t *testing.T) {
+	state := func(phase api.RestorePhase, reason string) func(*api.Restore) {
+		return func(r *api.Restore) {
+			r.Status = api.RestoreStatus{
+				Phase: phase, TableCount: 1, Rows: 7, ReplacedIn: "kept", Warning: "look", Error: "why",
+				Conditions: []metav1.Condition{{Type: api.ConditionCompleted, Reason: reason}},
+			}
+		}
+	}
+	const line = "restore c1 --tables app.orders --replace --yes --wait --target-before-gtid " + badGTID
+	w := newBackupWorld(t, storedCluster())
+	w.instance.failure = &protocol.Failure{Cause: protocol.CauseTargetBeyondArchive, Message: "not yet"}
+	progress(w, func(*api.Restore) bool { return true }, state(api.RestoreCompleted, api.ReasonBackupCompleted))
+	out, err := w.line(line)
+	wantAll(t, out, err, "rows: 7", "database kept", "Warning: look")
+
+	progress(w, func(*api.Restore) bool { return true }, state(api.RestoreFailed, string(protocol.CauseTableExists)))
+	_, err = w.line(line + " --name again")
+	wantError(t, err, "(TableExists): why")
+
+	w.instance.failure.Cause = protocol.CauseTargetBeforeBackup
+	_, err = w.line(line + " --name early")
+	wantError(t, err, "cannot restore (TargetBeforeBackup)")
+}
+
+func TestBackupFindSuggestsARestore(t *testing.T) {
+	out, err := newBackupWorld(t, storedCluster()).line("backup find c1")
+	wantAll(t, out, err, "kubectl cnmsql restore c1 --namespace a --tables shop.orders --target-before-gtid "+badGTID+" --into shop_restored --wait")
+}

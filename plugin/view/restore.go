@@ -1,0 +1,46 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+// RestoreState describes the progress or the result of a Restore.
+func RestoreState(r *api.Restore) string {
+	st := &r.Status
+	completed := meta.FindStatusCondition(st.Conditions, api.ConditionCompleted)
+	switch cleaned := meta.FindStatusCondition(st.Conditions, api.ConditionCleanedUp); {
+	case completed == nil:
+		return "waiting for the operator"
+	case st.Phase == api.RestoreCompleted:
+		return restored(r)
+	case st.Phase == api.RestoreFailed:
+		return fmt.Sprintf("the Restore %s failed (%s): %s", r.Name, completed.Reason, st.Error)
+	case st.Error != "" && cleaned != nil && cleaned.Reason != api.ReasonRestoreInUse:
+		return fmt.Sprintf("stopping (%s): %s", completed.Reason, cleaned.Message)
+	case st.Error != "":
+		return join("stopping", st.Error)
+	case st.Progress != nil && completed.Reason == api.ReasonBackupRunning:
+		return Progress(*st.Progress)
+	}
+	return join(string(cmp.Or(st.Phase, api.RestorePending)), completed.Message)
+}
+
+func restored(r *api.Restore) string {
+	st := &r.Status
+	text := fmt.Sprintf("Restore %s completed; tables: %d, rows: %d", r.Name, st.TableCount, st.Rows)
+	if st.RecoveredTime != nil {
+		text += ", as of " + Stamp(st.RecoveredTime.Time)
+	}
+	if st.ReplacedIn != "" {
+		text += fmt.Sprintf("\nThe replaced tables are in the database %s. Drop it when you no longer need them.", st.ReplacedIn)
+	}
+	if st.Warning != "" {
+		text += "\nWarning: " + st.Warning
+	}
+	return text
+}

@@ -1,0 +1,53 @@
+package validate_test
+
+import (
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/webhooks/validate"
+)
+
+func restoreOf(t *testing.T, spec string) *api.Restore {
+	t.Helper()
+	r := &api.Restore{}
+	if err := yaml.UnmarshalStrict([]byte("{cluster: {name: shop}, "+spec+"}"), &r.Spec); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func TestRestoreIsRefusedWithTheField(t *testing.T) {
+	const orders = "tables: [{database: app, name: orders}]"
+	for spec, field := range map[string]string{
+		orders + ", into: copy": "",
+		"tables: [{database: 'a.`b', name: mysql}, {database: '100%', name: mysql}]": "",
+		"into: copy":                                                        "spec.tables",
+		"databases: [MySQL]":                                                "spec.databases[0]",
+		"databases: [app, app]":                                             "spec.databases[1]",
+		"tables: [{database: heartbeat, name: t}]":                          "spec.tables[0].database",
+		"tables: [{database: app, name: 't '}]":                             "spec.tables[0].name",
+		"tables: [{database: app, name: 😀}]":                                "spec.tables[0].name",
+		orders + ", into: cnmsql_restore":                                   "spec.into",
+		orders + ", databases: [app]":                                       "spec.tables[0]",
+		"tables: [{database: a, name: t}, {database: a, name: t}]":          "spec.tables[1]",
+		"tables: [{database: a, name: t}, {database: b, name: t}], into: c": "spec.tables[1]",
+		orders + ", backup: {name: b}, source: s":                           "spec.source",
+		orders + ", backup: {name: b}, backupID: x":                         "spec.backupID",
+		orders + ", recoveryTarget: {targetTime: yesterday}":                "spec.recoveryTarget",
+		orders + ", jobTemplate: {priorityClassName: Not_A_Name}":           "spec.jobTemplate.priorityClassName",
+	} {
+		errs := validate.Restore(restoreOf(t, spec))
+		if field == "" && len(errs) > 0 || field != "" && (len(errs) != 1 || errs[0].Field != field) {
+			t.Errorf("%s: want an error about %q, got %v", spec, field, errs)
+		}
+	}
+}
+
+func TestRestoreSpecIsImmutable(t *testing.T) {
+	before := restoreOf(t, "databases: [app]")
+	if len(validate.RestoreChange(before, before.DeepCopy())) != 0 || len(validate.RestoreChange(before, restoreOf(t, "databases: [app], replace: true"))) != 1 {
+		t.Error("only a changed spec must be refused")
+	}
+}
