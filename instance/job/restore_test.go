@@ -14,25 +14,31 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestADroppedTableIsRestoredIntoItsServer(t *testing.T) {
-	mysqltest.Extended(t)
-	g, dir := NewWithT(t), t.TempDir()
+// newRestoreSource returns a server with the table app.orders, and a task without a source that restores it there.
+func newRestoreSource(t *testing.T, dir string) (*source, *protocol.RestoreJob) {
+	t.Helper()
 	s := newSource(t, protocol.Store{Directory: dir}, nil)
 	s.session(t, "CREATE DATABASE app", "CREATE TABLE app.orders (id int PRIMARY KEY)", "INSERT INTO app.orders VALUES (1)",
 		"CREATE USER loader IDENTIFIED BY 'secret'", "GRANT SELECT, REFERENCES, INSERT, UPDATE, DELETE, CREATE, ALTER, DROP ON *.* TO loader")
 	if mysqltest.IsMySQL(t) {
 		s.session(t, "GRANT SESSION_VARIABLES_ADMIN ON *.* TO loader")
 	}
+	return s, &protocol.RestoreJob{
+		ID: "01", Name: "default/undo", UID: "uid", Tables: []protocol.TableName{{Database: "app", Name: "orders"}},
+		Cluster: protocol.ClusterLogin{Instances: []string{s.Address()}, User: "loader", Password: "secret", CA: string(read(t, s.PKI.CA))},
+	}
+}
+
+func TestADroppedTableIsRestoredIntoItsServer(t *testing.T) {
+	mysqltest.Extended(t)
+	g, dir := NewWithT(t), t.TempDir()
+	s, task := newRestoreSource(t, dir)
 	s.backup(t, "base")
 	s.session(t, "INSERT INTO app.orders VALUES (2)")
 	s.archive(t)
 	before := executed(t, s.db)
 	s.session(t, "DROP TABLE app.orders")
-	task := &protocol.RestoreJob{
-		ID: "01", Name: "default/undo", UID: "uid", Tables: []protocol.TableName{{Database: "app", Name: "orders"}},
-		Source:  s.request(protocol.Target{Kind: protocol.TargetBeforeGTID, GTIDs: executed(t, s.db).Minus(before)}),
-		Cluster: protocol.ClusterLogin{Instances: []string{s.Address()}, User: "loader", Password: "secret", CA: string(read(t, s.PKI.CA))},
-	}
+	task.Source = s.request(protocol.Target{Kind: protocol.TargetBeforeGTID, GTIDs: executed(t, s.db).Minus(before)})
 	g.Expect(runJob(t.Context(), t, protocol.Job{Restore: task}).Failure).To(HaveField("Cause", protocol.CauseTargetBeyondArchive))
 
 	// The DROP reaches the archive while the Job waits for it.
@@ -55,4 +61,20 @@ func TestADroppedTableIsRestoredIntoItsServer(t *testing.T) {
 	g.Expect(runJob(t.Context(), t, protocol.Job{Restore: task}).Restore).To(HaveField("Rows", int64(2)), "the ledger answers without the store")
 	task.ID, task.Into = "02", "copy"
 	g.Expect(runJob(t.Context(), t, protocol.Job{Restore: task}).Failure).To(HaveField("Cause", protocol.CauseObjectDamaged))
+}
+
+func TestATableIsRestoredFromALogicalBackup(t *testing.T) {
+	mysqltest.Extended(t)
+	g := NewWithT(t)
+	s, task := newRestoreSource(t, t.TempDir())
+	g.Expect(s.logicalBackup(t, "dump", "app").Failure).To(BeNil())
+	s.session(t, "DROP TABLE app.orders")
+	task.Source = s.request(protocol.Target{Kind: protocol.TargetLatest})
+	task.Source.BackupID = "dump"
+	g.Expect(runJob(t.Context(), t, protocol.Job{Restore: task}).Failure).To(HaveField("Cause", protocol.CauseInvalidTarget))
+	task.Source.Target.Kind = protocol.TargetImmediate
+	result := runJob(t.Context(), t, protocol.Job{Restore: task})
+	g.Expect(result.Failure).To(BeNil())
+	g.Expect(result.Restore.BackupID).To(Equal("dump"))
+	g.Expect(s.Query(t, "SELECT id FROM app.orders")).To(Equal("1"))
 }

@@ -84,7 +84,7 @@ func (e *exporter) readDatabases(ctx context.Context) error {
 	}
 	var have, missing []string
 	for _, s := range schemas {
-		if slices.Contains(operatorDatabases, s.name) {
+		if slices.Contains(operatorDatabases, s.name) || strings.HasPrefix(s.name, protocol.RestoreLedger) {
 			continue
 		}
 		if have = append(have, flavor.Identifier(s.name)); len(e.Databases) == 0 || slices.Contains(e.Databases, s.name) {

@@ -128,7 +128,7 @@ func (p *primary) load(ctx context.Context, y *layout, result *protocol.RestoreR
 		result.Rows += rows
 	}
 	result.Published = true
-	result.Warning = sentences(p.selected.warning,
+	result.Warning = sentences(result.Warning, p.selected.warning,
 		warn(renamed, "CHECK constraints were renamed, because another table had their names: %s."),
 		warn(slices.Sorted(maps.Keys(skipped)), "Some values are not exact: %s."))
 	return nil

@@ -29,7 +29,7 @@ type origin struct {
 	dialect *flavor.Dialect
 	// incomplete are the tables whose rows the backup lacks.
 	incomplete []restore.Table
-	// point has BackupID, End and EndTime.
+	// point has BackupID, End, EndTime and the warning about the backup.
 	point protocol.RestoreResult
 	stop  func()
 }
@@ -42,7 +42,11 @@ func obtain(ctx context.Context, space scratch.Scratch, job protocol.RestoreJob,
 		return nil, err
 	}
 	r := restore.Restore{Host: w.Host, DataDir: w.DataDir, LogDir: w.LogDir, Progress: progress}
-	if r.Repository, r.Plan, err = resolve(ctx, job, w.Server, progress); err != nil {
+	r.Repository, r.Plan, err = resolve(ctx, job, w.Server, progress)
+	if protocol.CauseOf(err) == protocol.CauseLogicalBackup {
+		return importLogical(ctx, w, job, progress)
+	}
+	if err != nil {
 		return nil, err
 	}
 	if err := w.Server.Restores(r.Plan.Base.Server); err != nil {

@@ -57,7 +57,7 @@ func withLogical(ctx context.Context, s store.Store, codec *store.Codec, q proto
 
 // explainLogical adds the remedy to the refusal of a recovery that only a logical backup matches.
 func explainLogical(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery, refusal error) error {
-	const remedy = "load it with bootstrap.initdb.import instead of bootstrap.recovery"
+	const remedy = "load it with bootstrap.initdb.import instead of bootstrap.recovery, or with a Restore"
 	if protocol.CauseOf(refusal) != protocol.CauseBackupNotFound {
 		return refusal
 	}
