@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"time"
 
-	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/relay"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -40,10 +40,10 @@ type applier struct {
 //
 // Rules are relaxed for single DDL statements, and a table is skipped only between them, because a filter would skip
 // the table's DDL too. A batch that needs either is split at its DDL statements.
-func (a *applier) apply(ctx context.Context, b batch) error {
-	defer func() { _ = os.Remove(b.path) }()
-	if b.content == mixed && len(a.server.ignored) > 0 {
-		return a.split(ctx, b, b.gtids)
+func (a *applier) apply(ctx context.Context, b relay.Batch) error {
+	defer func() { _ = os.Remove(b.Path) }()
+	if b.Content == relay.Mixed && len(a.server.ignored) > 0 {
+		return b.Split(ctx, b.GTIDs, a.apply)
 	}
 	stop, err := a.run(ctx, b)
 	if err != nil {
@@ -53,12 +53,12 @@ func (a *applier) apply(ctx context.Context, b batch) error {
 	if err != nil {
 		return err
 	}
-	left := b.gtids.Minus(branch.LineOf(b.gtids).Select(executed))
-	applied := b.gtids.Count() - left.Count()
+	left := b.GTIDs.Minus(branch.LineOf(b.GTIDs).Select(executed))
+	applied := b.GTIDs.Count() - left.Count()
 	a.report(b, applied)
-	a.done, a.size = a.done+applied, a.size+int64(float64(b.size)*float64(applied)/float64(b.gtids.Count()))
+	a.done, a.size = a.done+applied, a.size+int64(float64(b.Size)*float64(applied)/float64(b.GTIDs.Count()))
 	switch {
-	case stop == nil && b.content == oneDDL:
+	case stop == nil && b.Content == relay.OneDDL:
 		return a.server.afterDDL(ctx)
 	case stop == nil:
 		return nil
@@ -68,7 +68,7 @@ func (a *applier) apply(ctx context.Context, b batch) error {
 	case err != nil:
 		return err
 	case retry:
-		return a.split(ctx, b, left)
+		return b.Split(ctx, left, a.apply)
 	}
 	err = protocol.Failf(protocol.CauseReplayFailed, "the applier stopped with error %d: %s; %s", stop.errno, stop.message, replayRemedy)
 	if branch.IsPosition(executed) {
@@ -78,10 +78,10 @@ func (a *applier) apply(ctx context.Context, b batch) error {
 }
 
 // adapt reports whether another attempt may get past an error, and prepares the server for it.
-func (a *applier) adapt(ctx context.Context, b batch, stop *stopped) (retry bool, err error) {
-	if b.content != oneDDL {
+func (a *applier) adapt(ctx context.Context, b relay.Batch, stop *stopped) (retry bool, err error) {
+	if b.Content != relay.OneDDL {
 		retry, err = a.server.ignoreIncomplete(ctx, stop)
-		return retry || b.content == mixed, err
+		return retry || b.Content == relay.Mixed, err
 	}
 	next, retry := a.server.rules.relaxed(stop)
 	if !retry {
@@ -91,31 +91,16 @@ func (a *applier) adapt(ctx context.Context, b batch, stop *stopped) (retry bool
 	return true, a.server.adopt(ctx, next)
 }
 
-// split applies some transactions of a batch, with each DDL statement in a batch of its own.
-func (a *applier) split(ctx context.Context, b batch, left gtid.Set) error {
-	file, err := os.Open(b.path)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	pieces := batcher{prefix: b.path, left: left, emit: a.apply, splitAtDDL: true}
-	defer pieces.discard()
-	if err := pieces.copy(ctx, b.asChunk(), gtid.Set{}, io.NewSectionReader(file, b.end-b.size, b.size)); err != nil {
-		return err
-	}
-	return pieces.flush(ctx)
-}
-
 // run creates a channel whose only relay log is the batch, runs its applier, and removes the channel with its files.
-func (a *applier) run(ctx context.Context, b batch) (*stopped, error) {
+func (a *applier) run(ctx context.Context, b relay.Batch) (*stopped, error) {
 	// The server deletes its link, and may do so before it has applied everything.
-	file, err := Install(a.dir, func(file string) error { return link(b.path, file) })
+	file, err := Install(a.dir, func(file string) error { return link(b.Path, file) })
 	if err != nil {
 		return nil, err
 	}
 	var ignored [][2]string
 	for _, t := range a.server.ignored {
-		if b.content != oneDDL {
+		if b.Content != relay.OneDDL {
 			ignored = append(ignored, t)
 		}
 	}
@@ -162,13 +147,13 @@ func link(from, to string) error {
 }
 
 // await returns nil once the batch is applied, or the error that stopped the applier.
-func (a *applier) await(ctx context.Context, b batch) (*stopped, error) {
-	left, line := b.gtids, branch.LineOf(b.gtids)
+func (a *applier) await(ctx context.Context, b relay.Batch) (*stopped, error) {
+	left, line := b.GTIDs, branch.LineOf(b.GTIDs)
 	for idle := 0; idle < idlePolls; idle++ {
 		if err := a.interrupted(); err != nil {
 			return nil, err
 		}
-		if err := a.server.Exec(ctx, a.server.SQL.Wait(b.logged.String())); err != nil {
+		if err := a.server.Exec(ctx, a.server.SQL.Wait(b.Logged.String())); err != nil {
 			return nil, fmt.Errorf("waiting for the applier: %w", err)
 		}
 		executed, err := a.server.Executed(ctx)
@@ -179,8 +164,8 @@ func (a *applier) await(ctx context.Context, b batch) (*stopped, error) {
 		if left = left.Minus(line.Select(executed)); left.IsEmpty() {
 			return nil, nil
 		}
-		a.report(b, b.gtids.Count()-left.Count())
-		busy, stop, err := Channel{SQL: a.server.SQL, Rows: a.server.Rows}.state(ctx, b.end)
+		a.report(b, b.GTIDs.Count()-left.Count())
+		busy, stop, err := Channel{SQL: a.server.SQL, Rows: a.server.Rows}.state(ctx, b.End)
 		if stop != nil || err != nil {
 			return stop, err
 		}
@@ -197,11 +182,11 @@ func stoppedWith(number, message string) *stopped {
 }
 
 // report estimates bytes and commit time from the number of applied transactions of the current batch.
-func (a *applier) report(b batch, applied uint64) {
-	share := float64(applied) / float64(b.gtids.Count())
+func (a *applier) report(b relay.Batch, applied uint64) {
+	share := float64(applied) / float64(b.GTIDs.Count())
 	a.meter.Update(func(p *protocol.Progress) {
-		p.Bytes = a.size + int64(share*float64(b.size))
+		p.Bytes = a.size + int64(share*float64(b.Size))
 		p.TotalBytes = int64(float64(p.Bytes) * float64(a.total) / float64(max(a.done+applied, 1)))
-		p.CommitTime = b.first.Add(time.Duration(share * float64(b.last.Sub(b.first)))).UTC()
+		p.CommitTime = b.First.Add(time.Duration(share * float64(b.Last.Sub(b.First)))).UTC()
 	})
 }

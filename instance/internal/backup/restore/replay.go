@@ -9,6 +9,7 @@ import (
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/relay"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -32,10 +33,10 @@ func (r Restore) Replay(ctx context.Context, s *Server, end gtid.Set) error {
 
 func (r Restore) replay(ctx context.Context, s *Server, want gtid.Set) error {
 	group, ctx := errgroup.WithContext(ctx)
-	batches, meter := make(chan batch), r.Progress.Start(protocol.StepReplaying, 0)
+	batches, meter := make(chan relay.Batch), r.Progress.Start(protocol.StepReplaying, 0)
 	group.Go(func() error {
 		defer close(batches)
-		b := batcher{prefix: filepath.Join(r.relayDir(), "batch"), left: want, emit: func(ctx context.Context, next batch) error {
+		b := relay.Batcher{Prefix: filepath.Join(r.relayDir(), "batch"), Left: want, Emit: func(ctx context.Context, next relay.Batch) error {
 			select {
 			case batches <- next:
 				return nil
@@ -44,9 +45,9 @@ func (r Restore) replay(ctx context.Context, s *Server, want gtid.Set) error {
 			}
 		}}
 		return meter.Resume(ctx, func() (bool, error) {
-			before := b.left
-			err := b.run(ctx, r.Repository.Chunks(ctx, r.Plan.Spans, before))
-			return !b.left.Equal(before), err
+			before := b.Left
+			err := b.Run(ctx, r.Repository.Chunks(ctx, r.Plan.Spans, before))
+			return !b.Left.Equal(before), err
 		})
 	})
 	group.Go(func() error {

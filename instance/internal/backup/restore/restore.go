@@ -3,7 +3,6 @@ package restore
 import (
 	"context"
 	"fmt"
-	"iter"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -13,7 +12,6 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/format"
-	"cnmsql.co/operator/instance/internal/backup/pack"
 	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
@@ -42,55 +40,12 @@ func (r Restore) Unpack(ctx context.Context) error {
 		return nil
 	}
 	base := r.Plan.Base
-	backup := download(r.Repository, base, from.Unpacked, r.Progress.Start(protocol.StepRestoring, storedSize(base)))
+	backup := r.Repository.Files(base, from.Unpacked, r.Progress.Start(protocol.StepRestoring, repository.StoredSize(base)))
 	if r.Resumable {
 		return r.unpackResumably(ctx, backup)
 	}
 	size, err := backup.Unpack(ctx, r.DataDir)
-	return checkSize(base, size, err)
-}
-
-// storedSize is how much a restore downloads.
-func storedSize(base format.Manifest) int64 {
-	if base.Base != nil {
-		return base.Size + base.Base.Size
-	}
-	return base.Size
-}
-
-// download reads a plan's base backup from a cursor on.
-func download(repo *repository.Repository, base format.Manifest, from pack.Cursor, meter *transfer.Meter) pack.Backup {
-	source := func(d repository.Download) pack.Source {
-		return func(ctx context.Context, first int) iter.Seq2[[]byte, error] {
-			var skipped int64
-			for _, p := range d.Parts[:min(first, len(d.Parts))] {
-				skipped += p.Size
-			}
-			meter.Skip(skipped)
-			d.From, d.Meter = first, meter
-			return repo.Parts(ctx, d)
-		}
-	}
-	b := pack.Backup{From: from, Parts: source(repository.Download{BackupID: base.ID, Parts: base.Parts, Secondary: base.Base != nil})}
-	if full := base.Base; full != nil {
-		b.Base = source(repository.Download{BackupID: full.ID, Parts: full.Parts})
-	}
-	return b
-}
-
-// checkSize completes the result of reading all parts of a base backup.
-func checkSize(base format.Manifest, size int64, err error) error {
-	// A server would initialize nothing in an empty directory, but a manifest without parts deserves a clear cause.
-	if err == nil && (size != base.DataSize || size == 0) {
-		err = protocol.Failf(protocol.CauseObjectDamaged, "its files have %d bytes, and its manifest says %d; use another backup", size, base.DataSize)
-	}
-	switch {
-	case err == nil:
-		return nil
-	case base.Base != nil:
-		return fmt.Errorf("reading differential backup %s and its full backup %s: %w", base.ID, base.Base.ID, err)
-	}
-	return fmt.Errorf("reading backup %s: %w", base.ID, err)
+	return repository.CheckSize(base, size, err)
 }
 
 // Start starts the server on the unpacked data and checks that it has the base backup's transactions.

@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/pack"
+	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -137,7 +138,7 @@ func (r Restore) unpackResumably(ctx context.Context, backup pack.Backup) error 
 	}
 	size, err := backup.Unpack(ctx, r.DataDir)
 	complete := err == nil
-	switch err = checkSize(r.Plan.Base, size, err); {
+	switch err = repository.CheckSize(r.Plan.Base, size, err); {
 	case err == nil, unsynced:
 	case complete, protocol.CauseOf(err) == protocol.CauseChecksumMismatch:
 		return errors.Join(err, Forget(r.DataDir))

@@ -15,8 +15,8 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/relay"
 	"cnmsql.co/operator/instance/internal/backup/repository"
-	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/backup/store"
 	"cnmsql.co/operator/instance/internal/binlog"
 	"cnmsql.co/operator/instance/protocol"
@@ -204,7 +204,7 @@ func (r *Reader) next(ctx context.Context, q Request, c format.Catalog, reply *R
 		return nil
 	}
 	chunks := r.tail.From(ctx, b.Next, first.Number, relayLogSize, due)
-	reply.Written, err = restore.WriteRelayLog(ctx, q.RelayLog, chunks, b.Want, q.checkServerID)
+	reply.Written, err = relay.WriteFile(ctx, q.RelayLog, chunks, b.Want, q.checkServerID)
 	if err == nil && reply.Written.IsEmpty() {
 		err = protocol.Failf(protocol.CauseObjectDamaged, "%s lacks the transactions that its header lists", format.ChunkKey(first.Writer, first.Number))
 	}

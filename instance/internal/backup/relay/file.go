@@ -1,4 +1,4 @@
-package restore
+package relay
 
 import (
 	"context"
@@ -13,19 +13,19 @@ import (
 
 var errWritten = errors.New("the relay log is complete")
 
-// WriteRelayLog writes the first of the wanted transactions to a relay log file, as many as one file can hold. It returns
+// WriteFile writes the first of the wanted transactions to a relay log file, as many as one file can hold. It returns
 // them as a server names them. check is called for each transaction, and an error from it leaves no file.
-func WriteRelayLog(ctx context.Context, path string, chunks iter.Seq2[repository.Events, error], want gtid.Set,
+func WriteFile(ctx context.Context, path string, chunks iter.Seq2[repository.Events, error], want gtid.Set,
 	check func(binlog.Transaction) error,
 ) (logged gtid.Set, err error) {
-	b := batcher{prefix: path, left: want, check: check, emit: func(_ context.Context, full batch) error {
-		if err := os.Rename(full.path, path); err != nil {
+	b := Batcher{Prefix: path, Left: want, check: check, Emit: func(_ context.Context, full Batch) error {
+		if err := os.Rename(full.Path, path); err != nil {
 			return err
 		}
-		logged = full.logged
+		logged = full.Logged
 		return errWritten
 	}}
-	if err = b.run(ctx, chunks); errors.Is(err, errWritten) {
+	if err = b.Run(ctx, chunks); errors.Is(err, errWritten) {
 		err = nil
 	}
 	return logged, err

@@ -1,4 +1,5 @@
-package restore
+// Package relay writes archived transactions into files that a server's applier or mysqlbinlog can read.
+package relay
 
 import (
 	"bufio"
@@ -25,58 +26,70 @@ import (
 // batchSize is the size at which a batch ends. Two exist at a time: one is applied while the next is written.
 const batchSize = 128 << 20
 
-// batch is one relay log file. Its transactions come from one source file in their order, so that their logical clock
+// Batch is one relay log file. Its transactions come from one source file in their order, so that their logical clock
 // only increases. A hole in the clock, where a heartbeat write was dropped, makes the applier wait for its workers once.
-type batch struct {
-	path   string
+type Batch struct {
+	Path   string
 	source string
 	// description is the source file's format description event.
 	description []byte
-	content     content
-	// gtids are named as in the archive, logged as the server knows them.
-	gtids, logged gtid.Set
-	// size is that of the transactions, end that of the file.
-	end      int64
-	size     int64
+	Content     Content
+	// GTIDs are named as in the archive, Logged as the server knows them.
+	GTIDs, Logged gtid.Set
+	// Size is that of the transactions, End that of the file.
+	End      int64
+	Size     int64
 	sequence int64
-	// first and last are commit times.
-	first, last time.Time
+	// First and Last are commit times.
+	First, Last time.Time
 }
 
-// content is what a batch is known to hold.
-type content int
+// Content is what a batch is known to hold.
+type Content int
 
+// The contents.
 const (
-	mixed content = iota
-	noDDL
-	oneDDL
+	Mixed Content = iota
+	NoDDL
+	OneDDL
 )
 
-// asChunk describes the batch's transactions for a batcher.
-func (b batch) asChunk() format.Chunk {
-	return format.Chunk{GTIDs: b.gtids, Source: b.source, Description: b.description}
+// Split emits some of the batch's transactions again, with each DDL statement in a batch of its own.
+func (b Batch) Split(ctx context.Context, left gtid.Set, emit func(context.Context, Batch) error) error {
+	file, err := os.Open(b.Path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	pieces := Batcher{Prefix: b.Path, Left: left, Emit: emit, splitAtDDL: true}
+	defer pieces.discard()
+	chunk := format.Chunk{GTIDs: b.GTIDs, Source: b.source, Description: b.description}
+	if err := pieces.copy(ctx, chunk, gtid.Set{}, io.NewSectionReader(file, b.End-b.Size, b.Size)); err != nil {
+		return err
+	}
+	return pieces.flush(ctx)
 }
 
-// batcher writes archived transactions into batches.
-type batcher struct {
-	// prefix begins the paths of the files.
-	prefix string
+// Batcher writes archived transactions into batches.
+type Batcher struct {
+	// Prefix begins the paths of the files.
+	Prefix string
 	// splitAtDDL gives each DDL statement a batch of its own.
 	splitAtDDL bool
-	// left is what no emitted batch holds.
-	left gtid.Set
-	emit func(context.Context, batch) error
+	// Left is what no emitted batch holds.
+	Left gtid.Set
+	Emit func(context.Context, Batch) error
 	// check may refuse a transaction. It can be nil.
 	check func(binlog.Transaction) error
 
 	count   int
-	current batch
+	current Batch
 	file    *os.File
 	out     *bufio.Writer
 }
 
-// run emits batches until the chunks end. After an error it can run again, with the chunks that hold left.
-func (b *batcher) run(ctx context.Context, chunks iter.Seq2[repository.Events, error]) error {
+// Run emits batches until the chunks end. After an error it can run again, with the chunks that hold Left.
+func (b *Batcher) Run(ctx context.Context, chunks iter.Seq2[repository.Events, error]) error {
 	defer b.discard()
 	next, stop := iter.Pull2(chunks)
 	defer stop()
@@ -98,7 +111,7 @@ func (b *batcher) run(ctx context.Context, chunks iter.Seq2[repository.Events, e
 	}
 }
 
-func (b *batcher) copy(ctx context.Context, c format.Chunk, skip gtid.Set, body io.Reader) error {
+func (b *Batcher) copy(ctx context.Context, c format.Chunk, skip gtid.Set, body io.Reader) error {
 	scanner, err := binlog.NewScanner(body, c.Description)
 	if err != nil {
 		return err
@@ -112,7 +125,7 @@ func (b *batcher) copy(ctx context.Context, c format.Chunk, skip gtid.Set, body 
 			return nil
 		case err != nil:
 			return err
-		case !b.left.Contains(one) || skip.Contains(one) || b.current.gtids.Contains(one):
+		case !b.Left.Contains(one) || skip.Contains(one) || b.current.GTIDs.Contains(one):
 			continue
 		}
 		if b.check != nil {
@@ -127,27 +140,27 @@ func (b *batcher) copy(ctx context.Context, c format.Chunk, skip gtid.Set, body 
 		if err != nil {
 			return err
 		}
-		b.current.gtids, b.current.logged = b.current.gtids.Union(one), b.current.logged.Union(t.GTID)
-		b.current.size, b.current.end = b.current.size+size, b.current.end+size
-		b.current.sequence, b.current.last = t.SequenceNumber, t.Commit
+		b.current.GTIDs, b.current.Logged = b.current.GTIDs.Union(one), b.current.Logged.Union(t.GTID)
+		b.current.Size, b.current.End = b.current.Size+size, b.current.End+size
+		b.current.sequence, b.current.Last = t.SequenceNumber, t.Commit
 	}
 }
 
-func (b *batcher) classify(s *binlog.Scanner) content {
+func (b *Batcher) classify(s *binlog.Scanner) Content {
 	switch {
 	case !b.splitAtDDL:
-		return mixed
+		return Mixed
 	case s.IsDDL():
-		return oneDDL
+		return OneDDL
 	}
-	return noDDL
+	return NoDDL
 }
 
 // prepare opens a batch that the transaction fits into.
-func (b *batcher) prepare(ctx context.Context, c format.Chunk, t binlog.Transaction, kind content) error {
+func (b *Batcher) prepare(ctx context.Context, c format.Chunk, t binlog.Transaction, kind Content) error {
 	restarted := t.SequenceNumber != 0 && t.SequenceNumber <= b.current.sequence
-	joins := kind != oneDDL && kind == b.current.content
-	if b.file != nil && joins && b.current.source == c.Source && b.current.size < batchSize && !restarted {
+	joins := kind != OneDDL && kind == b.current.Content
+	if b.file != nil && joins && b.current.source == c.Source && b.current.Size < batchSize && !restarted {
 		return nil
 	}
 	if err := b.flush(ctx); err != nil {
@@ -158,11 +171,11 @@ func (b *batcher) prepare(ctx context.Context, c format.Chunk, t binlog.Transact
 		return err
 	}
 	b.count++
-	b.current = batch{
-		path: fmt.Sprintf("%s.%d", b.prefix, b.count), source: c.Source, description: slices.Clone(c.Description), content: kind,
-		first: t.Commit, end: int64(len(header)),
+	b.current = Batch{
+		Path: fmt.Sprintf("%s.%d", b.Prefix, b.count), source: c.Source, description: slices.Clone(c.Description), Content: kind,
+		First: t.Commit, End: int64(len(header)),
 	}
-	if b.file, err = os.OpenFile(b.current.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640); err != nil {
+	if b.file, err = os.OpenFile(b.current.Path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640); err != nil {
 		return err
 	}
 	b.out = bufio.NewWriterSize(b.file, 256<<10)
@@ -170,7 +183,7 @@ func (b *batcher) prepare(ctx context.Context, c format.Chunk, t binlog.Transact
 	return err
 }
 
-func (b *batcher) flush(ctx context.Context) error {
+func (b *Batcher) flush(ctx context.Context) error {
 	if b.file == nil {
 		return nil
 	}
@@ -178,33 +191,33 @@ func (b *batcher) flush(ctx context.Context) error {
 		return fmt.Errorf("writing a relay log: %w", err)
 	}
 	full := b.current
-	b.file, b.current, b.left = nil, batch{}, b.left.Minus(full.gtids)
-	return b.emit(ctx, full)
+	b.file, b.current, b.Left = nil, Batch{}, b.Left.Minus(full.GTIDs)
+	return b.Emit(ctx, full)
 }
 
 // interrupted returns why a chunk could not be read. After an outage it first emits the batch's whole transactions, so
 // that a replay advances over an unreliable connection.
-func (b *batcher) interrupted(ctx context.Context, cause error) error {
-	if protocol.CauseOf(cause) != protocol.CauseStoreUnreachable || b.current.gtids.IsEmpty() {
+func (b *Batcher) interrupted(ctx context.Context, cause error) error {
+	if protocol.CauseOf(cause) != protocol.CauseStoreUnreachable || b.current.GTIDs.IsEmpty() {
 		return cause
 	}
 	var err error
 	if b.out.Buffered() > 0 { // An empty writer may hold the reader's error.
 		err = b.out.Flush()
 	}
-	if err = errors.Join(err, b.file.Truncate(b.current.end)); err != nil {
+	if err = errors.Join(err, b.file.Truncate(b.current.End)); err != nil {
 		return fmt.Errorf("writing a relay log: %w", err)
 	}
 	b.out.Reset(b.file)
 	return cmp.Or(b.flush(ctx), cause)
 }
 
-func (b *batcher) discard() {
+func (b *Batcher) discard() {
 	if b.file != nil {
 		_ = b.file.Close()
-		_ = os.Remove(b.current.path)
+		_ = os.Remove(b.current.Path)
 	}
-	b.file, b.current = nil, batch{}
+	b.file, b.current = nil, Batch{}
 }
 
 // relayHeader begins a file as the source did. MySQL rejects a log with GTIDs but without a Previous_gtids event,
