@@ -23,7 +23,7 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := cmd.New(cmd.Options{
-		Version: program.Version(), Out: os.Stdout, Err: os.Stderr, In: cmd.Typed(ctx, os.Stdin), Now: time.Now,
+		Version: program.Version(), Out: os.Stdout, Err: os.Stderr, In: cmd.Typed(ctx, os.Stdin), Now: time.Now, Getenv: os.Getenv,
 		Size: func() (columns, rows int) { return size(os.Stdout) }, Terminal: terminal(os.Stdin),
 		Color: terminal(os.Stdout) && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb", ASCII: !unicode(),
 	}).ExecuteContext(ctx)

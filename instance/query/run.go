@@ -70,8 +70,8 @@ func answer(ctx context.Context, dir string, stdin io.Reader) (a protocol.Answer
 		a.Find, err = search.Find(ctx, own, *q.Find)
 		return a, err
 	case q.Catalog != nil:
-		found, err := own.Inspector().Inspect(ctx, own.Content)
-		return protocol.Answer{Catalog: search.Catalog(own.Opening(own.Content.With(found.Findings), format.Server{}))}, err
+		a.Catalog, err = search.Describe(ctx, own.Repository, own.Content)
+		return a, err
 	case named:
 		plan, err = own.Plan(ctx, own.Opening(own.Content, imageServer(ctx)), q.Plan.BackupID, q.Plan.Target)
 	default:

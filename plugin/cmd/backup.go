@@ -20,11 +20,12 @@ import (
 func backupCommand(o Options) *cobra.Command {
 	var w waiting
 	var name, target, kind string
+	var method backupMethod
 	cmd := &cobra.Command{
 		Use:   "backup [CLUSTER]",
-		Short: "Take a base backup; list, verify and search backups",
+		Short: "Take a backup; list, verify, search and download backups",
 		Long: "Create a Backup of a Cluster in the store of its spec.backup. The Cluster keeps serving. " + namesCluster +
-			" For a Cluster named list, verify or find, use `kubectl cnmsql backup -- list`.",
+			" For a Cluster named list, verify, find or download, use `kubectl cnmsql backup -- list`.",
 		Example:           "  kubectl cnmsql backup demo --wait\n  kubectl cnmsql backup demo --name before-upgrade",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: complete(o),
@@ -34,6 +35,9 @@ func backupCommand(o Options) *cobra.Command {
 			}
 			if t := api.BackupType(kind); t != "" && t != api.BackupFull && t != api.BackupDifferential {
 				return fmt.Errorf("--type %s: use %s or %s", kind, api.BackupFull, api.BackupDifferential)
+			}
+			if err := method.check(); err != nil {
+				return err
 			}
 			c, cluster, err := withStore(cmd.Context(), o, first(args))
 			if err != nil {
@@ -45,6 +49,7 @@ func backupCommand(o Options) *cobra.Command {
 			}
 			b.Spec.Cluster.Name, b.Spec.Target = cluster.Name, api.BackupTarget(target)
 			b.Spec.Type = api.BackupType(kind)
+			method.apply(&b.Spec.BackupOptions)
 			if err := c.Create(cmd.Context(), b, fieldOwner); err != nil {
 				return fmt.Errorf("creating the Backup: %w", permitted(err, "create Backups"))
 			}
@@ -58,8 +63,9 @@ func backupCommand(o Options) *cobra.Command {
 	cmd.Flags().StringVar(&kind, "type", "", "full, or differential for only the pages that differ from the newest full backup (default: full)")
 	cmd.Flags().StringVar(&name, "name", "", "the Backup's name (default: the Cluster's name and the time)")
 	cmd.Flags().StringVar(&target, "target", "", "the instance to copy: primary or prefer-standby (default: spec.backup.target)")
+	method.flags(cmd)
 	w.flags(cmd, "the backup is in the store, and show its progress", api.DefaultJobDeadline)
-	cmd.AddCommand(backupListCommand(o), backupVerifyCommand(o), backupFindCommand(o))
+	cmd.AddCommand(backupListCommand(o), backupVerifyCommand(o), backupFindCommand(o), backupDownloadCommand(o))
 	return cmd
 }
 
@@ -86,7 +92,7 @@ func backupListCommand(o Options) *cobra.Command {
 		Use:   "list [CLUSTER]",
 		Short: "List the backups of a Cluster",
 		Long: "List the Backup objects of a Cluster, even a deleted one. With --store, list what the store holds instead: " +
-			"the base backups, with or without a Backup object, and the recoverable time ranges. " + needsExec + " " + namesCluster,
+			"the backups, with or without a Backup object, and the recoverable time ranges. " + needsExec + " " + namesCluster,
 		Example:           "  kubectl cnmsql backup list demo\n  kubectl cnmsql backup list demo --store",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: complete(o),

@@ -47,6 +47,8 @@ type Options struct {
 	Size func() (columns, rows int)
 	// Color is true if Out may be coloured. ASCII is true if it can show only ASCII.
 	Color, ASCII bool
+	// Getenv reads the environment, for the credentials of a store. It may be nil.
+	Getenv func(name string) string
 	// Logs opens the log of a Pod; nil uses the kubeconfig and the flags.
 	Logs func(ctx context.Context, pod client.ObjectKey, options *corev1.PodLogOptions) (io.ReadCloser, error)
 	// Kubectl runs kubectl on the terminal, or with the given input; nil runs the one in the PATH.

@@ -31,6 +31,7 @@ func (c Catalog) Text(on Screen) string {
 	} else {
 		t.write(&b, on.Width)
 	}
+	writeLogical(&b, c.Logical, on)
 	if len(c.Windows) > 0 {
 		b.WriteString("\nRecoverable\n")
 	}
@@ -44,6 +45,25 @@ func (c Catalog) Text(on Screen) string {
 		fmt.Fprintf(&b, "\nMissing from the archive: %s\n", c.Missing)
 	}
 	return on.Fit(b.String())
+}
+
+func writeLogical(b *strings.Builder, backups []protocol.StoredBackup, on Screen) {
+	if len(backups) == 0 {
+		return
+	}
+	t := table{head: []string{"LOGICAL BACKUP", "NAME", "CONSISTENT AT", "SERVER", "SIZE", "STATE"}, spare: []string{"SERVER", "NAME", "SIZE"}, prose: 12}
+	for _, s := range backups {
+		at, state := "-", "usable"
+		if !s.ConsistentAt.IsZero() {
+			at = Stamp(s.ConsistentAt)
+		}
+		if s.Unusable != nil {
+			state = join("unusable", s.Unusable.Message)
+		}
+		t.row(s.ID, cmp.Or(s.Name, "-"), at, cmp.Or(s.ServerVersion, "-"), Bytes(s.Size), state)
+	}
+	b.WriteString("\n")
+	t.write(b, on.Width)
 }
 
 // Matches are the result of a search in the archive.

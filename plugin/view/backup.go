@@ -127,6 +127,8 @@ func Progress(p api.JobProgress) string {
 // BackupState is one line about a Backup: what it waits for, its progress, or its result.
 func BackupState(b *api.Backup) string {
 	switch st, c := b.Status, meta.FindStatusCondition(b.Status.Conditions, api.ConditionCompleted); {
+	case st.Phase == api.BackupCompleted && b.IsLogical():
+		return "completed (logical)"
 	case st.Phase == api.BackupCompleted:
 		return "completed"
 	case st.Phase == api.BackupFailed:
