@@ -1,11 +1,11 @@
 package v1alpha1
 
-// Import is spec.bootstrap.initdb.import; nil for a Cluster without one.
-func (c *Cluster) Import() *Import {
-	if c.Spec.Bootstrap == nil || c.Spec.Bootstrap.InitDB == nil {
+// Import is bootstrap.initdb.import; nil for a Cluster without one.
+func (s *ClusterSpec) Import() *Import {
+	if s.Bootstrap == nil || s.Bootstrap.InitDB == nil {
 		return nil
 	}
-	return c.Spec.Bootstrap.InitDB.Import
+	return s.Bootstrap.InitDB.Import
 }
 
 // IsLogical reports whether the Backup is a dump, which is no base of a recovery.

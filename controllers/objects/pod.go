@@ -169,7 +169,7 @@ func resources(c *api.Cluster) corev1.ResourceRequirements {
 // managerCommand does not change once the Cluster is established, because spec.bootstrap cannot.
 func managerCommand(c *api.Cluster) []string {
 	command := []string{PathController + "/instance", "run"}
-	if c.Import() != nil {
+	if c.Spec.Import() != nil {
 		return append(command, protocol.FlagImport)
 	}
 	return command

@@ -18,13 +18,13 @@ type Archive struct {
 
 // List describes the archives of a Cluster name, or of all Clusters if the name is empty. archiveID may be empty.
 func List(ctx context.Context, store protocol.Store, cluster, archiveID string) ([]Archive, error) {
-	repos, err := repository.Archives(ctx, protocol.Recovery{Store: store, Cluster: cluster, ArchiveID: archiveID})
+	archives, err := repository.Archives(ctx, protocol.Recovery{Store: store, Cluster: cluster, ArchiveID: archiveID})
 	if err != nil {
 		return nil, err
 	}
 	all := []Archive{}
-	for _, repo := range repos {
-		name, id := repo.Names()
+	for _, a := range archives {
+		repo, name, id := a.Repository, a.Cluster, a.ID
 		content, err := repo.Catalog(ctx)
 		var catalog *protocol.CatalogAnswer
 		if err == nil {

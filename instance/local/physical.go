@@ -39,7 +39,7 @@ func (o *output) writePhysical(ctx context.Context, repo *repository.Repository,
 	if err != nil {
 		return Result{}, err
 	}
-	size, err := repo.Files(plan.Base, pack.Cursor{}, o.progress.Start(protocol.StepRestoring, repository.StoredSize(plan.Base))).Unpack(ctx, data)
+	size, err := repository.Files(repo, plan.Base, pack.Cursor{}, o.progress.Start(protocol.StepRestoring, repository.StoredSize(plan.Base))).Unpack(ctx, data)
 	if err := repository.CheckSize(plan.Base, size, err); err != nil {
 		return Result{}, err
 	}

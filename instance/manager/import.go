@@ -23,7 +23,7 @@ func newImporting(m *manager) *provision.Importing {
 	}
 }
 
-func awaitsImport(c *api.Cluster) bool { return c != nil && c.Import() != nil && !kube.HadData(c) }
+func awaitsImport(c *api.Cluster) bool { return c != nil && c.Spec.Import() != nil && !kube.HadData(c) }
 
 // importRequest waits until the mounted request reflects the spec as last seen.
 func (d *data) importRequest(ctx context.Context, file string) (request protocol.Recovery, err error) {

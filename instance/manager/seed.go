@@ -48,7 +48,7 @@ func firstOrigin(c *api.Cluster) (provision.Origin, bool) {
 		return provision.Recover, true
 	case seeding:
 		return provision.Seed, true
-	case c.Import() != nil:
+	case c.Spec.Import() != nil:
 		return provision.Import, true
 	}
 	return provision.InitDB, true

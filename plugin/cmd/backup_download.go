@@ -33,12 +33,10 @@ func backupDownloadCommand(o Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "download [CLUSTER]",
 		Short: "Restore a backup into a local directory, without Kubernetes",
-		Long: "Read a store directly and write a data directory that a plain server starts on, with the binary logs that lead to the target, " +
-			"by default the latest point. A logical backup becomes SQL files. No kubeconfig is read. CLUSTER is needed if the store has several. " +
-			"Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, from AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, " +
-			"or from the file that GOOGLE_APPLICATION_CREDENTIALS names. With the suffix _FILE, the others name files too.",
-		Example: "  kubectl cnmsql backup download --store s3://backups --list\n" +
-			"  kubectl cnmsql backup download -f cluster.yaml --key-file backup.key --to restored",
+		Long: "Read a store without a kubeconfig. Write a data directory and the binary logs up to the target (default: the latest point), " +
+			"or the SQL files of a logical backup. Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, " +
+			"AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, or GOOGLE_APPLICATION_CREDENTIALS.",
+		Example:           "  kubectl cnmsql backup download --store . --list",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {

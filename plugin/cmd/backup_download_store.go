@@ -25,12 +25,12 @@ type localStore struct {
 
 func (s *localStore) flags(f *pflag.FlagSet) {
 	f.StringVar(&s.location, "store", "", "s3://BUCKET/PATH, gs://BUCKET/PATH, azure://ACCOUNT/CONTAINER/PATH or a directory")
-	f.StringVarP(&s.manifest, "filename", "f", "", "a Cluster manifest with the store; a volume store also needs its directory in --store")
-	f.StringVar(&s.endpoint, "endpoint", "", "the URL of the object store (default: the manifest's, else the public service)")
-	f.StringVar(&s.region, "region", "", "the region of an S3 bucket (default: the manifest's, else "+api.DefaultRegion+")")
+	f.StringVarP(&s.manifest, "filename", "f", "", "a Cluster manifest that names the store")
+	f.StringVar(&s.endpoint, "endpoint", "", "the URL of the object store")
+	f.StringVar(&s.region, "region", "", "the region of an S3 bucket")
 	f.StringVar(&s.keyFile, "key-file", "", "the age identities that decrypt the backups")
 	f.StringVar(&s.caFile, "ca-file", "", "the CA of the object store, in PEM")
-	f.BoolVar(&s.identity, "identity", false, "use this machine's IAM role or workload identity instead of credentials")
+	f.BoolVar(&s.identity, "identity", false, "use this machine's cloud identity")
 }
 
 // resolve returns the store with its secrets, and the Cluster's name, which the manifest may supply.

@@ -37,7 +37,7 @@ func dumpedDatabases(path *field.Path, databases []api.DatabaseName) field.Error
 // importSource checks bootstrap.initdb.import of a Cluster that is not established yet. Afterwards its source may be
 // removed.
 func importSource(c *api.Cluster) field.ErrorList {
-	i := c.Import()
+	i := c.Spec.Import()
 	if i == nil {
 		return nil
 	}
@@ -65,7 +65,7 @@ func importSource(c *api.Cluster) field.ErrorList {
 
 // importChange refuses to add an import once the first instance may be creating an empty server.
 func importChange(before, after *api.Cluster) field.ErrorList {
-	if before.Import() == nil && after.Import() != nil && before.Recovery() == nil && before.Status.PrimaryTransition != nil {
+	if before.Spec.Import() == nil && after.Spec.Import() != nil && before.Recovery() == nil && before.Status.PrimaryTransition != nil {
 		return field.ErrorList{field.Forbidden(importPath, "the first instance is already starting without it: delete the Cluster and create it again")}
 	}
 	return nil

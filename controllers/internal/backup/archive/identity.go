@@ -41,7 +41,7 @@ func (f *facts) usesRole() bool {
 	case f.recovering():
 		r = api.BackupReference{Backup: f.cluster.Recovery().Backup, Source: f.cluster.Recovery().Source}
 	case f.importing():
-		r = f.cluster.Import().BackupReference
+		r = f.cluster.Spec.Import().BackupReference
 	default:
 		return inherits(f.cluster.BackupStore())
 	}

@@ -18,13 +18,13 @@ import (
 const fieldImport = "spec.bootstrap.initdb.import"
 
 // importing reports whether bootstrap.initdb.import still applies.
-func (f *facts) importing() bool { return f.cluster.Import() != nil && !f.cluster.Established() }
+func (f *facts) importing() bool { return f.cluster.Spec.Import() != nil && !f.cluster.Established() }
 
 // importFile fills the recovery's file with the request for an import.
 func (p *pass) importFile(ctx context.Context, f file) file {
 	c := p.cluster
 	var named *api.Backup
-	if ref := c.Import().Backup; ref != nil {
+	if ref := c.Spec.Import().Backup; ref != nil {
 		named = &api.Backup{}
 		if err := p.Client.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: ref.Name}, named); apierrors.IsNotFound(err) {
 			named = nil
@@ -49,7 +49,7 @@ func (p *pass) importFile(ctx context.Context, f file) file {
 
 // importRequest translates bootstrap.initdb.import. named is the Backup that it names; nil if that does not exist.
 func importRequest(c *api.Cluster, named *api.Backup) (request, error) {
-	i := c.Import()
+	i := c.Spec.Import()
 	q := request{Recovery: protocol.Recovery{Import: &protocol.DatabaseSelection{}, Generation: c.Generation}}
 	for _, name := range i.Databases {
 		q.Import.Databases = append(q.Import.Databases, string(name))
@@ -102,7 +102,7 @@ func imported(f *facts) *metav1.Condition {
 	case f.importing():
 	case stored != nil && stored.Status == metav1.ConditionTrue:
 		return stored
-	case f.cluster.Import() == nil:
+	case f.cluster.Spec.Import() == nil:
 		return nil
 	default:
 		return condition(metav1.ConditionUnknown, api.ReasonImportUnconfirmed, "no instance reports the import. If the Cluster adopted volumes, "+

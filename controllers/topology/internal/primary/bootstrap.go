@@ -128,7 +128,7 @@ func BootstrapRunning(p *plan.Plan) bool {
 // imported.
 func recoveryBlocked(p *plan.Plan, first *snapshot.Instance) bool {
 	what, condition := "recovery", api.ConditionRecovered
-	if p.Cluster.Import() != nil {
+	if p.Cluster.Spec.Import() != nil {
 		what, condition = "the import", api.ConditionImported
 	}
 	c := meta.FindStatusCondition(p.Status.Conditions, condition)

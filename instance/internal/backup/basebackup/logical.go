@@ -26,7 +26,7 @@ func TakeLogical(ctx context.Context, repo *repository.Repository, space scratch
 		return protocol.BackupResult{}, err
 	}
 	var warnings []string
-	m, err := repo.Logical(ctx, job.ID)
+	m, err := repository.LogicalsOf(repo).Manifest(ctx, job.ID)
 	if protocol.CauseOf(err) == protocol.CauseObjectMissing {
 		m, warnings, err = (&taker{repo: repo, job: job, progress: progress}).dumpCopy(ctx, space)
 	}
@@ -35,7 +35,7 @@ func TakeLogical(ctx context.Context, repo *repository.Repository, space scratch
 	}
 	result := protocol.BackupResult{GTIDs: m.GTIDs, ConsistentAt: m.ConsistentAt, Size: m.Size, Warning: format.Summary(warnings)}
 	err = transfer.Retry(ctx, func() (err error) {
-		result.SHA256, err = repo.CompleteLogical(ctx, m)
+		result.SHA256, err = repository.LogicalsOf(repo).Complete(ctx, m)
 		return err
 	})
 	return result, err

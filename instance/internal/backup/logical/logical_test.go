@@ -46,7 +46,7 @@ func newArchive(t *testing.T, dir, id string) archive {
 // parts stores a backup without its manifest.
 func (a archive) parts(id string, at time.Time, rows []byte) Manifest {
 	u := newUpload(Manifest{ID: id, ConsistentAt: at}, func(n int, file format.LogicalFile, data []byte) (format.Part, error) {
-		return a.repo.PutLogicalPart(a.t.Context(), id, file, n, data)
+		return repository.LogicalsOf(a.repo).PutPart(a.t.Context(), id, file, n, data)
 	})
 	a.Expect(u.file(format.SchemaScript).Write([]byte("schema"))).To(Equal(6))
 	a.Expect(u.file(format.RowScript).Write(rows)).To(Equal(len(rows)))
@@ -56,7 +56,7 @@ func (a archive) parts(id string, at time.Time, rows []byte) Manifest {
 }
 
 func (a archive) add(id string, at time.Time) {
-	a.Expect(a.repo.CompleteLogical(a.t.Context(), a.parts(id, at, []byte("rows")))).NotTo(BeEmpty())
+	a.Expect(repository.LogicalsOf(a.repo).Complete(a.t.Context(), a.parts(id, at, []byte("rows")))).NotTo(BeEmpty())
 }
 
 func (a archive) ids() (ids []string) {
@@ -120,8 +120,9 @@ func TestARequestSelectsOneArchiveAndARecoveryNone(t *testing.T) {
 		if err != nil {
 			return string(protocol.CauseOf(err))
 		}
-		_, id := repo.Names()
-		return id
+		content, err := repo.Catalog(t.Context())
+		a.Expect(err).NotTo(HaveOccurred())
+		return content.Info.ID
 	}
 	a.Expect(archiveOf("")).To(Equal("one"))
 	other.add("second", time.Now())

@@ -18,20 +18,20 @@ import (
 func Find(ctx context.Context, repo *repository.Repository, backupID string) (m Manifest, err error) {
 	if backupID == "" {
 		m, err = newest(ctx, repo)
-	} else if m, err = repo.Logical(ctx, backupID); protocol.CauseOf(err) == protocol.CauseObjectMissing {
+	} else if m, err = repository.LogicalsOf(repo).Manifest(ctx, backupID); protocol.CauseOf(err) == protocol.CauseObjectMissing {
 		err = protocol.Failf(protocol.CauseBackupNotFound, "the archive has no logical backup %s: check backupID", backupID)
 	}
 	if err != nil {
 		return m, err
 	}
-	if err := repo.CheckLogical(ctx, m); err != nil {
+	if err := repository.LogicalsOf(repo).Check(ctx, m); err != nil {
 		return m, fmt.Errorf("logical backup %s: %w", m.ID, err)
 	}
 	return m, nil
 }
 
 func newest(ctx context.Context, repo *repository.Repository) (Manifest, error) {
-	switch all, err := repo.LogicalBackups(ctx); {
+	switch all, err := repository.LogicalsOf(repo).List(ctx); {
 	case err != nil:
 		return Manifest{}, err
 	case len(all.Unreadable) > 0:
@@ -62,7 +62,7 @@ func (f *file) part(ctx context.Context, n int) ([]byte, error) {
 	}
 	f.held = 0
 	err := f.meter.Resume(ctx, func() (bool, error) {
-		data, err := f.repo.LogicalPart(ctx, f.data[:0], f.manifest, f.name, n)
+		data, err := repository.LogicalsOf(f.repo).Part(ctx, f.data[:0], f.manifest, f.name, n)
 		if err == nil {
 			f.data, f.held = data, n+1
 		}

@@ -30,13 +30,13 @@ type SaveOptions struct {
 	Progress  transfer.Report
 }
 
-// Save dumps a server into the store, and returns the manifest with its files. Repository.CompleteLogical makes the
+// Save dumps a server into the store, and returns the manifest with its files. Logicals.Complete makes the
 // backup exist. The warnings name what it lacks.
 func Save(ctx context.Context, repo *repository.Repository, m Manifest, o SaveOptions) (_ Manifest, warnings []string, err error) {
 	meter := o.Progress.Start(protocol.StepDumping, 0)
 	u := newUpload(m, func(n int, file format.LogicalFile, data []byte) (part format.Part, err error) {
 		err = transfer.Retry(ctx, func() (err error) {
-			part, err = repo.PutLogicalPart(ctx, m.ID, file, n, data)
+			part, err = repository.LogicalsOf(repo).PutPart(ctx, m.ID, file, n, data)
 			return err
 		})
 		meter.Add(int64(len(data)))

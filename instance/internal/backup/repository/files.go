@@ -20,7 +20,7 @@ func StoredSize(base format.Manifest) int64 {
 }
 
 // Files reads a plan's base backup from a cursor on.
-func (r *Repository) Files(base format.Manifest, from pack.Cursor, meter *transfer.Meter) pack.Backup {
+func Files(r *Repository, base format.Manifest, from pack.Cursor, meter *transfer.Meter) pack.Backup {
 	source := func(d Download) pack.Source {
 		return func(ctx context.Context, first int) iter.Seq2[[]byte, error] {
 			var skipped int64

@@ -12,62 +12,68 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// PutLogicalPart is PutPart for a file of a logical backup.
-func (r *Repository) PutLogicalPart(ctx context.Context, id string, file format.LogicalFile, n int, plain []byte) (format.Part, error) {
+// Logicals are the logical backups of an archive.
+type Logicals struct{ r *Repository }
+
+// LogicalsOf returns the logical backups of an archive. It makes no request.
+func LogicalsOf(r *Repository) Logicals { return Logicals{r} }
+
+// PutPart is Repository.PutPart for a file of a logical backup.
+func (l Logicals) PutPart(ctx context.Context, id string, file format.LogicalFile, n int, plain []byte) (format.Part, error) {
 	if err := checkNames(id); err != nil {
 		return format.Part{}, err
 	}
-	return r.putEncoded(ctx, format.LogicalPartKey(id, file, n), plain, store.PutOptions{Bulk: true})
+	return l.r.putEncoded(ctx, format.LogicalPartKey(id, file, n), plain, store.PutOptions{Bulk: true})
 }
 
-// LogicalPart reads and verifies one part of a file. The result reuses dst.
-func (r *Repository) LogicalPart(ctx context.Context, dst []byte, m format.Logical, file format.LogicalFile, n int) ([]byte, error) {
+// Part reads and verifies one part of a file. The result reuses dst.
+func (l Logicals) Part(ctx context.Context, dst []byte, m format.Logical, file format.LogicalFile, n int) ([]byte, error) {
 	parts := m.Files[file]
 	if n >= len(parts) {
 		return nil, damaged(format.LogicalManifestKey(m.ID), fmt.Sprintf("it does not describe part %d of %s", n, file))
 	}
 	key := format.LogicalPartKey(m.ID, file, n)
-	stored, err := r.fetch(ctx, r.parts.get(parts[n].Size), key, parts[n])
+	stored, err := l.r.fetch(ctx, l.r.parts.get(parts[n].Size), key, parts[n])
 	if err != nil {
 		return nil, err
 	}
-	defer r.parts.put(stored)
-	return r.decode(dst, key, stored, parts[n], format.MaxPart)
+	defer l.r.parts.put(stored)
+	return l.r.decode(dst, key, stored, parts[n], format.MaxPart)
 }
 
-// CompleteLogical is Complete for a logical backup. It can be repeated.
-func (r *Repository) CompleteLogical(ctx context.Context, m format.Logical) (sha256 string, err error) {
-	if err := awaitListing(ctx, func() error { return r.listLogicalParts(ctx, m) }); err != nil {
+// Complete is Repository.Complete for a logical backup. It can be repeated.
+func (l Logicals) Complete(ctx context.Context, m format.Logical) (sha256 string, err error) {
+	if err := awaitListing(ctx, func() error { return l.listParts(ctx, m) }); err != nil {
 		return "", err
 	}
 	for file, parts := range m.Files {
 		for _, n := range slices.Compact([]int{0, len(parts) - 1}) {
-			if _, err := r.LogicalPart(ctx, nil, m, file, n); err != nil {
+			if _, err := l.Part(ctx, nil, m, file, n); err != nil {
 				return "", fmt.Errorf("reading the backup back: %w", err)
 			}
 		}
 	}
-	m.Format, m.Recipient = format.Format, cmp.Or(m.Recipient, r.recipient())
-	if sha256, err = put(ctx, r, format.LogicalManifestKey(m.ID), m, store.PutOptions{Immutable: true}); err != nil {
+	m.Format, m.Recipient = format.Format, cmp.Or(m.Recipient, l.r.recipient())
+	if sha256, err = put(ctx, l.r, format.LogicalManifestKey(m.ID), m, store.PutOptions{Immutable: true}); err != nil {
 		return "", err
 	}
-	if _, err := r.Logical(ctx, m.ID); err != nil {
+	if _, err := l.Manifest(ctx, m.ID); err != nil {
 		return "", fmt.Errorf("reading the backup back: %w", err)
 	}
 	return sha256, nil
 }
 
-// CheckLogical fails unless the repository has the backup's key and the store lists all its parts.
-func (r *Repository) CheckLogical(ctx context.Context, m format.Logical) error {
-	if !r.opens(m.Recipient) {
+// Check fails unless the repository has the backup's key and the store lists all its parts.
+func (l Logicals) Check(ctx context.Context, m format.Logical) error {
+	if !l.r.opens(m.Recipient) {
 		return protocol.Failf(protocol.CauseWrongEncryptionKey,
 			"backup %s is encrypted for %s, and encryptionKey has no such identity; add it below the current one", m.ID, m.Recipient)
 	}
-	return transfer.Retry(ctx, func() error { return r.listLogicalParts(ctx, m) })
+	return transfer.Retry(ctx, func() error { return l.listParts(ctx, m) })
 }
 
-func (r *Repository) listLogicalParts(ctx context.Context, m format.Logical) error {
-	objects, err := r.list(ctx, format.LogicalDir(m.ID), store.Shallow)
+func (l Logicals) listParts(ctx context.Context, m format.Logical) error {
+	objects, err := l.r.list(ctx, format.LogicalDir(m.ID), store.Shallow)
 	if err != nil {
 		return err
 	}
@@ -83,24 +89,24 @@ func (r *Repository) listLogicalParts(ctx context.Context, m format.Logical) err
 				continue
 			}
 			// As for a base backup, the content decides.
-			if _, err := r.LogicalPart(ctx, nil, m, file, n); err != nil {
+			if _, err := l.Part(ctx, nil, m, file, n); err != nil {
 				return err
 			}
 			if !listed {
-				return store.Unlisted(r.store, r.key(key))
+				return store.Unlisted(l.r.store, l.r.key(key))
 			}
 		}
 	}
 	return nil
 }
 
-// Logical reads a logical backup's manifest; the cause is protocol.CauseObjectMissing if there is none.
-func (r *Repository) Logical(ctx context.Context, id string) (format.Logical, error) {
+// Manifest reads a logical backup's manifest; the cause is protocol.CauseObjectMissing if there is none.
+func (l Logicals) Manifest(ctx context.Context, id string) (format.Logical, error) {
 	if err := checkNames(id); err != nil {
 		return format.Logical{}, err
 	}
 	key := format.LogicalManifestKey(id)
-	m, err := get[format.Logical](ctx, r, key)
+	m, err := get[format.Logical](ctx, l.r, key)
 	if err == nil && (m.ID != id || m.PartSize <= 0 || m.PartSize > format.MaxPart) {
 		err = damaged(key, fmt.Sprintf("it describes backup %s, with parts of %d bytes", m.ID, m.PartSize))
 	}
@@ -116,14 +122,14 @@ type LogicalBackups struct {
 	unfinished []string
 }
 
-// LogicalBackups reads the manifests of all logical backups.
-func (r *Repository) LogicalBackups(ctx context.Context) (all LogicalBackups, err error) {
-	objects, err := r.list(ctx, format.LogicalPrefix, store.Shallow)
+// List reads the manifests of all logical backups.
+func (l Logicals) List(ctx context.Context) (all LogicalBackups, err error) {
+	objects, err := l.r.list(ctx, format.LogicalPrefix, store.Shallow)
 	if err != nil {
 		return all, err
 	}
 	for _, id := range directories(objects, format.LogicalPrefix) {
-		switch m, err := r.Logical(ctx, id); protocol.CauseOf(err) {
+		switch m, err := l.Manifest(ctx, id); protocol.CauseOf(err) {
 		case "":
 			all.Complete = append(all.Complete, m)
 		case protocol.CauseObjectMissing:
@@ -141,7 +147,7 @@ func (r *Repository) LogicalBackups(ctx context.Context) (all LogicalBackups, er
 }
 
 // Has reports whether a backup has a manifest, readable or not. An empty ID stands for any backup.
-func (l LogicalBackups) Has(id string) bool {
-	return slices.ContainsFunc(l.Complete, func(m format.Logical) bool { return id == "" || m.ID == id }) ||
-		slices.ContainsFunc(l.Unreadable, func(u format.Unreadable) bool { return id == "" || u.ID == id })
+func (all LogicalBackups) Has(id string) bool {
+	return slices.ContainsFunc(all.Complete, func(m format.Logical) bool { return id == "" || m.ID == id }) ||
+		slices.ContainsFunc(all.Unreadable, func(u format.Unreadable) bool { return id == "" || u.ID == id })
 }

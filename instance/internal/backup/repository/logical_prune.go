@@ -11,9 +11,9 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// sweepLogical deletes expired logical backups, and the parts of those that never got a manifest. It adds to the result.
-func (r *Repository) sweepLogical(ctx context.Context, job protocol.PruneJob, now time.Time, result *protocol.PruneResult) (deleted int, err error) {
-	all, err := r.LogicalBackups(ctx)
+// sweep deletes expired logical backups, and the parts of those that never got a manifest. It adds to the result.
+func (l Logicals) sweep(ctx context.Context, job protocol.PruneJob, now time.Time, result *protocol.PruneResult) (deleted int, err error) {
+	all, err := l.List(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -23,7 +23,7 @@ func (r *Repository) sweepLogical(ctx context.Context, job protocol.PruneJob, no
 	var usable []format.Logical
 	for _, m := range all.Complete {
 		// A backup that cannot be read must not displace the older ones.
-		switch err := r.CheckLogical(ctx, m); {
+		switch err := l.Check(ctx, m); {
 		case err == nil:
 			usable = append(usable, m)
 		case !lost(err) && protocol.CauseOf(err) != protocol.CauseWrongEncryptionKey:
@@ -39,14 +39,14 @@ func (r *Repository) sweepLogical(ctx context.Context, job protocol.PruneJob, no
 		}
 	}
 	for _, id := range candidates {
-		objects, err := r.list(ctx, format.LogicalDir(id), store.Recursive)
+		objects, err := l.r.list(ctx, format.LogicalDir(id), store.Recursive)
 		if err != nil {
 			return deleted, err
 		}
 		if !all.Has(id) && !abandoned(objects, now) {
 			continue
 		}
-		if err := r.removeLogical(ctx, id, objects); err != nil {
+		if err := l.remove(ctx, id, objects); err != nil {
 			return deleted, err
 		}
 		deleted += len(objects)
@@ -54,24 +54,24 @@ func (r *Repository) sweepLogical(ctx context.Context, job protocol.PruneJob, no
 	return deleted, nil
 }
 
-// deleteLogical removes a logical backup, and reports whether the ID was one. No recovery window needs it.
-func (r *Repository) deleteLogical(ctx context.Context, id string) (bool, error) {
+// delete removes a logical backup, and reports whether the ID was one. No recovery window needs it.
+func (l Logicals) delete(ctx context.Context, id string) (bool, error) {
 	if err := checkNames(id); err != nil {
 		return false, err
 	}
-	objects, err := r.list(ctx, format.LogicalDir(id), store.Recursive)
+	objects, err := l.r.list(ctx, format.LogicalDir(id), store.Recursive)
 	if err != nil || len(objects) == 0 {
 		return false, err
 	}
-	if _, err := r.Logical(ctx, id); err != nil && !lost(err) {
+	if _, err := l.Manifest(ctx, id); err != nil && !lost(err) {
 		return true, err
 	}
-	return true, r.removeLogical(ctx, id, objects)
+	return true, l.remove(ctx, id, objects)
 }
 
-func (r *Repository) removeLogical(ctx context.Context, id string, objects []store.Object) error {
-	if err := r.remove(ctx, []store.Object{{Key: format.LogicalManifestKey(id)}}); err != nil {
+func (l Logicals) remove(ctx context.Context, id string, objects []store.Object) error {
+	if err := l.r.remove(ctx, []store.Object{{Key: format.LogicalManifestKey(id)}}); err != nil {
 		return err
 	}
-	return r.remove(ctx, objects)
+	return l.r.remove(ctx, objects)
 }

@@ -40,7 +40,7 @@ func withLogical(ctx context.Context, s store.Store, codec *store.Codec, q proto
 	}
 	for _, id := range ids {
 		r := New(s, codec, format.Info{ID: id, Cluster: q.Cluster})
-		all, err := r.LogicalBackups(ctx)
+		all, err := LogicalsOf(r).List(ctx)
 		if err != nil {
 			return nil, nil, fmt.Errorf("archive %s: %w", id, err)
 		}
@@ -70,8 +70,14 @@ func explainLogical(ctx context.Context, s store.Store, codec *store.Codec, q pr
 	return protocol.Failf(protocol.CauseLogicalBackup, "the store has no base backup of Cluster %s, but a logical backup: %s", q.Cluster, remedy)
 }
 
+// Named is an archive with the names that its keys begin with.
+type Named struct {
+	Cluster, ID string
+	Repository  *Repository
+}
+
 // Archives opens the archives of a Cluster name, or of every Cluster in the store if the name is empty.
-func Archives(ctx context.Context, q protocol.Recovery) ([]*Repository, error) {
+func Archives(ctx context.Context, q protocol.Recovery) ([]Named, error) {
 	s, codec, err := connect(q.Store)
 	if err != nil {
 		return nil, err
@@ -87,18 +93,15 @@ func Archives(ctx context.Context, q protocol.Recovery) ([]*Repository, error) {
 		}
 		clusters = directories(objects, "")
 	}
-	var all []*Repository
+	var all []Named
 	for _, q.Cluster = range clusters {
 		ids, err := archiveIDs(ctx, s, q)
 		if err != nil {
 			return nil, err
 		}
 		for _, id := range ids {
-			all = append(all, New(s, codec, format.Info{ID: id, Cluster: q.Cluster}))
+			all = append(all, Named{q.Cluster, id, New(s, codec, format.Info{ID: id, Cluster: q.Cluster})})
 		}
 	}
 	return all, nil
 }
-
-// Names returns the Cluster and the ID that the archive's keys begin with.
-func (r *Repository) Names() (cluster, archiveID string) { return r.info.Cluster, r.info.ID }

@@ -60,7 +60,7 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 	for _, sweep := range []func() (int, error){
 		func() (int, error) { return r.sweepBases(ctx, c, job.Active, now) },
 		func() (int, error) { return r.sweepChunks(ctx, c, now) },
-		func() (int, error) { return r.sweepLogical(ctx, job, now, &result) },
+		func() (int, error) { return LogicalsOf(r).sweep(ctx, job, now, &result) },
 	} {
 		n, err := sweep()
 		if result.Deleted += n; err != nil {
@@ -136,7 +136,7 @@ func (r *Repository) Delete(ctx context.Context, job protocol.DeleteJob, now tim
 	if job.BackupID == "" {
 		return protocol.DeleteResult{}, r.deleteAll(ctx)
 	}
-	if logical, err := r.deleteLogical(ctx, job.BackupID); logical || err != nil {
+	if logical, err := LogicalsOf(r).delete(ctx, job.BackupID); logical || err != nil {
 		return protocol.DeleteResult{}, err
 	}
 	if _, err := r.Manifest(ctx, job.BackupID); err != nil && !absent(err) && protocol.CauseOf(err) != protocol.CauseObjectDamaged {

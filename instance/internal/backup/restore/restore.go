@@ -40,7 +40,7 @@ func (r Restore) Unpack(ctx context.Context) error {
 		return nil
 	}
 	base := r.Plan.Base
-	backup := r.Repository.Files(base, from.Unpacked, r.Progress.Start(protocol.StepRestoring, repository.StoredSize(base)))
+	backup := repository.Files(r.Repository, base, from.Unpacked, r.Progress.Start(protocol.StepRestoring, repository.StoredSize(base)))
 	if r.Resumable {
 		return r.unpackResumably(ctx, backup)
 	}

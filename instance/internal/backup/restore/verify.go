@@ -88,7 +88,7 @@ type verification struct {
 func (v *verification) run(ctx context.Context, queries []string) error {
 	if v.Plan.Base.ID != v.newest.ID {
 		// A recovery would use the newest base, so its parts must be intact too.
-		size, err := v.Repository.Files(v.newest, pack.Cursor{}, v.Progress.Start(protocol.StepChecking, repository.StoredSize(v.newest))).Check(ctx)
+		size, err := repository.Files(v.Repository, v.newest, pack.Cursor{}, v.Progress.Start(protocol.StepChecking, repository.StoredSize(v.newest))).Check(ctx)
 		if err := repository.CheckSize(v.newest, size, err); err != nil {
 			return err
 		}

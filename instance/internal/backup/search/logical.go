@@ -15,11 +15,11 @@ func Describe(ctx context.Context, repo *repository.Repository, content format.C
 		return nil, err
 	}
 	a := Catalog(repo.Opening(content.With(found.Findings), format.Server{}))
-	all, err := repo.LogicalBackups(ctx)
+	all, err := repository.LogicalsOf(repo).List(ctx)
 	for _, m := range all.Complete {
 		a.Logical = append(a.Logical, protocol.StoredBackup{
 			ID: m.ID, Name: m.Name, ServerVersion: m.Server.Version, ConsistentAt: m.ConsistentAt, GTIDs: m.GTIDs, Size: m.Size, DataSize: m.DataSize,
-			Unusable: protocol.FailureOf(repo.CheckLogical(ctx, m)),
+			Unusable: protocol.FailureOf(repository.LogicalsOf(repo).Check(ctx, m)),
 		})
 	}
 	for _, u := range all.Unreadable {
