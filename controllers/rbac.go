@@ -3,9 +3,10 @@ package controllers
 // These markers are all of the operator's permissions. `make manifests` writes them to config/rbac/role.yaml.
 //
 // Grant no verb without a call that needs it. In particular, the operator cannot delete a Secret. It deletes a PVC in
-// only two cases. Either the user has requested a re-clone, and the stored status names the PVC by its UID
-// (controllers/topology, core.DeleteVolume). Or the PVC was never bound, and must request another volume
-// (core.DeleteUnbound). It patches PVCs to expand, retain and adopt them (controllers/internal/volumes).
+// only three cases. The user has requested a re-clone, and the stored status names the PVC by its UID
+// (controllers/topology, core.DeleteVolume). The PVC was never bound, and must request another volume
+// (core.DeleteUnbound). Or a recovery needs a volume from a snapshot, and the Cluster has never had a primary
+// (controllers/internal/backup/archive). It patches PVCs to expand, retain and adopt them (controllers/internal/volumes).
 //
 // A kind that is read only through the caches needs list and watch. Direct reads from the API server need get.
 // controllers/internal/reconcile/apply reads with a dry-run patch, which needs only patch.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 
 	cmv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	snapshotv1 "github.com/kubernetes-csi/external-snapshotter/client/v8/apis/volumesnapshot/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -59,7 +60,7 @@ type Options struct {
 // Scheme returns a scheme with every kind that the controllers use.
 func Scheme() (*runtime.Scheme, error) {
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, api.AddToScheme, cmv1.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, api.AddToScheme, cmv1.AddToScheme, snapshotv1.AddToScheme} {
 		if err := add(scheme); err != nil {
 			return nil, fmt.Errorf("registering kinds: %w", err)
 		}
@@ -194,7 +195,7 @@ func setupBackups(ctx context.Context, mgr manager.Manager, o Options, instances
 		return backup.SetupUnavailable(mgr, o.Rights)
 	}
 	n := o.MaxConcurrentReconciles
-	err := backup.SetupWithManager(ctx, mgr, backup.Options{Instances: instances, OperatorImage: o.OperatorImage, MaxConcurrentReconciles: n})
+	err := backup.SetupWithManager(ctx, mgr, backup.Options{Instances: instances, Pauser: instances, OperatorImage: o.OperatorImage, MaxConcurrentReconciles: n})
 	if err != nil {
 		return err
 	}

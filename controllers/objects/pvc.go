@@ -15,6 +15,9 @@ func PVCs(c *api.Cluster, instance string) []*corev1.PersistentVolumeClaim {
 		grown = *c.Status.GrownStorage
 	}
 	claims := []*corev1.PersistentVolumeClaim{pvc(c, instance, instance, &c.Spec.Storage, grown.Size)}
+	if s := c.Status.RecoverySnapshot; s != nil && !c.Established() {
+		FromSnapshot(&claims[0].Spec, *s)
+	}
 	if c.Spec.BinlogStorage != nil {
 		claims = append(claims, pvc(c, instance, api.BinlogPVCName(instance), c.Spec.BinlogStorage, grown.BinlogSize))
 	}

@@ -57,7 +57,9 @@ type LoopOptions struct {
 	NoRoom func() bool
 	// Follower follows the source of a replica cluster. Without it, the primary of one only stays read-only.
 	Follower *follower.Follower
-	Log      logr.Logger
+	// BeforeStep is called before each step; it may be nil.
+	BeforeStep func()
+	Log        logr.Logger
 }
 
 // Loop runs this instance's role under asynchronous and semi-sync replication. It supplies the decisions (package role)

@@ -42,6 +42,9 @@ func (l *Loop) runStep(ctx context.Context, m *moment, d role.Decision) error {
 		return fmt.Errorf("%w: mysqld has exited or is about to stop", errStale)
 	}
 	l.waitKey = ""
+	if l.o.BeforeStep != nil {
+		l.o.BeforeStep()
+	}
 	if err := l.do(ctx, m, d); err != nil {
 		l.peers = nil
 		return err

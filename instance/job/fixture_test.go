@@ -80,7 +80,12 @@ func writeJSON(t testing.TB, path string, v any) {
 // runJob runs a Job as its container would, and returns the termination message.
 func runJob(ctx context.Context, t testing.TB, j protocol.Job) protocol.JobResult {
 	t.Helper()
-	dir := shortDir(t)
+	return runJobOn(ctx, t, j, shortDir(t))
+}
+
+// runJobOn is runJob with a scratch volume, which it deletes.
+func runJobOn(ctx context.Context, t testing.TB, j protocol.Job, dir string) protocol.JobResult {
+	t.Helper()
 	defer os.RemoveAll(dir)
 	o := jobOptions(dir)
 	o.Log = mysqltest.Log(t, "job")

@@ -23,6 +23,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/internal/backup/snapshot"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -57,6 +58,13 @@ func Run(ctx context.Context, o Options) error {
 			o.Log.Error(err, "a copy of the data stays on the scratch volume")
 		}
 	}()
+	if volume := snapshot.Volume(cmp.Or(o.ScratchDir, protocol.JobScratchDir)); volume.Mark().Snapshot != "" {
+		defer func() {
+			if err := volume.Erase(); err != nil {
+				o.Log.Error(err, "a copy of the snapshot stays on the scratch volume")
+			}
+		}()
+	}
 	progress := &progress{log: o.Log}
 	serving, stopServing := context.WithCancel(ctx)
 	defer stopServing()

@@ -74,7 +74,7 @@ func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog
 	a.Loop = agent.NewLoop(agent.LoopOptions{
 		Name: m.Instance, Instance: m.instance, Server: channelRecorder{a.tracked, m.data.keyring}, Watcher: m.watcher, Keeper: a.holder, Peers: others,
 		API: client, Clock: clock.Boot{}, Stopping: &m.stopping, Source: m.data.source, StaleLogin: m.data.keyring.StaleLogin, Publish: a.publish,
-		Dialect: m.Dialect, NoRoom: m.reporter.NoRoom, Follower: a.follower, Log: m.log.WithName("role"),
+		Dialect: m.Dialect, NoRoom: m.reporter.NoRoom, Follower: a.follower, BeforeStep: m.pauser.Interrupt, Log: m.log.WithName("role"),
 	})
 	a.shutdown = agent.NewShutdown(agent.ShutdownOptions{
 		Name: m.Instance, Stopping: &m.stopping, Instance: m.instance, Reader: m.guarded(), Keeper: a.holder, Watcher: m.watcher,

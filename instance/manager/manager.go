@@ -23,6 +23,7 @@ import (
 	"cnmsql.co/operator/instance/internal/async/relaylog"
 	"cnmsql.co/operator/instance/internal/async/rewind"
 	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
+	"cnmsql.co/operator/instance/internal/backup/pause"
 	"cnmsql.co/operator/instance/internal/backup/standby"
 	"cnmsql.co/operator/instance/internal/backup/storecheck"
 	"cnmsql.co/operator/instance/internal/clock"
@@ -84,6 +85,7 @@ type manager struct {
 	purger    *supervisor.Purger
 	access    *storecheck.Checker
 	copies    *copies
+	pauser    *pause.Pauser
 	errant    *errant.Saver
 	relayLog  *relaylog.Guard  // nil with Group Replication
 	rewinder  *rewind.Rewinder // nil with Group Replication and on MariaDB
@@ -167,7 +169,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	})
 	m.copies, m.errant = m.newCopies(others.HTTP()), m.newErrantSaver(others)
 	m.assembleRelayLog(others)
-	m.archiveFeed = m.newArchiveFeed()
+	m.archiveFeed, m.pauser = m.newArchiveFeed(), newPauser(m)
 	m.abandoned, m.abandon = context.WithCancel(context.Background())
 	if c.usesGroup() {
 		m.mode = newGroup(m, client, others)
@@ -226,6 +228,7 @@ func (m *manager) awaitServer(ctx context.Context) error {
 // disconnect closes all connections to a server that is about to stop. The manager's own are closed permanently.
 func (m *manager) disconnect() {
 	defer m.server.Close()
+	m.pauser.Interrupt()
 	m.archiver.BeginFinalUpload()
 	if m.supervisor.State().Server != protocol.ServerRunning {
 		return
@@ -358,7 +361,7 @@ func (m *manager) configured() any {
 
 func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
-		Cluster: m.Cluster, Reporter: m.reporter, Done: ctx.Done(),
+		Cluster: m.Cluster, Reporter: m.reporter, Done: ctx.Done(), Pauser: m.pauser,
 		Passwords: m.data.keyring, CopyPasswords: m.data.keyring, Errant: m.errantLogs(), SourceAccess: m.sourceAccess,
 		Binlogs: m.archiving, Copies: m.copies.handler(), Queries: m.queries, Accounts: &server.Accounts{Apply: m.declared.Apply, Refused: declared.ErrBusy},
 	}

@@ -26,6 +26,7 @@ func (m *manager) recovery() *provision.Recovery {
 		Owner:    m.data.recoveryOwner,
 		Server:   func(ctx context.Context) (mycnf.Input, error) { return m.configurer.WantedInput(ctx, m.data.cluster()) },
 		RunDir:   m.Paths.Run,
+		Snapshot: m.data.recoverySnapshot,
 		Seeds:    func() bool { return m.data.cluster().Status.ReadOnly() },
 	}
 }

@@ -13,6 +13,16 @@ import (
 // Read reads the server's state. Positions, read-only and replication come from one round trip. A GTID set that cannot be
 // parsed is an error. Heartbeat writes are in none of the sets.
 func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
+	paused := s.applierPaused.Load()
+	m, err := s.read(ctx)
+	if err == nil && m.Replication != nil && m.Replication.SQLErrno == 0 && (paused || s.applierPaused.Load()) {
+		m.Replication.SQLRunning, m.Replication.Paused = true, true
+	}
+	return m, err
+}
+
+// read reports a paused applier as stopped.
+func (s *Server) read(ctx context.Context) (*protocol.MySQL, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	if err := s.ordered.killUnanswered(ctx); err != nil {

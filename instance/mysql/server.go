@@ -93,6 +93,8 @@ type Server struct {
 	opening sync.Mutex
 	// refuses is true if the server rejected the login at the last readiness check.
 	refuses atomic.Bool
+	// applierPaused is true while a Pause has stopped the applier.
+	applierPaused atomic.Bool
 
 	mu     sync.Mutex
 	flavor *flavor.Server

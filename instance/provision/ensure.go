@@ -82,6 +82,7 @@ type provisioner struct {
 	recovering bool
 	cause      protocol.Cause
 	failedStep string
+	spent      *spentVolume
 	// While seeding, source has the problems behind lastError. failedPercent is how far the failed attempt got.
 	source        *protocol.SourceProblems
 	failedPercent int32
@@ -116,7 +117,7 @@ func (m *provisioner) run(ctx context.Context) error {
 		if _, refused := errors.AsType[*Refusal](err); refused {
 			return err
 		}
-		if errors.Is(err, errRequestChanged) && ctx.Err() == nil {
+		if (errors.Is(err, errRequestChanged) || errors.Is(err, errReplan)) && ctx.Err() == nil {
 			continue
 		}
 		if err := m.failed(ctx, err); err != nil {
@@ -164,7 +165,8 @@ func (m *provisioner) refused(ctx context.Context, r *Refusal) error {
 			return fmt.Errorf("provisioning: %w", r)
 		}
 		_, err := m.inspect()
-		if now, refused := errors.AsType[*Refusal](err); !refused || *now != *r || m.adoptable(ctx) != nil {
+		claimable, _ := m.foreignSnapshot(ctx) // It fails only if ctx has ended.
+		if now, refused := errors.AsType[*Refusal](err); !refused || *now != *r || claimable || m.adoptable(ctx) != nil {
 			return nil
 		}
 	}
@@ -184,6 +186,9 @@ func (m *provisioner) inspect() (todo, error) {
 }
 
 func (m *provisioner) once(ctx context.Context) error {
+	if err := m.claimSnapshot(ctx); err != nil {
+		return err
+	}
 	if err := m.adopt(ctx); err != nil {
 		return err
 	}
@@ -192,6 +197,10 @@ func (m *provisioner) once(ctx context.Context) error {
 		return err
 	}
 	if what == start {
+		// A manager that died during a snapshot leaves its mark, as does a volume that was restored by hand.
+		if err := m.p.Layout.volume().Unmark(); err != nil {
+			m.p.Log.Error(err, "the volume keeps the mark of a snapshot")
+		}
 		// The data is complete, even if the start still has to wait.
 		m.p.Progress(nil)
 		if m.p.Fenced(ctx) {

@@ -31,6 +31,9 @@ type Recovery struct {
 	RunDir string
 	// Seeds reports whether the Cluster will follow the source of the data. It may be nil.
 	Seeds func() bool
+	// Snapshot waits for the Cluster, and returns the VolumeSnapshot from which the operator creates the data volume, or
+	// "". It may be nil.
+	Snapshot func(context.Context) (string, error)
 }
 
 // seeds is true if the source's later transactions will be applied, so that its rows and events must stay as they are.
@@ -39,6 +42,9 @@ func (r *Recovery) seeds() bool { return r.Seeds != nil && r.Seeds() }
 func (r *Recovery) expected() bool { return r != nil && r.Expected() }
 
 var errRequestChanged = errors.New("spec.bootstrap.recovery has changed")
+
+// errReplan repeats the recovery without counting a failure.
+var errReplan = errors.New("the recovery waits for a volume from a snapshot")
 
 // recoverData recovers the data and starts the server on it. Until the data is complete, only a private scratch server
 // runs: nothing can connect, replicate or archive.
@@ -130,7 +136,7 @@ func (m *provisioner) restore(ctx context.Context, request protocol.Recovery) (p
 	m.p.Log.Info("recovering", "archiveID", r.Plan.ArchiveID, "backupID", r.Plan.Base.ID, "transactions", r.Plan.End.Minus(r.Plan.Base.GTIDs).Count())
 	if r.Resumable = true; r.CanResume() {
 		m.p.Log.Info("continuing an interrupted recovery")
-	} else if err := m.p.Layout.wipeData(); err != nil {
+	} else if err := m.prepareVolume(ctx, request, r.Plan.Base.Snapshot); err != nil {
 		return protocol.Recovered{}, err
 	}
 	if err := r.Unpack(ctx); err != nil {
@@ -189,6 +195,7 @@ func (m *provisioner) planRecovery(ctx context.Context, request protocol.Recover
 	}
 	command, err := m.p.Command(ctx)
 	r.Host = scratch.Host{Dialect: m.p.Dialect, Reaper: m.p.Reaper, Command: command, RunDir: m.p.Recovery.RunDir, StartTimeout: m.p.Limit(), Log: m.p.Log}
+	r.Host.Volume = string(m.p.Layout.volume())
 	r.DataDir, r.LogDir, r.Progress = m.p.Layout.Data, cmp.Or(m.p.Layout.Binlog, m.p.Layout.Data), m.recoveryProgress
 	return r, err
 }

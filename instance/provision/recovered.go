@@ -57,5 +57,8 @@ func (l Layout) wipeData() error {
 	if err := os.RemoveAll(l.seedDir()); err != nil {
 		return fmt.Errorf("removing an unfinished clone of the source: %w", err)
 	}
+	if err := l.volume().Abandon(); err != nil {
+		return err
+	}
 	return l.wipe()
 }

@@ -17,6 +17,8 @@ import (
 // lockPoll is how often a lock that another manager holds is retried.
 const lockPoll = 250 * time.Millisecond
 
+const lockFile = "lock"
+
 // lostAndFound belongs to the file system.
 const lostAndFound = "lost+found"
 
@@ -31,7 +33,7 @@ func lockVolume(ctx context.Context, dir string, held func()) (*Volume, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("locking the volume: %w", err)
 	}
-	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE, 0o640)
+	f, err := os.OpenFile(filepath.Join(dir, lockFile), os.O_RDWR|os.O_CREATE, 0o640)
 	if err != nil {
 		return nil, fmt.Errorf("locking the volume: %w", err)
 	}

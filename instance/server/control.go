@@ -60,6 +60,8 @@ type Control struct {
 	SourceAccess SourceAccess
 	// Verifier may be nil; comparison.Path is then not served.
 	Verifier Verifier
+	// Pauser may be nil; protocol.PathPause is then not served.
+	Pauser Pauser
 	// Accounts may be nil; protocol.PathAccounts is then not served.
 	Accounts *Accounts
 	// Refused is the error by which Settings reports that it rejects a request, as opposed to failing to apply it.
@@ -93,6 +95,9 @@ func (c *Control) Handler() http.Handler {
 	}
 	if c.Verifier != nil {
 		mux.HandleFunc("POST "+comparison.Path, c.operator(c.verify))
+	}
+	if c.Pauser != nil {
+		mux.HandleFunc("PUT "+protocol.PathPause, c.operator(c.pause))
 	}
 	if c.Queries != nil {
 		mux.HandleFunc("PUT "+protocol.PathQueries, c.operator(c.queries))

@@ -17,7 +17,7 @@ func (c Catalog) Text(on Screen) string {
 	fmt.Fprintf(&b, "Archive %s\n\n", c.ArchiveID)
 	t := table{head: []string{"ID", "NAME", "CONSISTENT AT", "SERVER", "SIZE", "STATE"}, spare: []string{"SERVER", "NAME", "SIZE"}, prose: 12}
 	for _, s := range c.Backups {
-		at, state := "-", "usable"+typeRemark(s.BaseID, "")
+		at, state := "-", "usable"+typeRemark(s.BaseID, "")+snapshotRemark(s.Snapshot)
 		if !s.ConsistentAt.IsZero() {
 			at = Stamp(s.ConsistentAt)
 		}
@@ -108,7 +108,7 @@ func Plan(p protocol.PlanAnswer) []string {
 	}
 	return []string{
 		fmt.Sprintf("Restore backup %s of %s: %s in the store, %s on disk%s.",
-			p.Base.ID, Stamp(p.Base.ConsistentAt), Bytes(p.Base.Size), Bytes(p.Base.DataSize), typeRemark(p.Base.BaseID, "")),
+			p.Base.ID, Stamp(p.Base.ConsistentAt), Bytes(p.Base.Size), Bytes(p.Base.DataSize), typeRemark(p.Base.BaseID, "")+snapshotRemark(p.Base.Snapshot)),
 		replay,
 		fmt.Sprintf("Stop at %s with the GTID set %q.", Stamp(p.EndTime), p.End.String()),
 	}

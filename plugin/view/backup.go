@@ -162,6 +162,8 @@ type Backup struct {
 	Type         api.BackupType `json:"type,omitempty"`
 	BaseBackupID string         `json:"baseBackupID,omitempty"`
 	FullBecause  string         `json:"fullBecause,omitempty"`
+	// VolumeSnapshot holds the data of a snapshot backup.
+	VolumeSnapshot string `json:"volumeSnapshot,omitempty"`
 }
 
 // NewBackups picks a Cluster's Backups from a list.
@@ -172,7 +174,7 @@ func NewBackups(cluster string, all []api.Backup) Backups {
 			list.Backups = append(list.Backups, Backup{
 				Name: b.Name, ID: b.Status.BackupID, Phase: cmp.Or(b.Status.Phase, api.BackupPending), State: BackupState(&b),
 				Created: b.CreationTimestamp.Time, ConsistentAt: micro(b.Status.ConsistentAt), Size: b.Status.Size,
-				Type: b.Status.Type, BaseBackupID: b.Status.BaseBackupID, FullBecause: b.Status.FullBecause,
+				Type: b.Status.Type, BaseBackupID: b.Status.BaseBackupID, FullBecause: b.Status.FullBecause, VolumeSnapshot: snapshotOf(&b),
 			})
 		}
 	}

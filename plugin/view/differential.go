@@ -7,7 +7,9 @@ import (
 )
 
 // TypeRemark continues a sentence about a completed Backup. It is empty for one that was requested as full.
-func TypeRemark(b *api.Backup) string { return typeRemark(b.Status.BaseBackupID, b.Status.FullBecause) }
+func TypeRemark(b *api.Backup) string {
+	return typeRemark(b.Status.BaseBackupID, b.Status.FullBecause) + snapshotRemark(snapshotOf(b))
+}
 
 func typeRemark(base, fullBecause string) string {
 	switch {
@@ -28,5 +30,5 @@ func (l Backups) remark(b Backup) string {
 	if i := slices.IndexFunc(l.Backups, func(other Backup) bool { return base != "" && other.ID == base }); i >= 0 {
 		base = l.Backups[i].Name
 	}
-	return typeRemark(base, b.FullBecause)
+	return typeRemark(base, b.FullBecause) + snapshotRemark(b.VolumeSnapshot)
 }

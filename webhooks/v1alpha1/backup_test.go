@@ -38,7 +38,8 @@ func TestABackupIsValidatedAndImmutableExceptForItsReclaimPolicy(t *testing.T) {
 	for _, r := range []review{
 		{after: ofC1},
 		{after: "cluster: {}", refusal: `Backup.mysql.cnmsql.co "b" is invalid: spec.cluster.name: Required`},
-		{after: ofC1 + ", method: volumeSnapshot", refusal: "use clone"},
+		{after: ofC1 + ", method: volumeSnapshot"},
+		{after: ofC1 + ", method: volumeSnapshot, online: false", refusal: "spec.online"},
 		{after: ofC1 + ", method: xtrabackup", warning: "the clone plugin takes this backup"},
 		{after: ofC1 + ", online: false", warning: "no effect"},
 		{after: ofC1 + ", jobTemplate: {ttl: 9999999h}", refusal: "invalid duration"},
@@ -58,7 +59,7 @@ func TestAScheduleIsValidatedAndAnInvalidStoredOneCanBeSuspended(t *testing.T) {
 		{after: fiveFields, refusal: `write "0 0 3 * * *"`},
 		{after: ofC1 + `, schedule: "0 0 0 30 2 *"`, refusal: "never runs"},
 		{after: daily + ", timeZone: Berlin", refusal: "spec.timeZone"},
-		{after: daily + ", method: volumeSnapshot", refusal: "use clone"},
+		{after: daily + ", method: volumeSnapshot, online: false", refusal: "spec.online"},
 		{after: ofC1 + `, schedule: "* 0 3 * * *"`, warning: "the first field is seconds"},
 		{after: daily + ", reclaimPolicy: Delete", warning: "backupOwnerReference"},
 		{before: daily, after: fiveFields, refusal: "five fields"},

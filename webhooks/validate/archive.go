@@ -26,6 +26,7 @@ func backupConfiguration(c *api.Cluster) field.ErrorList {
 		period(backupPath.Child("retentionPolicy"), b.RetentionPolicy),
 		jobTemplate(backupPath.Child("jobTemplate"), b.JobTemplate),
 		verification(backupPath.Child("verification"), b.Verification),
+		volumeSnapshot(backupPath.Child("volumeSnapshot"), b.VolumeSnapshot),
 	)
 	archives := b.ContinuousArchiving != nil && b.ContinuousArchiving.Enabled
 	if b.IsSet() || archives || b.Verifies() || b.RetentionPolicy != "" || b.ReclaimPolicy == api.ReclaimDelete {

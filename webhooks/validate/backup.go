@@ -83,10 +83,7 @@ func backupOptions(o *api.BackupOptions) field.ErrorList {
 	} else {
 		errs = append(errs, named(path, o.Cluster.Name)...)
 	}
-	if o.Method == api.BackupMethodVolumeSnapshot {
-		errs = append(errs, field.Invalid(spec.Child("method"), string(o.Method), "volume snapshots are not supported: use clone"))
-	}
-	return errs
+	return append(errs, snapshotOptions(o)...)
 }
 
 func optionsAdvice(o *api.BackupOptions) []string {

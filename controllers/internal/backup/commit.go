@@ -53,7 +53,7 @@ func eventType(reason string) string {
 	switch reason {
 	case api.ReasonBackupClusterRecovering, api.ReasonBackupInstanceJoining, api.ReasonBackupQueued, api.ReasonHibernated,
 		api.ReasonNoPrimary, api.ReasonBackupStarting, api.ReasonBackupJobPending, api.ReasonBackupRunning,
-		api.ReasonBackupCompleted, api.ReasonBackupDeleting:
+		api.ReasonBackupCompleted, api.ReasonBackupDeleting, api.ReasonSnapshotCutting, api.ReasonSnapshotPending:
 		return corev1.EventTypeNormal
 	}
 	return corev1.EventTypeWarning

@@ -29,6 +29,8 @@ type snapshot struct {
 type decision struct {
 	donor           string
 	reason, message string
+	// final is set if waiting cannot help, so that the Backup fails.
+	final bool
 }
 
 func wait(reason, format string, args ...any) decision {

@@ -118,6 +118,11 @@ func (r *reconciler) showProgress(ctx context.Context, b *api.Backup, state jobs
 }
 
 func (r *reconciler) complete(ctx context.Context, b *api.Backup, result *protocol.BackupResult) error {
+	if err := r.keepSnapshot(ctx, b, result.ConsistentAt); protocol.CauseOf(err) == protocol.CauseSnapshotMissing {
+		return r.fail(ctx, b, string(protocol.CauseSnapshotMissing), err.Error())
+	} else if err != nil {
+		return err
+	}
 	next := b.Status.DeepCopy()
 	next.Phase, next.Progress, next.StoppedAt = api.BackupCompleted, nil, new(metav1.NewTime(r.now()))
 	next.SHA256, next.Size, next.EndGTID = result.SHA256, result.Size, result.GTIDs.String()
@@ -125,6 +130,9 @@ func (r *reconciler) complete(ctx context.Context, b *api.Backup, result *protoc
 	next.ConsistentAt = new(metav1.NewMicroTime(result.ConsistentAt))
 	message := fmt.Sprintf("stored %d bytes at %s", result.Size, next.DestinationPath)
 	message += recordType(next, result)
+	if s := next.VolumeSnapshots; s != nil {
+		message = fmt.Sprintf("the data is in VolumeSnapshot %s, and its manifest at %s", s.Data.Name, next.DestinationPath)
+	}
 	if result.Warning != "" {
 		message += "; " + result.Warning
 	}
@@ -139,10 +147,8 @@ func (r *reconciler) complete(ctx context.Context, b *api.Backup, result *protoc
 
 // cancel stops the Job. The Backup fails once its Pod is gone, so that the next one does not overlap with it.
 func (r *reconciler) cancel(ctx context.Context, b *api.Backup, reason, message string) error {
-	// The Backup came from the cache, and may have completed since.
-	current := &api.Backup{}
-	if err := r.live.Get(ctx, client.ObjectKeyFromObject(b), current); err != nil || current.ResourceVersion != b.ResourceVersion {
-		return client.IgnoreNotFound(err)
+	if stale, err := r.stale(ctx, b); stale {
+		return err
 	}
 	if gone, err := r.jobs.Stop(ctx, b.Namespace, b.Status.JobName); !gone {
 		return err
@@ -150,7 +156,17 @@ func (r *reconciler) cancel(ctx context.Context, b *api.Backup, reason, message 
 	return r.fail(ctx, b, reason, message)
 }
 
+// stale reports whether a Backup from the cache may have changed since, for example by completing.
+func (r *reconciler) stale(ctx context.Context, b *api.Backup) (bool, error) {
+	current := &api.Backup{}
+	err := r.live.Get(ctx, client.ObjectKeyFromObject(b), current)
+	return err != nil || current.ResourceVersion != b.ResourceVersion, client.IgnoreNotFound(err)
+}
+
 func (r *reconciler) fail(ctx context.Context, b *api.Backup, reason, message string) error {
+	if err := r.discardSnapshot(ctx, b); err != nil {
+		return err
+	}
 	next := b.Status.DeepCopy()
 	next.Phase, next.Error, next.Progress, next.StoppedAt = api.BackupFailed, message, nil, new(metav1.NewTime(r.now()))
 	return r.commit(ctx, b, next, incomplete(reason, message))

@@ -71,6 +71,10 @@ func (r *reconciler) deleteData(ctx context.Context, b *api.Backup) (time.Durati
 		r.event(ctx, b, corev1.EventTypeNormal, api.EventBackupDataKept,
 			"the recovery window needs this backup; it stays until retention expires it, at "+b.Status.DestinationPath)
 	default:
+		if err := r.reclaimSnapshot(ctx, b); err != nil {
+			reason, _ := refusal(err)
+			return blockedPolls * r.poll, r.blocked(ctx, b, reason, err.Error())
+		}
 		r.event(ctx, b, corev1.EventTypeNormal, api.EventBackupDataDeleted, "deleted the backup at "+b.Status.DestinationPath)
 	}
 	return 0, r.setFinalizer(ctx, b, false)
@@ -143,6 +147,9 @@ func (r *reconciler) deleteSpec(ctx context.Context, b *api.Backup) (jobs.Spec, 
 	spec.Job = protocol.Job{Delete: task, Destination: protocol.Destination{
 		Store: resolved, Cluster: b.Spec.Cluster.Name, Namespace: b.Namespace, ArchiveID: b.Status.ArchiveID,
 	}}
+	if err == nil && task.Live {
+		spec.Job.Destination.Snapshots, err = r.jobs.Snapshots().Available(ctx, b.Namespace, b.Spec.Cluster.Name)
+	}
 	return spec, err
 }
 

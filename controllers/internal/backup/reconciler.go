@@ -36,6 +36,7 @@ type Instances interface {
 // Options configure the reconciler.
 type Options struct {
 	Instances     Instances
+	Pauser        Pauser
 	OperatorImage string
 	// MaxConcurrentReconciles is how many Backups are reconciled at once; 0 means one.
 	MaxConcurrentReconciles int
@@ -46,6 +47,7 @@ type reconciler struct {
 	live      client.Reader
 	jobs      *jobs.Runner
 	instances Instances
+	pauser    Pauser
 	events    events.EventRecorder
 	now       func() time.Time
 	poll      time.Duration
@@ -65,7 +67,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 
 func newReconciler(mgr ctrl.Manager, o Options) *reconciler {
 	return &reconciler{
-		client: mgr.GetClient(), live: mgr.GetAPIReader(), instances: o.Instances, events: mgr.GetEventRecorder(Manager),
+		client: mgr.GetClient(), live: mgr.GetAPIReader(), instances: o.Instances, pauser: o.Pauser, events: mgr.GetEventRecorder(Manager),
 		jobs: &jobs.Runner{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), OperatorImage: o.OperatorImage},
 		now:  time.Now, poll: defaultPoll, started: map[client.ObjectKey]string{},
 	}
@@ -102,6 +104,8 @@ func (r *reconciler) step(ctx context.Context, b *api.Backup) (time.Duration, er
 			return 0, err
 		}
 		return 0, r.refreshSettings(ctx, b)
+	case b.Status.Phase == api.BackupRunning && awaitsSnapshot(b):
+		return r.followSnapshot(ctx, b)
 	case b.Status.Phase == api.BackupRunning:
 		return r.poll, r.follow(ctx, b)
 	}

@@ -181,9 +181,9 @@ func waitsForSecret(w *world) {
 }
 
 func invalid(w *world) {
-	b := w.backup("b1", func(s *api.BackupSpec) { s.Method = api.BackupMethodVolumeSnapshot })
-	w.await(b, api.ReasonBackupMethodUnsupported)
-	w.Expect(b.Status.Error).To(ContainSubstring("spec.method"))
+	b := w.backup("b1", func(s *api.BackupSpec) { s.Method, s.Online = api.BackupMethodVolumeSnapshot, new(false) })
+	w.await(b, api.ReasonInvalid)
+	w.Expect(b.Status.Error).To(ContainSubstring("spec.online"))
 	w.Expect(w.jobs()).To(BeEmpty())
 }
 

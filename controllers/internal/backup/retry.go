@@ -21,6 +21,9 @@ func (r *reconciler) retry(ctx context.Context, b *api.Backup) error {
 	if gone, err := r.jobs.Stop(ctx, b.Namespace, b.Status.JobName); !gone {
 		return err
 	}
+	if b.Status.VolumeSnapshots != nil {
+		return r.retrySnapshot(ctx, b)
+	}
 	next := b.Status.DeepCopy()
 	next.Phase = api.BackupPending
 	return r.commit(ctx, b, next, incomplete(api.ReasonBackupQueued, "waiting to start again"))

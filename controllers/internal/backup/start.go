@@ -29,11 +29,7 @@ const queuedRecheck = time.Minute
 func (r *reconciler) admit(ctx context.Context, b *api.Backup) (time.Duration, error) {
 	// The webhook is optional.
 	if problems := validate.Backup(b); len(problems) > 0 {
-		reason := api.ReasonInvalid
-		if b.Spec.Method == api.BackupMethodVolumeSnapshot {
-			reason = api.ReasonBackupMethodUnsupported
-		}
-		return 0, r.fail(ctx, b, reason, problems.ToAggregate().Error())
+		return 0, r.fail(ctx, b, api.ReasonInvalid, problems.ToAggregate().Error())
 	}
 	s, err := r.observe(ctx, b)
 	if err != nil {
@@ -47,6 +43,9 @@ func (r *reconciler) admit(ctx context.Context, b *api.Backup) (time.Duration, e
 		if d, err = r.begin(ctx, s, d.donor); err != nil || d.donor != "" {
 			return r.poll, err
 		}
+	}
+	if d.final {
+		return 0, r.fail(ctx, b, d.reason, d.message)
 	}
 	after := r.poll
 	if d.reason == api.ReasonBackupQueued && s.running != "" {
@@ -105,6 +104,9 @@ func (r *reconciler) begin(ctx context.Context, s snapshot, donor string) (decis
 	if next.JobSettings, err = jobs.EncodeSettings(c); err != nil {
 		return decision{}, err
 	}
+	if d, err := r.planSnapshot(ctx, s, next); err != nil || d.reason != "" {
+		return d, err
+	}
 	// A missing Secret can still be created, so it leaves the Backup pending.
 	if _, err := r.jobSpec(ctx, planned, c); err != nil {
 		if f, ok := errors.AsType[*protocol.Failure](err); ok {
@@ -119,6 +121,9 @@ func (r *reconciler) begin(ctx context.Context, s snapshot, donor string) (decis
 		return queued(), err
 	}
 	r.started[clusterKey(b)] = b.Name // before the write, which may succeed although it returns an error
+	if usesSnapshot(b) {
+		return decision{donor: donor}, r.commit(ctx, b, next, cutting(donor))
+	}
 	return decision{donor: donor}, r.commit(ctx, b, next, incomplete(api.ReasonBackupStarting, "copying instance "+donor))
 }
 
@@ -175,7 +180,7 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 		chosenAt = b.Status.StartedAt.UTC()
 	}
 	report, _, _ := r.instances.Report(clusterKey(b), donor.Instance)
-	return jobs.Spec{
+	return addSnapshot(jobs.Spec{
 		Name: b.Status.JobName, Owner: b, Cluster: c, Store: b.Status.Store, Template: template(b, c),
 		Source: jobs.Source{Instance: donor.Instance, Volumes: report.Volumes},
 		Job: protocol.Job{Destination: stores.Destination(c, store), Backup: &protocol.BackupJob{
@@ -185,7 +190,7 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 			Timeline:  protocol.ArchiveTimeline(&c.Status), DonorChosenAt: chosenAt,
 			Differential: b.Spec.Type == api.BackupDifferential && b.Status.FullBecause == "",
 		}},
-	}, nil
+	}, b), nil
 }
 
 // donor has the account, the certificate and the CAs with which a replica would clone the instance.

@@ -36,6 +36,7 @@ type world struct {
 	ns      string
 	cluster *api.Cluster
 	cache   client.Reader // the reconciler's
+	pauser  fakePauser
 
 	mu    sync.Mutex
 	clock time.Time // the reconciler's; it moves only by advance
@@ -69,7 +70,7 @@ func newWorld(t *testing.T, server *apitest.Server, change func(*api.Cluster)) *
 	}))
 	t.Cleanup(progress.Close)
 	w.Run(t, func(mgr ctrl.Manager) error {
-		r := newReconciler(mgr, Options{Instances: w, OperatorImage: "operator"})
+		r := newReconciler(mgr, Options{Instances: w, Pauser: &w.pauser, OperatorImage: "operator"})
 		r.poll, r.now = 100*time.Millisecond, w.now
 		w.cache = mgr.GetCache()
 		r.jobs.ProgressPort = progress.Listener.Addr().(*net.TCPAddr).Port

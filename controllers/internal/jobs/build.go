@@ -142,6 +142,7 @@ type builder struct {
 	operatorImage string
 	// dataSize is the least default size of the scratch volume, in bytes.
 	dataSize int64
+	snapshot *api.BackupSnapshot
 }
 
 func newBuilder(s Spec, operatorImage string) builder {

@@ -55,6 +55,9 @@ func (r *Runner) Start(ctx context.Context, s Spec) error {
 	if err == nil && needsServer(s.Job) {
 		b.dataSize, err = r.dataSize(ctx, s.Owner.GetNamespace(), s.Source)
 	}
+	if err == nil {
+		err = r.resolveSnapshot(ctx, &b)
+	}
 	if err != nil {
 		return err
 	}

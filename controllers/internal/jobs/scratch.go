@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -26,6 +27,8 @@ type Source struct {
 	Instance string
 	// Volumes are from its last report; empty without one.
 	Volumes []protocol.Volume
+	// Snapshot is the VolumeSnapshot from which the scratch volume is created, if any.
+	Snapshot string
 }
 
 // dataSize is the space that a copy of the source's data needs, in bytes; 0 if its PVC does not exist.
@@ -61,7 +64,7 @@ func spaceFor(claim *corev1.PersistentVolumeClaim, volumes []protocol.Volume) in
 // scratch takes only size and class from spec.storage: a pvcTemplate's volume name, selector or data source is meant
 // for an instance.
 func (b builder) scratch() *corev1.PersistentVolumeClaimTemplate {
-	return &corev1.PersistentVolumeClaimTemplate{
+	claim := &corev1.PersistentVolumeClaimTemplate{
 		ObjectMeta: metav1.ObjectMeta{Labels: b.metadata().Labels},
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes:      []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
@@ -69,6 +72,10 @@ func (b builder) scratch() *corev1.PersistentVolumeClaimTemplate {
 			Resources:        corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: b.scratchSize()}},
 		},
 	}
+	if b.snapshot != nil {
+		objects.FromSnapshot(&claim.Spec, *b.snapshot)
+	}
+	return claim
 }
 
 func (b builder) scratchSize() resource.Quantity {

@@ -32,6 +32,9 @@ func (p *pass) start(ctx context.Context, name string, job protocol.Job) error {
 	if primary := p.primary(); primary != nil {
 		source.Volumes = primary.Volumes
 	}
+	if job.Verify != nil {
+		source.Snapshot = verification(p.next).VolumeSnapshot
+	}
 	return p.Jobs.Start(ctx, jobs.Spec{
 		Name: name, Owner: c, Cluster: asPrimary(c), Source: source, Store: c.BackupStore(), Template: c.Spec.Backup.JobTemplate, Job: job,
 	})

@@ -60,6 +60,9 @@ func (p *pass) prune(ctx context.Context) error {
 		return p.retryAfter(ctx, name, state, pruneRetry)
 	}
 	result := state.Result.Prune
+	if err := p.expireSnapshots(ctx, result.KeptFrom); err != nil {
+		p.warn("prune warning", api.EventRetentionIncomplete, "%s", err)
+	}
 	gone := append(withoutBases(p.facts, expired(p.facts, result.KeptFrom)), expiredLogical(p.facts, result.LogicalKeptFrom)...)
 	if done, err := p.deleteBackups(ctx, gone); !done || err != nil {
 		return err

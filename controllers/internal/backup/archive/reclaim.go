@@ -77,6 +77,10 @@ func (p *pass) deleteArchive(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	if state.Result != nil && state.Result.Delete != nil {
+		if err := p.reclaimSnapshots(ctx); err != nil {
+			p.warnBlocked(err.Error())
+			return false, err
+		}
 		done, err := p.deleteBackups(ctx, p.stored(func(*api.Backup) bool { return true }))
 		if done {
 			p.emit(corev1.EventTypeNormal, api.EventArchiveDeleted, "deleted archive %s from the store", c.UID)

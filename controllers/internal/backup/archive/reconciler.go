@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/snapshots"
 	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
@@ -51,6 +52,8 @@ type memory struct {
 	wroteStatus time.Time
 	// warned is the last message of each recurring warning.
 	warned map[string]string
+	// hasSnapshots is whether the last listing of VolumeSnapshots found any, once there was one.
+	listedSnapshots, hasSnapshots bool
 }
 
 // pass is one reconcile of one Cluster.
@@ -62,6 +65,10 @@ type pass struct {
 	next *api.ClusterStatus
 	// after is the time until the next reconcile; 0 for none.
 	after time.Duration
+	// snapshots are the Cluster's own. sourceSnapshots is nil unless a recovery's were listed.
+	snapshots       []snapshots.Snapshot
+	sourceSnapshots *sourceSnapshots
+	snapshotsKnown  bool
 }
 
 // Reconcile updates the store settings, Jobs and backup status of one Cluster.
@@ -101,7 +108,7 @@ func (p *pass) run(ctx context.Context) error {
 	}
 	recordRecovery(p.facts, p.next)
 	// An error in one step must not keep disownedGTIDs from the status.
-	failed := errors.Join(p.syncStores(ctx), p.cleanUpJobs(ctx))
+	failed := errors.Join(p.syncStores(ctx), p.provideRecoveryVolume(ctx), p.cleanUpJobs(ctx))
 	summarize(p.facts, p.next)
 	if p.cluster.BackupStore().IsSet() && p.cluster.Established() {
 		failed = errors.Join(failed, p.backUp(ctx), p.prune(ctx), p.verify(ctx))

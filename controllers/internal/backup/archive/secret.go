@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/snapshots"
 	"cnmsql.co/operator/controllers/internal/backup/stores"
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
 	"cnmsql.co/operator/controllers/objects"
@@ -79,6 +80,9 @@ func (p *pass) archiveFile(ctx context.Context) file {
 	if !c.BackupStore().IsSet() {
 		return f
 	}
+	if f.err = p.listSnapshots(ctx); f.err != nil {
+		return f
+	}
 	store, err := p.reach(ctx, fieldBackup, c.BackupStore(), f.server)
 	switch {
 	case err != nil:
@@ -94,6 +98,7 @@ func (p *pass) archiveFile(ctx context.Context) file {
 // destination takes the parent archive from the status that is about to be written.
 func (p *pass) destination(s protocol.Store) protocol.Destination {
 	d := stores.Destination(p.cluster, s)
+	d.Snapshots = snapshots.Names(p.snapshots)
 	if p.next.Recovery != nil {
 		d.Parent, d.ParentEnd = p.next.Recovery.ArchiveID, p.next.Recovery.EndGTID
 	}
@@ -128,6 +133,7 @@ func (p *pass) recoveryFile(ctx context.Context) file {
 		q.Store, err = p.reach(ctx, q.field, q.source, f.server)
 	}
 	if f.err = err; err == nil {
+		q.Snapshots = p.listSourceSnapshots(ctx, q.Cluster)
 		f.content, f.served = q.Recovery, q.Store.Server != nil
 	}
 	return f

@@ -7,6 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -89,7 +90,8 @@ var finalizersChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bo
 var phaseChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	before, okBefore := e.ObjectOld.(*api.Backup)
 	after, okAfter := e.ObjectNew.(*api.Backup)
-	return !okBefore || !okAfter || before.Status.Phase != after.Status.Phase
+	return !okBefore || !okAfter || before.Status.Phase != after.Status.Phase ||
+		!equality.Semantic.DeepEqual(before.Status.VolumeSnapshots, after.Status.VolumeSnapshots)
 }}
 
 func clusterOfBackup(_ context.Context, o client.Object) []reconcile.Request {

@@ -98,7 +98,8 @@ func (p *pass) followVerification(ctx context.Context, run *api.VerificationStat
 			p.warn("scratch", api.EventScratchRetained, "%s", warning)
 		}
 	}
-	if needsStart(state) {
+	// Without its snapshots, a Job would find their backups missing.
+	if needsStart(state) && p.snapshotsKnown {
 		err := p.start(ctx, run.JobName, protocol.Job{Verify: verifyJob(p.cluster)})
 		if _, misconfigured := errors.AsType[*protocol.Failure](err); misconfigured && !state.Exists {
 			state.Result = &protocol.JobResult{Failure: protocol.FailureOf(err)}
@@ -107,7 +108,10 @@ func (p *pass) followVerification(ctx context.Context, run *api.VerificationStat
 			return err
 		}
 	}
-	switch {
+	switch needed := state.NeededSnapshot(); {
+	case needed != "" && needed != run.VolumeSnapshot:
+		// The plan changes again only if a backup completes or is lost meanwhile.
+		run.JobName, run.VolumeSnapshot, run.Progress = p.verifyJobName(run.JobName), needed, nil
 	case state.Interrupted() && run.Retries < jobs.MaxRetries:
 		run.JobName, run.Retries, run.Progress = p.verifyJobName(run.JobName), run.Retries+1, nil
 		p.warn("verify", api.ReasonBackupRetrying, "the verification starts again: %s", state.Result.Failure.Message)

@@ -42,6 +42,12 @@ func (p *pass) follow(ctx context.Context) error {
 	case job.Interrupted() && p.next.Retries < jobs.MaxRetries:
 		p.next.Retries, p.next.Progress = p.next.Retries+1, nil
 		return p.commit(ctx, statef(api.ReasonBackupRetrying, "%s; retry %d of %d", job.Result.Failure.Message, p.next.Retries, jobs.MaxRetries))
+	case job.NeededSnapshot() != "" && job.NeededSnapshot() != p.next.VolumeSnapshot && p.next.Retries < jobs.MaxRetries:
+		if p.next.VolumeSnapshot != "" { // The plan has changed, as after a new backup.
+			p.next.Retries++
+		}
+		p.next.VolumeSnapshot, p.next.Progress = job.NeededSnapshot(), nil
+		return p.commit(ctx, state{api.ReasonBackupStarting, "the restore starts from VolumeSnapshot " + p.next.VolumeSnapshot})
 	case job.Result != nil:
 		return p.abort(ctx, state{string(job.Result.Failure.Cause), job.Result.Failure.Message})
 	case reason == api.ReasonBackupStarting || reason == api.ReasonApplyFailed:

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	snapshotv1 "github.com/kubernetes-csi/external-snapshotter/client/v8/apis/volumesnapshot/v1"
 	. "github.com/onsi/gomega"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -172,6 +173,23 @@ func TestReconciler(t *testing.T) {
 			w.Expect(w.finish(w.restore.Status.JobName, published)).To(Equal(api.ReasonBackupCompleted))
 			w.Expect(w.restore.Status).To(And(HaveField("Rows", int64(7)), HaveField("Retries", int32(1))))
 			w.expectReleased(api.RestoreCompleted)
+		},
+		"a Job that needs a snapshot starts again from it": func(w *world) {
+			w.InstallSnapshots(w.t)
+			w.Create(w.t, &snapshotv1.VolumeSnapshot{
+				ObjectMeta: metav1.ObjectMeta{Namespace: w.restore.Namespace, Name: "s1", Labels: map[string]string{api.LabelBackupCluster: "c1"}},
+				Status:     &snapshotv1.VolumeSnapshotStatus{ReadyToUse: new(true)},
+			})
+			w.Expect(w.start().Source.Snapshots.Has("s1")).To(BeTrue())
+			w.finish(w.restore.Status.JobName, protocol.JobResult{Failure: &protocol.Failure{Cause: protocol.CauseSnapshotNeeded, Snapshot: "s1"}})
+			w.start()
+			job := &batchv1.Job{}
+			w.Expect(w.Client.Get(w.t.Context(), client.ObjectKey{Namespace: w.restore.Namespace, Name: w.restore.Status.JobName}, job)).To(Succeed())
+			w.Expect(job.Spec.Template.Spec.Volumes).To(ContainElement(Satisfy(func(v corev1.Volume) bool {
+				return v.Ephemeral != nil && v.Ephemeral.VolumeClaimTemplate.Spec.DataSource.Name == "s1"
+			})))
+			w.Expect(w.finish(job.Name, published)).To(Equal(api.ReasonBackupCompleted))
+			w.Expect(w.restore.Status.Retries).To(BeZero())
 		},
 		"a failure is final after the clean-up, which is retried": func(w *world) {
 			w.start()

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/snapshots"
 	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/webhooks/validate"
@@ -57,7 +58,10 @@ func (p *pass) admit(ctx context.Context) error {
 
 // jobName differs for each attempt and for a recreated Restore, so that no Job meets its predecessor's Secret.
 func (p *pass) jobName() string {
-	if n := p.next.Retries; n > 0 {
+	switch n := p.next.Retries; {
+	case p.next.VolumeSnapshot != "":
+		return p.nameFor(fmt.Sprint("snapshot", n))
+	case n > 0:
 		return p.nameFor(fmt.Sprint("retry", n))
 	}
 	return p.nameFor("restore")
@@ -132,5 +136,8 @@ func (p *pass) jobSpec(ctx context.Context) (jobs.Spec, error) {
 		return spec, err
 	}
 	job.ArchiveWait = archiveWait(p.cluster, job.Source)
-	return spec, nil
+	spec.Source.Snapshot = p.next.VolumeSnapshot
+	available, err := p.jobs.SourceSnapshots(ctx, p.cluster, job.Source.Cluster)
+	job.Source.Snapshots = snapshots.Names(available)
+	return spec, err
 }

@@ -51,9 +51,21 @@ func (o *Observer) Declare(ctx context.Context, cluster types.NamespacedName, in
 	return result, nil
 }
 
+// Pause prepares an instance for a volume snapshot, or ends that.
+func (o *Observer) Pause(ctx context.Context, cluster types.NamespacedName, instance string, q protocol.PauseRequest) (state protocol.PauseState, err error) {
+	body, err := put(ctx, o, cluster, instance, protocol.PathPause, q)
+	if err != nil {
+		return state, err
+	}
+	if err := json.Unmarshal(body, &state); err != nil {
+		return state, fmt.Errorf("parsing the response of %s: %w", instance, err)
+	}
+	return state, nil
+}
+
 // desired is a state that the operator sends to instances.
 type desired interface {
-	protocol.SemiSyncSettings | protocol.Passwords | protocol.QuerySet | protocol.Declaration | protocol.SourceAccess
+	protocol.SemiSyncSettings | protocol.Passwords | protocol.QuerySet | protocol.Declaration | protocol.SourceAccess | protocol.PauseRequest
 }
 
 // put sends desired state to an instance, and returns the body of the response.

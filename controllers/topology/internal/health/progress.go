@@ -12,6 +12,8 @@ import (
 // recoveryProgress describes a step of a recovery; it is empty for any other step.
 func recoveryProgress(name string, pr *protocol.Provision) string {
 	switch percent := Percent(pr); {
+	case pr.Snapshot != "":
+		return name + " is waiting for a volume from VolumeSnapshot " + pr.Snapshot
 	case pr.Step == protocol.StepPlanning:
 		return name + " is planning the recovery"
 	case pr.Step == protocol.StepRestoring:

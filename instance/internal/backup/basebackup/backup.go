@@ -48,6 +48,9 @@ func Take(ctx context.Context, repo *repository.Repository, space scratch.Scratc
 		ID: job.ID, Name: job.Name, Instance: job.Donor.Instance, Method: format.MethodClone, Server: w.Server, StartedAt: time.Now().UTC(),
 		DonorChosenAt: job.DonorChosenAt,
 	}
+	if job.Snapshot != nil {
+		return b.takeSnapshot(ctx)
+	}
 	copyDonor, describe := b.clone, b.describe
 	if w.Dialect.DataTools() != nil {
 		b.tools = mariabackup.Tools{Dialect: w.Dialect, Reaper: w.Reaper, Program: space.Program, Log: w.Log}
@@ -142,8 +145,12 @@ func (b *taker) warnOfEngines(ctx context.Context, s *scratch.Server) error {
 	for i, t := range tables {
 		names[i] = fmt.Sprintf("%s.%s (%s)", t["db"], t["name"], t["engine"])
 	}
-	b.result.Warning = fmt.Sprintf("the backup has no rows of tables that are not InnoDB: %s; convert them with ALTER TABLE ... ENGINE = InnoDB, "+
-		"then take a backup", restore.Names(names))
+	fact := "the backup has no rows of"
+	if b.job.Snapshot != nil {
+		fact = "a snapshot may lack rows of"
+	}
+	b.result.Warning = fmt.Sprintf("%s tables that are not InnoDB: %s; convert them with ALTER TABLE ... ENGINE = InnoDB, "+
+		"then take a backup", fact, restore.Names(names))
 	return nil
 }
 

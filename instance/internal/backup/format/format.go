@@ -67,6 +67,8 @@ type Manifest struct {
 	Size     int64 `json:"size"`
 	// Parts hold the files: part n is the object base/<ID>/<n>.part, counted from 0.
 	Parts []Part `json:"parts,omitempty"`
+	// Snapshot is the VolumeSnapshot that holds the files instead, with MethodVolumeSnapshot.
+	Snapshot string `json:"snapshot,omitempty"`
 	// Checksums is one more part, numbered after the others, with a checksum per table.
 	Checksums *Part `json:"checksums,omitempty"`
 	// Recipient names the key that encrypted the parts. It is absent in backups of earlier versions.

@@ -46,6 +46,8 @@ var actions = []action{
 	{"differential", 5, 45, takeDifferential},
 	{"delete", 3, 25, deleteBackup},
 	{"damage", 2, 20, damageBackup},
+	{"snapshot", 5, 40, takeSnapshotBackup},
+	{"lost snapshot", 3, 25, loseSnapshot},
 }
 
 func commitSome(w *world, c *cluster) {
@@ -208,6 +210,8 @@ func passDays(w *world, c *cluster) {
 		c.insert()
 		if c.startBackup(c.donor()); w.chance(50) {
 			c.claimBase()
+		} else if len(w.snapshots) > 0 && w.chance(70) {
+			c.cutSnapshot()
 		}
 		c.finishBackup()
 	}

@@ -15,12 +15,14 @@ import (
 type code string
 
 const (
-	brokenPromise code = "P1: a target that the status calls recoverable fails"
-	wrongData     code = "P2: a recovery gives other data"
-	notHealed     code = "P3: Recoverable does not become true again"
-	prunedTooMuch code = "P4: retention removes a point of the recovery window"
-	baseRemoved   code = "P5: a full backup is removed although a differential one needs it"
-	baseLeft      code = "P6: a full backup stays after the last differential one"
+	brokenPromise   code = "P1: a target that the status calls recoverable fails"
+	wrongData       code = "P2: a recovery gives other data"
+	notHealed       code = "P3: Recoverable does not become true again"
+	prunedTooMuch   code = "P4: retention removes a point of the recovery window"
+	baseRemoved     code = "P5: a full backup is removed although a differential one needs it"
+	baseLeft        code = "P6: a full backup stays after the last differential one"
+	snapshotMisused code = "P7: a plan needs a VolumeSnapshot that is not available"
+	snapshotLeft    code = "P8: a VolumeSnapshot stays after retention has removed its backup"
 )
 
 const (
@@ -90,6 +92,9 @@ func (w *world) newQuery(target protocol.Target, right []*state, promised bool) 
 		q.request.ArchiveID = w.production.info.ID
 	} else if w.rehearsed || w.damaged && w.production.info.Parent != "" {
 		q.promised = false
+	}
+	if len(w.snapshots) > 0 && w.chance(20) {
+		q.request.Snapshots, q.promised = elsewhere, false
 	}
 	return q
 }
@@ -190,7 +195,7 @@ func (w *world) checkSome(s status) {
 // checkRetention checks that a point within the retention period survives prune.
 func (w *world) checkRetention(prune func()) {
 	q := w.queryAt(time.Now().Add(-pick(w, retention, retention, retention/2, 2*day+time.Second)), false)
-	q.request.ArchiveID = w.production.info.ID
+	q.request.ArchiveID, q.request.Snapshots = w.production.info.ID, ""
 	before := w.expect(q)
 	if w.damaged {
 		// A later backup can happen to have the data of a time whose own backup is lost. That time is in no window.

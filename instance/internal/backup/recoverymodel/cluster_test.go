@@ -89,11 +89,12 @@ func (w *world) newCluster(spec clusterSpec) *cluster {
 func (c *cluster) mountSecret() {
 	c.secret.sync(map[string]file{protocol.ArchiveFile: {content: must(json.Marshal(protocol.Destination{
 		Store: protocol.Store{EncryptionKey: c.world.key}, Cluster: clusterName, Namespace: c.info.Namespace, ArchiveID: c.info.ID, Parent: c.info.Parent,
+		Snapshots: c.world.snapshotNames(),
 	}))}})
 }
 
 func (c *cluster) open(s store.Store, key string) *repository.Repository {
-	return repository.New(s, c.world.codec(key), c.info)
+	return repository.New(s, c.world.codec(key), c.info).WithSnapshots(c.world.snapshotNames())
 }
 
 func (c *cluster) replicas() []*server {
@@ -186,6 +187,8 @@ type backup struct {
 	// base is the full backup of a differential one. deleted is set once the Backup object is gone.
 	base    *format.Manifest
 	deleted bool
+	// archive is set for a snapshot backup.
+	archive string
 }
 
 func (c *cluster) startBackup(donor *server) {
@@ -212,7 +215,7 @@ func (c *cluster) finishBackup() {
 	time.Sleep(2 * time.Second)
 	r, m := c.open(w.bucket, b.key), &b.manifest
 	check(r.Init(w.ctx))
-	for n, content := range []string{b.firstPart(w, r), "executed " + b.state.executed.String()} {
+	for n, content := range b.parts(w, r) {
 		part := must(r.PutPart(w.ctx, m.ID, n, []byte(content)))
 		m.Parts, m.Size, m.DataSize = append(m.Parts, part), m.Size+part.Size, m.DataSize+int64(len(content))
 	}
@@ -221,7 +224,7 @@ func (c *cluster) finishBackup() {
 	c.revision++
 	if c.production {
 		w.backups = append(w.backups, b)
-		if b.key == w.key && b.release == c.primary.release {
+		if b.key == w.key && b.release == c.primary.release && (m.Snapshot == "" || slices.Contains(w.snapshots, b)) {
 			w.backedUpAt = m.StartedAt.Add(-donorLag)
 		}
 	}
@@ -255,5 +258,6 @@ func (c *cluster) prune() {
 	result, err := c.open(w.bucket, w.key).Prune(w.ctx, job, time.Now())
 	c.revision++
 	w.logf("retention deletes %d objects (error: %v)", result.Deleted, err)
+	c.expireSnapshots(result.KeptFrom)
 	c.checkBases()
 }

@@ -104,6 +104,9 @@ func deleteBackup(w *world, c *cluster) {
 	result, err := c.open(w.bucket, w.key).Delete(w.ctx, job, time.Now())
 	w.logf("Backup %s is deleted: %+v (error: %v)", b.manifest.ID, result, err)
 	c.revision++
+	if err == nil && !result.Kept {
+		c.deleteSnapshots(func(other *backup) bool { return other == b })
+	}
 	if b.deleted = err == nil; b.deleted && (!result.Kept || result.NeededBy != "") {
 		// The latest point may have been this backup's, and the archive may have relied on it to bridge a gap.
 		w.backedUpAt, w.staleUntil = time.Time{}, time.Now().Add(checkInterval)

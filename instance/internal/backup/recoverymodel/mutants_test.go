@@ -50,6 +50,14 @@ var mutants = []mutant{
 		"the status does not check the base of a differential backup", "../repository/inspect.go",
 		"if fault == nil && err == nil && m.Base != nil {", "if false {", brokenPromise,
 	},
+	{
+		"a manifest is taken for its snapshot", "../format/snapshot.go",
+		"&& !available.Has(m.Snapshot) {", "&& false {", snapshotMisused,
+	},
+	{
+		"retention deletes the snapshot at the start of the window", "../../../../internal/recoverable/snapshot.go",
+		"consistentAt.Before(keptFrom.Truncate(time.Microsecond)) &&", "", prunedTooMuch,
+	},
 }
 
 // Each mutant is compiled into a test binary of its own, so the shipped code has no switches.

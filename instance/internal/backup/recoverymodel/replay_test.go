@@ -59,6 +59,9 @@ type recovered struct {
 // recover does what package restore does, with the primary's version and the Secret's present key.
 func (w *world) recover(request protocol.Recovery) (r recovered, err error) {
 	release := w.production.primary.release
+	if request.Snapshots != elsewhere {
+		request.Snapshots = w.snapshotNames()
+	}
 	var repo *repository.Repository
 	if repo, r.plan, err = repository.ResolveIn(w.ctx, w.bucket, w.codec(w.key), request, w.software(release)); err != nil {
 		return r, err
@@ -67,7 +70,7 @@ func (w *world) recover(request protocol.Recovery) (r recovered, err error) {
 	if i := slices.IndexFunc(w.backups, func(b *backup) bool { return b.manifest.ID == base.ID }); i >= 0 && !release.opens(w.backups[i].release) {
 		return r, fmt.Errorf("the server cannot open backup %s of version %s", base.ID, base.Server.Version)
 	}
-	var parts []string
+	parts := w.snapshotContent(base, request.Snapshots)
 	for n, p := range base.Parts {
 		content, err := repo.Part(w.ctx, nil, base.ID, n, p)
 		if err != nil {

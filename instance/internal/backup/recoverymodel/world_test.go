@@ -80,6 +80,8 @@ type world struct {
 	keys int
 	// backups are production's completed ones.
 	backups []*backup
+	// snapshots are the backups whose VolumeSnapshots exist.
+	snapshots []*backup
 	// staleUntil is when the status must have noticed the last lost object.
 	staleUntil time.Time
 	// sessionLead is how far a session's time was ahead. A MariaDB archiver that was not watching has to believe it.

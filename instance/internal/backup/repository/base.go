@@ -83,7 +83,7 @@ func (r *Repository) Manifest(ctx context.Context, id string) (format.Manifest, 
 		return m, err
 	case m.ID != id:
 		return m, damaged(key, "it describes backup "+m.ID)
-	case m.Method != format.MethodClone && m.Method != format.MethodMariaDBBackup:
+	case m.Method != format.MethodClone && m.Method != format.MethodMariaDBBackup && m.Method != format.MethodVolumeSnapshot:
 		return m, protocol.Failf(protocol.CauseUnknownFormat, "%s was taken with method %q, which this version cannot restore: upgrade the operator", key, m.Method)
 	}
 	return m, nil

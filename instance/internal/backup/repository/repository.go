@@ -21,6 +21,8 @@ type Repository struct {
 	codec *store.Codec
 	info  format.Info
 	parts buffers
+	// snapshots are the VolumeSnapshots that a plan may use.
+	snapshots protocol.SnapshotNames
 }
 
 // Open returns the archive of a destination. It makes no request.
@@ -32,7 +34,8 @@ func Open(d protocol.Destination) (*Repository, error) {
 	if err != nil {
 		return nil, err
 	}
-	return New(s, codec, format.Info{ID: d.ArchiveID, Cluster: d.Cluster, Namespace: d.Namespace, Parent: d.Parent, ParentEnd: d.ParentEnd}), nil
+	return New(s, codec, format.Info{ID: d.ArchiveID, Cluster: d.Cluster, Namespace: d.Namespace, Parent: d.Parent, ParentEnd: d.ParentEnd}).
+		WithSnapshots(d.Snapshots), nil
 }
 
 func connect(c protocol.Store) (store.Store, *store.Codec, error) {
@@ -48,6 +51,13 @@ func connect(c protocol.Store) (store.Store, *store.Codec, error) {
 func New(s store.Store, codec *store.Codec, info format.Info) *Repository {
 	info.Format = format.Format
 	return &Repository{store: s, codec: codec, info: info}
+}
+
+// WithSnapshots lets plans use the base backups in these VolumeSnapshots. By default they use none. Call it before any
+// other method.
+func (r *Repository) WithSnapshots(names protocol.SnapshotNames) *Repository {
+	r.snapshots = names
+	return r
 }
 
 var segment = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]*$`)
@@ -106,9 +116,9 @@ func (r *Repository) recipient() string {
 	return format.Unencrypted
 }
 
-// Opening returns the catalog with a fault on what this repository's keys or a server cannot open.
+// Opening returns the catalog with a fault on what this repository's keys, its snapshots or a server cannot open.
 func (r *Repository) Opening(c format.Catalog, server format.Server) format.Catalog {
-	return c.For(r.codec.Recipients(), server)
+	return c.WithSnapshots(r.snapshots).For(r.codec.Recipients(), server)
 }
 
 // read returns at most limit bytes of an object, from its start.

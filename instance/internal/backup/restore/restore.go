@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/internal/backup/snapshot"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/protocol"
@@ -38,6 +39,11 @@ func (r Restore) Unpack(ctx context.Context) error {
 	from, _ := r.checkpoint()
 	if from.Replayed != nil {
 		return nil
+	}
+	if r.Plan.Base.Snapshot != "" {
+		r.Progress.Start(protocol.StepRestoring, 0)
+		_, err := snapshot.Open(ctx, r.Host, r.Plan.Base.Snapshot, r.DataDir, r.LogDir)
+		return err
 	}
 	base := r.Plan.Base
 	backup := repository.Files(r.Repository, base, from.Unpacked, r.Progress.Start(protocol.StepRestoring, repository.StoredSize(base)))

@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/pack"
 	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/internal/backup/snapshot"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -86,7 +87,13 @@ type verification struct {
 }
 
 func (v *verification) run(ctx context.Context, queries []string) error {
-	if v.Plan.Base.ID != v.newest.ID {
+	if name := v.Plan.Base.Snapshot; name != "" {
+		if err := snapshot.Volume(v.Host.Volume).Require(name); err != nil {
+			return err
+		}
+	}
+	// A snapshot has no parts, and its backup Job has opened it.
+	if v.Plan.Base.ID != v.newest.ID && v.newest.Snapshot == "" {
 		// A recovery would use the newest base, so its parts must be intact too.
 		size, err := repository.Files(v.Repository, v.newest, pack.Cursor{}, v.Progress.Start(protocol.StepChecking, repository.StoredSize(v.newest))).Check(ctx)
 		if err := repository.CheckSize(v.newest, size, err); err != nil {

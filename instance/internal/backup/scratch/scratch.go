@@ -80,7 +80,7 @@ func (s Scratch) Prepare(ctx context.Context, settings protocol.ServerSettings) 
 	if err := os.WriteFile(cnf, []byte(text), 0o600); err != nil {
 		return Workspace{}, fmt.Errorf("writing the option file: %w", err)
 	}
-	w.Host = Host{Dialect: server.Dialect(), Reaper: s.Reaper, Command: s.Mysqld("--defaults-file=" + cnf), RunDir: s.RunDir, Log: s.Log}
+	w.Host = Host{Dialect: server.Dialect(), Reaper: s.Reaper, Command: s.Mysqld("--defaults-file=" + cnf), RunDir: s.RunDir, Volume: s.Dir, Log: s.Log}
 	w.Command.Args = slices.Concat(w.Command.Args, mycnf.StartArgs(text), small, w.Dialect.Recovery().Small)
 	w.Server = Describe(in)
 	return w, nil

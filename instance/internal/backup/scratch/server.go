@@ -23,10 +23,13 @@ import (
 	"cnmsql.co/operator/instance/mysqld"
 )
 
+// ServerID is the server's server_id.
+const ServerID = "4294967295"
+
 // overrides follow the option file on the command line, so they win over it.
 var overrides = []string{
 	"--skip-networking", "--skip-log-bin", "--read-only=OFF", "--autocommit=ON",
-	"--server-id=4294967295", "--general-log=OFF", "--slow-query-log=OFF",
+	"--server-id=" + ServerID, "--general-log=OFF", "--slow-query-log=OFF",
 	"--innodb-flush-log-at-trx-commit=0", "--innodb-flush-method=nosync", "--innodb-doublewrite=OFF", "--innodb-fast-shutdown=1",
 	"--innodb-buffer-pool-load-at-startup=OFF", "--innodb-buffer-pool-dump-at-shutdown=OFF",
 }
@@ -40,6 +43,8 @@ type Host struct {
 	Command mysqld.Command
 	// RunDir takes the socket.
 	RunDir string
+	// Volume is where the volume with the data directory is mounted. It may be a copy of a volume snapshot.
+	Volume string
 	// StartTimeout bounds the wait for the first connection. Default: an hour.
 	StartTimeout time.Duration
 	Log          logr.Logger
@@ -79,7 +84,7 @@ func (h Host) Start(ctx context.Context, options ...string) (*Server, error) {
 		return nil, fmt.Errorf("configuring the connection: %w", err)
 	}
 	s := &Server{SQL: d.Recovery(), host: h, dialect: d, account: flavor.Quote(config.User) + "@'localhost'", lines: mysqld.NewServerLogFor(d, h.Log)}
-	script, err := file.InMemory(s.SQL.Account(s.account, config.Passwd) + ";\nGRANT ALL ON *.* TO " + s.account + " WITH GRANT OPTION;\n")
+	script, err := file.InMemory("SET sql_log_bin = 0;\n" + s.SQL.Account(s.account, config.Passwd) + ";\nGRANT ALL ON *.* TO " + s.account + " WITH GRANT OPTION;\n")
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +110,7 @@ func (s *Server) connect(ctx context.Context, timeout time.Duration) error {
 		conn, err := s.DB.Conn(ctx)
 		if err == nil {
 			s.Session = conn
-			return s.Exec(ctx, "SET SESSION sql_mode = '', sql_safe_updates = OFF, completion_type = 0")
+			return s.Exec(ctx, "SET SESSION sql_mode = '', sql_safe_updates = OFF, completion_type = 0, sql_log_bin = 0")
 		}
 		select {
 		case <-s.process.Gone():

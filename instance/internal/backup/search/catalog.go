@@ -46,6 +46,7 @@ func Plan(p format.Plan) *protocol.PlanAnswer {
 func storedBackup(m format.Manifest) protocol.StoredBackup {
 	b := protocol.StoredBackup{
 		ID: m.ID, Name: m.Name, ServerVersion: m.Server.Version, ConsistentAt: m.ConsistentAt, GTIDs: m.Plain(), Size: m.Size, DataSize: m.DataSize,
+		Snapshot: m.Snapshot,
 	}
 	if m.Base != nil {
 		b.BaseID = m.Base.ID

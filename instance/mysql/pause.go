@@ -1,0 +1,97 @@
+package mysql
+
+import (
+	"context"
+	"database/sql"
+	"database/sql/driver"
+	"errors"
+	"fmt"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Pause keeps transactions from committing. It belongs to one session, so it never acts on a restarted server.
+type Pause struct {
+	s    *Server
+	conn *sql.Conn
+	// resume is the statement that starts the applier; empty for a lock.
+	resume string
+}
+
+// PauseApplier stops the applier of a replica. The receiver keeps running. After an error the applier may be stopped,
+// and is reported as such.
+func PauseApplier(ctx context.Context, s *Server) (*Pause, error) {
+	server, err := s.detect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := s.db.Conn(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("stopping the applier: %w", err)
+	}
+	p := &Pause{s: s, conn: conn, resume: server.StartReplica(flavor.Applier)}
+	s.applierPaused.Store(true)
+	var m *protocol.MySQL
+	if err = run(ctx, conn, server.StopReplica(flavor.Applier)); err == nil {
+		m, err = s.read(ctx)
+	}
+	if err == nil && (m.Replication == nil || m.Replication.SQLRunning) {
+		err = errors.New("it is applying a long transaction")
+	}
+	if err != nil {
+		p.close()
+		return nil, fmt.Errorf("stopping the applier: %w", err)
+	}
+	return p, nil
+}
+
+// PauseCommits takes a lock that every commit waits for. It waits about a second for that lock.
+func PauseCommits(ctx context.Context, s *Server) (*Pause, error) {
+	conn, err := s.db.Conn(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("blocking commits: %w", err)
+	}
+	p, f := &Pause{s: s, conn: conn}, s.d.Snapshot()
+	if f.LockBlockers != "" {
+		switch err = conn.QueryRowContext(ctx, f.LockBlockers).Scan(new(int)); {
+		case err == nil:
+			err = errors.New("a long statement is running")
+		case errors.Is(err, sql.ErrNoRows):
+			err = nil
+		}
+	}
+	if err == nil {
+		err = run(ctx, conn, f.Lock...)
+	}
+	if err != nil {
+		p.close()
+		return nil, fmt.Errorf("blocking commits: %w", err)
+	}
+	return p, nil
+}
+
+// Flush makes the data directory recoverable without the binary log.
+func (p *Pause) Flush(ctx context.Context) error {
+	if err := run(ctx, p.conn, p.s.d.Snapshot().Flush...); err != nil {
+		return fmt.Errorf("flushing the logs: %w", err)
+	}
+	return nil
+}
+
+// End lets transactions commit again. After an error the applier is reported as stopped, so the role loop starts it.
+func (p *Pause) End(ctx context.Context) error {
+	defer p.close()
+	if p.resume == "" {
+		return nil
+	}
+	return run(ctx, p.conn, p.resume)
+}
+
+// close closes the connection, which releases a lock in any state.
+func (p *Pause) close() {
+	_ = p.conn.Raw(func(any) error { return driver.ErrBadConn })
+	if p.resume != "" {
+		p.s.applierPaused.Store(false)
+	}
+}
