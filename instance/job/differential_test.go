@@ -24,13 +24,13 @@ func (s *source) differential(t *testing.T, id string) protocol.BackupResult {
 	return *r.Backup
 }
 
-// filler creates a table with so many rows of 1 MiB that do not compress. They are not logged.
+// filler creates a table with so many rows of 1 MiB. They are not logged.
 func (s *source) filler(t *testing.T, name string, rows int) {
 	t.Helper()
 	s.session(t, "CREATE TABLE shop."+name+" (id int AUTO_INCREMENT PRIMARY KEY, data longblob)")
 	statements := []string{"SET sql_log_bin = OFF"}
 	for range rows {
-		statements = append(statements, "INSERT INTO shop."+name+" (data) VALUES (AES_ENCRYPT(REPEAT(UUID(), 29000), UUID()))")
+		statements = append(statements, "INSERT INTO shop."+name+" (data) VALUES (REPEAT(UUID(), 29000))")
 	}
 	s.session(t, statements...)
 }
