@@ -1,6 +1,8 @@
 package job_test
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -97,6 +99,9 @@ func (b *bench) compareLatency(t *testing.T) {
 	endpoint, err := url.Parse(direct.S3.Endpoint)
 	check(t, err)
 	stores, proxy := map[bool]protocol.Store{}, httputil.NewSingleHostReverseProxy(endpoint)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(direct.S3.CA))
+	proxy.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}, MaxIdleConnsPerHost: 32}
 	for slow, delay := range map[bool]time.Duration{false: 0, true: storeLatency} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			<-time.After(delay)
