@@ -122,6 +122,8 @@ func (b *bench) load(t *testing.T, size int64) {
 				" SELECT %d + n, RAND() * 1e6, CONCAT(HEX(RANDOM_BYTES(220)), REPEAT(UUID(), 16)) FROM s", n-1, b.rows))
 		b.rows += n
 	}
+	// Otherwise the next backup rebuilds these pages from the redo log, and their bytes differ from the donor's for good.
+	b.session(t, "FLUSH TABLES bench.items FOR EXPORT", "UNLOCK TABLES")
 }
 
 // transact runs small transactions in 16 sessions while more is true, and returns their rate.
