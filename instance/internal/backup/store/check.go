@@ -48,7 +48,7 @@ type unlisted struct{ error }
 func (u unlisted) Unwrap() []error { return []error{u.error, ErrUnlisted} }
 
 // CheckAccess tests whether objects can be listed, read and written beside a key, which need not exist. It stores
-// nothing. Only a bucket is tested for writes: all clients of a volume store have the same rights.
+// nothing. Only an object store is tested for writes: all clients of a volume store have the same rights.
 func CheckAccess(ctx context.Context, s Store, key string) error {
 	body, err := s.Get(ctx, key, Range{Length: 1})
 	if err == nil {
@@ -64,6 +64,9 @@ func CheckAccess(ctx context.Context, s Store, key string) error {
 	}
 	if bucket, path := bucketOf(s); bucket != nil {
 		return bucket.checkWrite(ctx, path+key+".write-test")
+	}
+	if c, path := cloudOf(s); c != nil {
+		return c.checkWrite(ctx, path+key+".write-test")
 	}
 	return nil
 }

@@ -85,18 +85,29 @@ func TestAllStoresConform(t *testing.T) {
 		"server": func(t *testing.T) store.Store {
 			return open(t, startServer(t, t.TempDir(), false).client(t, "cnmsql-store"))
 		},
-		"minio": func(t *testing.T) store.Store {
-			c := storetest.MinIO(t)
-			c.Path = "my backups/ü+1"
-			return open(t, c)
-		},
+		"minio":           func(t *testing.T) store.Store { return underOddPath(t, storetest.MinIO(t)) },
+		"azurite":         func(t *testing.T) store.Store { return underOddPath(t, storetest.Azurite(t)) },
+		"fake-gcs-server": func(t *testing.T) store.Store { return underOddPath(t, storetest.FakeGCS(t)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := create(t)
-			for _, check := range []func(*testing.T, store.Store){checkListing, checkRanges, checkImmutable, checkOddKeys, checkLargeObject} {
+			for _, check := range []func(*testing.T, store.Store){checkListing, checkRanges, checkImmutable, checkOddKeys, checkLargeObject, checkAccess} {
 				check(t, s)
 			}
 		})
+	}
+}
+
+func underOddPath(t *testing.T, c protocol.Store) store.Store {
+	c.Path = "my backups/ü+1"
+	return open(t, c)
+}
+
+func checkAccess(t *testing.T, s store.Store) {
+	must(t, store.CheckAccess(t.Context(), s, "access/absent"))
+	wantKeys(t, s, "access/", store.Recursive)
+	if warning, err := store.OldVersions(t.Context(), s, "access/"); warning != "" || err != nil {
+		t.Errorf("%q, %v", warning, err)
 	}
 }
 

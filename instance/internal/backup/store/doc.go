@@ -1,5 +1,5 @@
-// Package store keeps backup objects in an S3 bucket, in a directory, or in a directory behind a mutual TLS server. Its
-// Codec compresses and encrypts them.
+// Package store keeps backup objects in S3, Google Cloud Storage or Azure Blob Storage, in a directory, or in a directory
+// behind a mutual TLS server. Its Codec compresses and encrypts them.
 //
 // Invariants:
 //   - An object is stored whole or not at all, in one request. There are no multipart uploads to clean up.

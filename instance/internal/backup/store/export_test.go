@@ -29,6 +29,8 @@ func Hurry(s Store, stall time.Duration) Store {
 	switch s := s.(type) {
 	case *s3:
 		t = s.transport
+	case *cloud:
+		t = s.transport
 	case *client:
 		t = s.transport
 	}
@@ -64,10 +66,12 @@ func DialOnly(s Store, address string) Store {
 	t := s.(*s3).http
 	t.Proxy = nil
 	t.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, network, address)
+		return dial(ctx, network, address)
 	}
 	return s
 }
+
+func CloudURL(s Store) string { return s.(*cloud).url }
 
 func BucketURL(s Store) string { return s.(*s3).bucket }
 

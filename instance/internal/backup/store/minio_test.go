@@ -57,14 +57,6 @@ func TestAnS3CompatibleServer(t *testing.T) {
 			must(t, s.Delete(t.Context(), "other/a b"))
 		}
 	})
-	t.Run("checks access without storing anything", func(t *testing.T) {
-		s := open(t, base)
-		must(t, store.CheckAccess(t.Context(), s, "access/absent"))
-		wantKeys(t, s, "access/", store.Recursive)
-		if warning, err := store.OldVersions(t.Context(), s, "access/"); warning != "" || err != nil {
-			t.Errorf("%q, %v", warning, err)
-		}
-	})
 	t.Run("does not rely on an endpoint that names the bucket", func(t *testing.T) {
 		s := with(t, func(c *protocol.S3) { c.Endpoint += "/" + c.Bucket })
 		err := s.Put(t.Context(), "twice/k", nil, store.PutOptions{})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"iter"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -29,12 +30,17 @@ func Open(c protocol.Store) (Store, error) {
 }
 
 func openRoot(c protocol.Store) (Store, error) {
-	switch {
-	case c.S3 != nil && c.Server == nil && c.Directory == "":
+	switch kinds := []bool{c.S3 != nil, c.GCS != nil, c.Azure != nil, c.Server != nil, c.Directory != ""}; {
+	case slices.Contains(kinds[slices.Index(kinds, true)+1:], true): // more than one
+	case c.S3 != nil:
 		return newS3(*c.S3)
-	case c.S3 == nil && c.Server != nil && c.Directory == "":
+	case c.GCS != nil:
+		return newGCS(*c.GCS)
+	case c.Azure != nil:
+		return newAzure(*c.Azure)
+	case c.Server != nil:
 		return newClient(*c.Server)
-	case c.S3 == nil && c.Server == nil && c.Directory != "":
+	case c.Directory != "":
 		return NewDirectory(c.Directory), nil
 	}
 	return nil, protocol.Failf(protocol.CauseStoreMisconfigured, "set exactly one of objectStore and volumeStore")

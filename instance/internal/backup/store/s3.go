@@ -59,7 +59,7 @@ func (s *s3) put(ctx context.Context, key string, data []byte, o PutOptions) err
 	err := s.call(ctx, q)
 	switch refusal := refusalOf(err); {
 	case refusal.status == http.StatusPreconditionFailed:
-		return s.compare(ctx, key, data)
+		return compare(ctx, s, s.name, key, data)
 	case refusal.unsupported():
 		q.header.Del("If-None-Match")
 		if err = s.call(ctx, q); err == nil {
@@ -88,10 +88,10 @@ func (s *s3) putHeader(data []byte, o PutOptions) http.Header {
 }
 
 // compare accepts an existing object with our content: an earlier attempt succeeded and its response was lost.
-func (s *s3) compare(ctx context.Context, key string, data []byte) error {
+func compare(ctx context.Context, s Store, name, key string, data []byte) error {
 	body, err := s.Get(ctx, key, Range{})
 	if protocol.CauseOf(err) == protocol.CauseObjectMissing {
-		return protocol.Failf(protocol.CauseStoreUnreachable, "%s refused to overwrite %s and then did not find it", s.name, key)
+		return protocol.Failf(protocol.CauseStoreUnreachable, "%s refused to overwrite %s and then did not find it", name, key)
 	}
 	if err != nil {
 		return err

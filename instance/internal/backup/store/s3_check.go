@@ -37,6 +37,9 @@ func (s *s3) checkWrite(ctx context.Context, key string) error {
 // OldVersions returns a warning if the store is a bucket that keeps deleted and overwritten objects under a prefix
 // forever, so that retention frees nothing. It returns none if the bucket does not reveal its versioning.
 func OldVersions(ctx context.Context, s Store, prefix string) (string, error) {
+	if c, path := cloudOf(s); c != nil {
+		return c.oldVersions(ctx, path+prefix)
+	}
 	bucket, path := bucketOf(s)
 	if bucket == nil {
 		return "", nil

@@ -74,7 +74,7 @@ func (s *s3) explainPut(ctx context.Context, key string, data []byte, o PutOptio
 		return denial
 	}
 	// The content may be ours, from an attempt whose response was lost.
-	err := s.compare(ctx, key, data)
+	err := compare(ctx, s, s.name, key, data)
 	switch {
 	case protocol.CauseOf(err) != protocol.CauseObjectExists, o.Immutable:
 		return err

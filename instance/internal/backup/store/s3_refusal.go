@@ -16,7 +16,7 @@ const (
 	lockRemedy        = "remove the bucket's retention rule, or use Object Lock with versioning, which allows both"
 )
 
-// refusal is an error response of an S3 server.
+// refusal is an error response of an object store.
 type refusal struct {
 	protocol.Failure
 	status int

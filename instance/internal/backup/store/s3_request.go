@@ -35,7 +35,7 @@ func newS3(c protocol.S3) (*s3, error) {
 	s := &s3{config: c, transport: newTransport(fmt.Sprintf("bucket %s at %s", c.Bucket, u), nil)}
 	s.http.Proxy = http.ProxyFromEnvironment
 	if u.Scheme == "https" {
-		if s.http.TLSClientConfig, err = s3TLS(c); err != nil {
+		if s.http.TLSClientConfig, err = serverTLS(c.CA, c.InsecureSkipVerify); err != nil {
 			return nil, err
 		}
 	}
@@ -72,7 +72,6 @@ func checkS3(c protocol.S3) error {
 	return nil
 }
 
-// endpointOf does not quote a bad endpoint, which may hold a password.
 func endpointOf(c protocol.S3) (*url.URL, error) {
 	text := c.Endpoint
 	switch {
@@ -80,16 +79,8 @@ func endpointOf(c protocol.S3) (*url.URL, error) {
 		text = "https://s3." + c.Region + ".amazonaws.com.cn"
 	case text == "":
 		text = "https://s3." + c.Region + ".amazonaws.com"
-	case !strings.Contains(text, "://"):
-		text = "https://" + text
 	}
-	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return nil, errors.New("endpoint: use an http or https URL without credentials or a query, such as https://minio.example.com:9000")
-	}
-	// Proxies drop a default port from the Host header, which is signed.
-	host := strings.TrimSuffix(u.Host, map[string]string{"http": ":80", "https": ":443"}[u.Scheme])
-	return &url.URL{Scheme: u.Scheme, Host: host, Path: strings.TrimRight(u.Path, "/")}, nil
+	return parseEndpoint(text)
 }
 
 // namesBucket reports whether an endpoint looks like the bucket's own URL. That is only a hint: a server at

@@ -16,7 +16,7 @@ import (
 // roleCredentials come from the Pod's web identity, the container credentials or the node's role. The store's private
 // CA and insecureSkipVerify do not apply to those services. Only tests set endpoint.
 func roleCredentials(region, endpoint string) *credentials.Credentials {
-	config, _ := s3TLS(protocol.S3{}) // only a CA can be invalid
+	config, _ := serverTLS("", false) // only a CA can be invalid
 	t := newTransport("", config).http
 	t.Proxy = func(r *http.Request) (*url.URL, error) {
 		if r.URL.Scheme == "http" { // a link-local metadata service

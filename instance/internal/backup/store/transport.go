@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -28,6 +29,9 @@ const (
 
 var errStalled = errors.New("the connection stalled")
 
+// dial opens every connection of this package. Its tests replace it to stay on loopback.
+var dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
+
 // transport sends the requests of one remote store.
 type transport struct {
 	// name is the store in error messages.
@@ -43,7 +47,7 @@ func newTransport(name string, config *tls.Config) *transport {
 		name: name, stall: stallTimeout,
 		backoff: []time.Duration{100 * time.Millisecond, 400 * time.Millisecond, 1600 * time.Millisecond},
 		http: &http.Transport{
-			DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSClientConfig: config, TLSHandshakeTimeout: dialTimeout,
+			DialContext: dial, TLSClientConfig: config, TLSHandshakeTimeout: dialTimeout,
 			MaxIdleConnsPerHost: 16, IdleConnTimeout: 30 * time.Second, ExpectContinueTimeout: time.Second, DisableCompression: true,
 		},
 	}
@@ -62,18 +66,23 @@ func (t *transport) retry(ctx context.Context, attempt func() error) error {
 	}
 }
 
-// send makes one request. It does not read data after it returns. The caller closes the response's body.
-func (t *transport) send(req *http.Request, data []byte) (*http.Response, error) {
+// send makes one request, whose body is the pieces of data. It does not read them after it returns. The caller closes
+// the response's body.
+func (t *transport) send(req *http.Request, data ...[]byte) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(req.Context())
 	timer := time.AfterFunc(t.stall, func() { cancel(errStalled) })
 	defer timer.Stop()
 	req = req.WithContext(ctx)
-	if len(data) > 0 {
-		body := &upload{rest: data, progress: func() { timer.Reset(t.stall) }}
-		defer body.detach()
-		req.Body, req.ContentLength = io.NopCloser(body), int64(len(data))
+	size := 0
+	for _, piece := range data {
+		size += len(piece)
 	}
-	if len(data) > expectAbove {
+	if size > 0 {
+		body := &upload{rest: slices.Clone(data), progress: func() { timer.Reset(t.stall) }}
+		defer body.detach()
+		req.Body, req.ContentLength = io.NopCloser(body), int64(size)
+	}
+	if size > expectAbove {
 		req.Header.Set("Expect", "100-continue")
 	}
 	resp, err := t.http.RoundTrip(req)
@@ -127,7 +136,7 @@ func networkProblem(err error) string {
 // upload is a request body. net/http may still read one after the response, when the caller reuses the buffer.
 type upload struct {
 	mu       sync.Mutex
-	rest     []byte
+	rest     net.Buffers
 	progress func()
 }
 
@@ -138,9 +147,7 @@ func (u *upload) Read(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	u.progress()
-	n := copy(p, u.rest)
-	u.rest = u.rest[n:]
-	return n, nil
+	return u.rest.Read(p)
 }
 
 func (u *upload) detach() {

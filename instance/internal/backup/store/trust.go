@@ -29,12 +29,13 @@ func bundledRoots() *x509.CertPool {
 	return pool
 }
 
-func s3TLS(c protocol.S3) (*tls.Config, error) {
+// serverTLS trusts the public CAs and those in ca.
+func serverTLS(ca string, skipVerify bool) (*tls.Config, error) {
 	roots := publicRoots().Clone()
-	if c.CA != "" && !roots.AppendCertsFromPEM([]byte(c.CA)) {
+	if ca != "" && !roots.AppendCertsFromPEM([]byte(ca)) {
 		return nil, protocol.Failf(protocol.CauseStoreMisconfigured, "tls.caBundleSecret has no certificate in PEM format")
 	}
-	return &tls.Config{RootCAs: roots, InsecureSkipVerify: c.InsecureSkipVerify, MinVersion: tls.VersionTLS12}, nil
+	return &tls.Config{RootCAs: roots, InsecureSkipVerify: skipVerify, MinVersion: tls.VersionTLS12}, nil
 }
 
 // certificateProblem is stable: the library's text for an expired certificate has the current time.

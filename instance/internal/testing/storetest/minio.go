@@ -73,9 +73,17 @@ func MinIO(t testing.TB) protocol.Store {
 	check(t, os.MkdirAll(filepath.Join(dir, "data", c.S3.Bucket), 0o700))
 	check(t, os.WriteFile(filepath.Join(dir, "public.crt"), id.Certificate, 0o600))
 	check(t, os.WriteFile(filepath.Join(dir, "private.key"), id.Key, 0o600))
+	args, env := command(t, dir, address, c.S3)
+	start(t, args, env)
+	awaitBucket(t, c)
+	return c
+}
+
+// start runs a server until the end of the test.
+func start(t testing.TB, args, env []string) {
+	t.Helper()
 	var mu sync.Mutex
 	var output strings.Builder
-	args, env := command(t, dir, address, c.S3)
 	p, err := mysqltest.Reaper().Start(mysqld.Command{
 		Args: args, Env: env,
 		Output: func(line string) {
@@ -91,11 +99,9 @@ func MinIO(t testing.TB) protocol.Store {
 		mu.Lock()
 		defer mu.Unlock()
 		if t.Failed() {
-			t.Logf("the output of the S3 server:\n%s", &output)
+			t.Logf("the output of the store's server:\n%s", &output)
 		}
 	})
-	awaitBucket(t, c)
-	return c
 }
 
 func awaitBucket(t testing.TB, c protocol.Store) {
@@ -111,7 +117,7 @@ func awaitBucket(t testing.TB, c protocol.Store) {
 		}
 		select {
 		case <-ctx.Done():
-			t.Fatalf("minio did not start: %v", err)
+			t.Fatalf("the store's server did not start: %v", err)
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
