@@ -55,6 +55,9 @@ func Pod(c *api.Cluster, instance string, o Options) *corev1.Pod {
 	if pod.Annotations == nil {
 		pod.Annotations = map[string]string{}
 	}
+	if needsAzureIdentity(c) {
+		pod.Labels[LabelAzureIdentity] = "true"
+	}
 	pod.Annotations[api.AnnotationTemplateHash] = hash(&pod.Spec)
 	pod.Annotations[api.AnnotationRevision] = c.Revision()
 	pod.Annotations[api.AnnotationImage] = c.Spec.ImageName

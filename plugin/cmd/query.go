@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -54,6 +55,10 @@ func queryStore(cmd *cobra.Command, o Options, c client.Client, cluster *api.Clu
 	case cmd.Context().Err() != nil:
 		return a, cmd.Context().Err()
 	case a.Failure != nil:
+		// A Pod that lacks the store's provider or identity cannot name that as the cause.
+		if access := meta.FindStatusCondition(cluster.Status.Conditions, api.ConditionStoreAccessible); access != nil && access.Reason == api.ReasonArchiverOutdated {
+			return a, fmt.Errorf("%w (%s)", a.Failure, access.Message)
+		}
 		return a, a.Failure
 	case err != nil:
 		return a, fmt.Errorf("reading the store from %s: %w", instance, err)

@@ -33,13 +33,12 @@ func store(c *api.Cluster, path *field.Path, s api.Store) field.ErrorList {
 func objectStore(c *api.Cluster, path *field.Path, s *api.ObjectStore) field.ErrorList {
 	errs := slices.Concat(
 		storePath(path.Child("path"), s.Path),
-		endpoint(path.Child("endpoint"), s.Endpoint),
-		storeCredentials(c, path.Child("credentials"), s.Credentials),
+		providerSettings(c, path, s),
 		secretKey(c, path.Child("encryptionKey"), s.EncryptionKey),
 	)
 	if !bucketName.MatchString(s.Bucket) || strings.Contains(s.Bucket, "..") {
 		errs = append(errs, field.Invalid(path.Child("bucket"), s.Bucket,
-			"is not a bucket name: give the name alone, without s3://, and put a key prefix in path"))
+			"is not a bucket name: give the name alone, without s3:// or gs://, and put a key prefix in path"))
 	}
 	if strings.ContainsFunc(s.Region, func(r rune) bool { return r <= ' ' || r > '~' || r == '/' }) {
 		errs = append(errs, field.Invalid(path.Child("region"), s.Region, "is not a region: use a name such as eu-central-1"))

@@ -36,6 +36,9 @@ func (b builder) pod() corev1.PodTemplateSpec {
 			pod.Annotations[key] = value
 		}
 	}
+	if objects.UsesAzureIdentity(b.Store) {
+		pod.Labels[objects.LabelAzureIdentity] = "true"
+	}
 	if b.Cluster != nil || b.Former != nil {
 		pod.Spec.ServiceAccountName = c.BackupServiceAccountName()
 	}

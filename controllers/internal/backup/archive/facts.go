@@ -21,7 +21,8 @@ type facts struct {
 	reports map[string]*protocol.Report
 	// backups name this Cluster. They are shared with the cache: copy one before changing it.
 	backups []api.Backup
-	// identities are those of the instances' Pods, by name, while a store is reached with an IAM role.
+	// identities are those of the instances' Pods, by name, while a store is reached with an IAM role or an
+	// Azure identity.
 	identities map[string]identity
 	// storeProblem is why spec.backup's store is not usable, sourceProblem why a recovery's source is not.
 	storeProblem, sourceProblem *problem

@@ -24,7 +24,7 @@ const (
 	envPodIdentity = "AWS_CONTAINER_CREDENTIALS_FULL_URI"
 )
 
-// identity is how one instance's Pod gets an IAM role.
+// identity is how one instance's Pod gets an IAM role or an Azure identity.
 type identity struct {
 	// wanted is the role of the ServiceAccount, role the one that the Pod was created with. Either may be empty.
 	wanted, role string
@@ -51,7 +51,10 @@ func (f *facts) usesRole() bool {
 }
 
 func (r *Reconciler) observeIdentities(ctx context.Context, f *facts) error {
-	if !f.usesRole() {
+	read := identityOf
+	if f.workloadIdentity() == api.ProviderAzure {
+		read = azureIdentityOf
+	} else if !f.usesRole() {
 		return nil
 	}
 	c := f.cluster
@@ -70,7 +73,7 @@ func (r *Reconciler) observeIdentities(ctx context.Context, f *facts) error {
 			return fmt.Errorf("reading the Pod and ServiceAccount of %s: %w", instance, err)
 		}
 		if err == nil && pod.DeletionTimestamp == nil {
-			f.identities[instance] = identityOf(account, pod)
+			f.identities[instance] = read(account, pod)
 		}
 	}
 	return nil
@@ -102,7 +105,11 @@ func (f *facts) storeFailure(instance string, failure protocol.Failure) *metav1.
 	hasRole := id.role != "" || id.podIdentity
 	suspect := failure.Cause == protocol.CauseStoreAccessDenied || failure.Cause == protocol.CauseStoreUnreachable && !hasRole
 	account := fmt.Sprintf("system:serviceaccount:%s:%s", f.cluster.Namespace, api.InstanceServiceAccountName(instance))
-	switch {
+	switch old := f.tooOldFor(instance, f.neededStore()); {
+	case old != nil:
+		return old
+	case f.workloadIdentity() != "":
+		return f.workloadIdentityFailure(instance, account, failure)
 	case !known || !suspect:
 	case id.outdated():
 		restart := f.restartForRole(instance)

@@ -63,6 +63,9 @@ func (f *facts) verdict(s *api.ClusterBackupStatus) recoverable.Verdict {
 // result stands.
 func summarizeRecoverable(f *facts, next *api.ClusterStatus) {
 	v := f.verdict(next.Backup)
+	if old := f.tooOldFor(f.cluster.Status.CurrentPrimary, f.cluster.BackupStore()); old != nil {
+		v = recoverable.Verdict{Known: true, Reason: old.Reason, Message: old.Message}
+	}
 	if f.storeProblem.blocks() {
 		v = recoverable.Verdict{Known: true, Reason: f.storeProblem.reason, Message: f.storeProblem.message}
 	}

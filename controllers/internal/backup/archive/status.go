@@ -111,6 +111,8 @@ func archiving(f *facts, before *metav1.Condition) *metav1.Condition {
 		return condition(metav1.ConditionUnknown, api.ReasonHibernated, "the Cluster is hibernated")
 	case f.storeProblem != nil && report.State == nil:
 		return condition(metav1.ConditionUnknown, api.ReasonProvisioning, f.storeProblem.message)
+	case f.tooOldFor(f.cluster.Status.CurrentPrimary, f.cluster.BackupStore()) != nil:
+		return f.tooOldFor(f.cluster.Status.CurrentPrimary, f.cluster.BackupStore())
 	case report.Failure != nil:
 		return f.storeFailure(f.cluster.Status.CurrentPrimary, *report.Failure)
 	case report.State != nil:

@@ -30,7 +30,7 @@ func Destination(c *api.Cluster, s protocol.Store) protocol.Destination {
 func SecretNames(s api.Store) []string {
 	var values []value
 	if s.ObjectStore != nil {
-		values = objectStoreValues(s.ObjectStore, &protocol.Store{S3: &protocol.S3{}})
+		values = objectStoreValues(s.ObjectStore, &protocol.Store{})
 	}
 	if s.VolumeStore != nil {
 		values = append(values, value{from: s.VolumeStore.EncryptionKey})
@@ -50,12 +50,13 @@ func SameLocation(a, b api.Store) bool {
 	return a.IsSet() && URL(a) == URL(b) && endpoint(a) == endpoint(b)
 }
 
-// URL is s3://<bucket>/<path> or pvc://<claim>/<path>, followed by the elements. It is empty if s is not set.
+// URL is s3://<bucket>, gs://<bucket>, azure://<account>/<container> or pvc://<claim>, followed by the path and the
+// elements. It is empty if s is not set.
 func URL(s api.Store, elements ...string) string {
 	below := path.Join(elements...)
 	switch {
 	case s.ObjectStore != nil:
-		return "s3://" + path.Join(s.ObjectStore.Bucket, s.ObjectStore.Path, below)
+		return objectURL(s.ObjectStore, below)
 	case s.VolumeStore != nil:
 		return "pvc://" + path.Join(s.VolumeStore.ClaimName, s.VolumeStore.Path, below)
 	}

@@ -32,10 +32,10 @@ func Resolve(ctx context.Context, secrets client.Reader, namespace, field string
 		values = []value{{"encryptionKey", s.VolumeStore.EncryptionKey, &out.EncryptionKey}}
 	case s.ObjectStore != nil:
 		field += ".objectStore"
-		if err := checkCredentials(field, s.ObjectStore.Credentials); err != nil {
+		if err := checkCredentials(field, s.ObjectStore); err != nil {
 			return out, err
 		}
-		out.S3, out.Path = bucket(s.ObjectStore), s.ObjectStore.Path
+		out.Path = s.ObjectStore.Path
 		values = objectStoreValues(s.ObjectStore, &out)
 	default:
 		return out, misconfigured("%s: no store is configured; set objectStore or volumeStore", field)
@@ -67,28 +67,6 @@ type value struct {
 	field string
 	from  *api.SecretKeySelector
 	to    *string
-}
-
-func objectStoreValues(o *api.ObjectStore, out *protocol.Store) []value {
-	values := []value{
-		{"credentials.accessKeyId", o.Credentials.AccessKeyID, &out.S3.AccessKeyID},
-		{"credentials.secretAccessKey", o.Credentials.SecretAccessKey, &out.S3.SecretAccessKey},
-		{"credentials.sessionToken", o.Credentials.SessionToken, &out.S3.SessionToken},
-		{"encryptionKey", o.EncryptionKey, &out.EncryptionKey},
-	}
-	if o.TLS != nil {
-		values = append(values, value{"tls.caBundleSecret", o.TLS.CABundleSecret, &out.S3.CA})
-	}
-	return values
-}
-
-func checkCredentials(field string, c api.ObjectStoreCredentials) error {
-	keys := c.AccessKeyID != nil && c.SecretAccessKey != nil
-	none := c.AccessKeyID == nil && c.SecretAccessKey == nil && c.SessionToken == nil
-	if c.InheritFromIAMRole && none || !c.InheritFromIAMRole && keys {
-		return nil
-	}
-	return misconfigured("%s.credentials: set either accessKeyId and secretAccessKey, or inheritFromIAMRole", field)
 }
 
 func bucket(o *api.ObjectStore) *protocol.S3 {

@@ -83,6 +83,12 @@ func TestStateFollowsTheSpecAndThePrimary(t *testing.T) {
 			HasPhase(api.PhaseBlocked, api.ReasonConfigurationNotApplied, "kubectl cnmsql restart c1"),
 		},
 		{
+			"the primary's manager is too old for the source's store", with(Standby(), func(w *World) {
+				w.Cluster.Spec.ExternalClusters[0] = api.ExternalCluster{Name: "east", Store: api.Store{ObjectStore: &api.ObjectStore{Provider: api.ProviderGCS}}}
+				w.Inst(1).Report.Capabilities = []protocol.Capability{protocol.CapabilityReplicaCluster}
+			}), api.ReplicaFollowing, api.ReasonConfigurationNotApplied, HasPhase(api.PhaseBlocked, api.ReasonConfigurationNotApplied),
+		},
+		{
 			"the primary is writable", with(Standby(), func(w *World) { w.Inst(1).Report.MySQL.ReadOnly, w.Inst(1).Report.MySQL.SuperReadOnly = false, false }),
 			api.ReplicaFollowing, api.ReasonConfigurationNotApplied, HasPhase(api.PhaseDegraded, api.ReasonConfigurationNotApplied),
 		},

@@ -1,0 +1,31 @@
+# A Cluster with backups in Azure Blob Storage. See docs/cloud-stores.md. It needs Azure's workload identity webhook, and
+# an identity with federated credentials for the ServiceAccounts shop-1-instance to shop-3-instance and shop-backup.
+apiVersion: mysql.cnmsql.co/v1alpha1
+kind: Cluster
+metadata:
+  name: shop
+spec:
+  instances: 3
+  imageName: mysql:9.7
+  failoverPolicy:
+    fencing: acknowledgements
+  minSyncReplicas: 1
+  mysql:
+    semiSync:
+      enabled: true
+  storage:
+    size: 10Gi
+  backup:
+    objectStore:
+      provider: azure
+      storageAccount: shopbackups
+      bucket: backups
+      credentials:            # or storageKey or sasToken, from a Secret
+        workloadIdentity: true
+    retentionPolicy: 30d
+    continuousArchiving:
+      enabled: true
+  serviceAccountTemplate:
+    metadata:
+      annotations:
+        azure.workload.identity/client-id: 00000000-0000-0000-0000-000000000000

@@ -1,0 +1,26 @@
+# A Cluster with backups in Google Cloud Storage. See docs/cloud-stores.md. It needs:
+#   kubectl create secret generic gcs --from-file=key.json
+apiVersion: mysql.cnmsql.co/v1alpha1
+kind: Cluster
+metadata:
+  name: shop
+spec:
+  instances: 3
+  imageName: mysql:9.7
+  failoverPolicy:
+    fencing: acknowledgements
+  minSyncReplicas: 1
+  mysql:
+    semiSync:
+      enabled: true
+  storage:
+    size: 10Gi
+  backup:
+    objectStore:
+      provider: gcs
+      bucket: backups
+      credentials:            # on GKE: {workloadIdentity: true}
+        serviceAccountKey: {name: gcs, key: key.json}
+    retentionPolicy: 30d
+    continuousArchiving:
+      enabled: true

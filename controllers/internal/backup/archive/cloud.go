@@ -1,0 +1,84 @@
+package archive
+
+import (
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Azure's webhook sets these in a Pod that it gives an identity.
+const (
+	envAzureClientID  = "AZURE_CLIENT_ID"
+	envAzureTokenFile = "AZURE_FEDERATED_TOKEN_FILE"
+)
+
+// neededStore is the store that the instances need now. It is not set during a recovery from a Backup.
+func (f *facts) neededStore() api.Store {
+	c := f.cluster
+	if !f.recovering() {
+		return c.BackupStore()
+	}
+	if i := slices.IndexFunc(c.Spec.ExternalClusters, func(e api.ExternalCluster) bool { return e.Name == c.Recovery().Source }); i >= 0 {
+		return c.Spec.ExternalClusters[i].Store
+	}
+	return api.Store{}
+}
+
+// workloadIdentity is the provider whose workload identity the instances need now; empty if there is none.
+func (f *facts) workloadIdentity() api.StoreProvider {
+	if o := f.neededStore().ObjectStore; o != nil && o.Credentials.WorkloadIdentity {
+		return o.Provider
+	}
+	if objects.RecoversWithAzureIdentity(f.cluster) {
+		return api.ProviderAzure
+	}
+	return ""
+}
+
+func azureIdentityOf(account *corev1.ServiceAccount, pod *corev1.Pod) identity {
+	id := identity{wanted: account.Annotations[objects.AnnotationAzureClientID]}
+	for _, container := range pod.Spec.Containers {
+		if container.Name != objects.ContainerMySQL || !slices.ContainsFunc(container.Env, func(e corev1.EnvVar) bool { return e.Name == envAzureTokenFile }) {
+			continue
+		}
+		for _, env := range container.Env {
+			if env.Name == envAzureClientID {
+				id.role = env.Value
+			}
+		}
+	}
+	return id
+}
+
+// workloadIdentityFailure is storeFailure for Google and Azure. GKE looks an identity up for each token, so only Azure's
+// needs a restart.
+func (f *facts) workloadIdentityFailure(instance, account string, failure protocol.Failure) *metav1.Condition {
+	switch id, known := f.identities[instance]; {
+	case failure.Cause != protocol.CauseStoreAccessDenied:
+	case id.outdated():
+		restart := f.restartForRole(instance)
+		return condition(metav1.ConditionFalse, restart.Reason, restart.Message+". The error is: "+failure.Message)
+	case known && id.role == "":
+		failure.Message += ". Add the annotation to spec.serviceAccountTemplate, then run: " + f.restartCommand(instance)
+	default:
+		failure.Message += ". The Pod runs as " + account
+	}
+	return condition(metav1.ConditionFalse, string(failure.Cause), failure.Message)
+}
+
+// tooOldFor is the condition for an instance whose manager does not know the store's provider; nil otherwise. Such a
+// manager writes nothing, but reports only that no store is set.
+func (f *facts) tooOldFor(instance string, s api.Store) *metav1.Condition {
+	o, report := s.ObjectStore, f.reports[instance]
+	if o == nil || o.Provider == "" || o.Provider == api.ProviderS3 || report == nil || report.Can(protocol.CapabilityCloudStores) {
+		return nil
+	}
+	return condition(metav1.ConditionFalse, api.ReasonArchiverOutdated, fmt.Sprintf(
+		"the instance manager of %s is too old for provider %s; run: %s", instance, o.Provider, f.restartCommand(instance)))
+}
