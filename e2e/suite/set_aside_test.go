@@ -63,6 +63,8 @@ func TestOnClustersOfTheirOwn(t *testing.T) {
 	aside("a diverged member is re-cloned automatically", extended(featureGroup).of(divergedMemberIsReclonedAutomatically))
 	aside("a dead branch is neither recovered nor elected", extended(featureBackup).of(aDeadBranchIsNeitherRecoveredNorElected))
 	aside("a point in time is recovered from a differential backup", extended(featureBackup).of(aPointInTimeIsRecoveredFromADifferentialBackup))
+	aside("a Cluster is recovered from Azure", extended(featureBackup).of(aClusterIsRecoveredFromAzure))
+	aside("a Cluster is recovered from GCS", extended(featureBackup).of(aClusterIsRecoveredFromGCS))
 	aside("Recoverable heals after a reset and a replaced key", extended(featureBackup).of(recoverableHealsAfterAResetAndAReplacedKey))
 	aside("a volume store serves backups from schedule to deletion", extended(featureBackup).of(aVolumeStoreServesBackupsFromScheduleToDeletion))
 	aside("what is wrong is named and corrected", extended(featureCluster).of(correctedStepByStep))
