@@ -23,8 +23,10 @@ const (
 	errnoDeadlock        = 1213
 	errnoRoutineExists   = 1304
 	errnoEventExists     = 1537
-	errnoGroupRefuses    = 3098
 )
+
+// needsKey are the errors for a table without a primary key, from innodb_force_primary_key, a group and sql_require_primary_key.
+var needsKey = []uint16{1173, 3098, 3750}
 
 // interruptions are the errors of a shutdown, a failed commit, a read-only server, a killed statement or session, and a
 // transaction that a group rolled back.
@@ -77,8 +79,9 @@ func (p *primary) classify(ctx context.Context, err error) error {
 			"or an ENUM or SET label with a four-byte character; %s", err, useRecovery)
 	case number == errnoTableExists:
 		return protocol.Failf(protocol.CauseTableExists, "%v; it was created during the restore: set into or replace", err)
-	case number == errnoGroupRefuses:
-		return protocol.Failf(protocol.CauseTableUnsupported, "%v A group needs a primary key in every table; %s", err, useRecovery)
+	case slices.Contains(needsKey, number):
+		return protocol.Failf(protocol.CauseTableUnsupported, "%v. This Cluster needs a primary key in every table; leave the table out, or %s",
+			err, useRecovery)
 	}
 	return protocol.Failf(protocol.CauseLoadFailed, "%v; fix that and create the Restore again, or %s", err, useRecovery)
 }

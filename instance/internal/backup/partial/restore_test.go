@@ -11,6 +11,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/flavor"
+	groupsql "cnmsql.co/operator/instance/internal/group/sql"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -250,10 +251,7 @@ func interruptionAfterAnyWrite(t *testing.T, w *world) {
 func TestRestoreContinuesOnAPrimaryThatLacksItsLastWrites(t *testing.T) {
 	w, g := newWorld(t), NewWithT(t)
 	w.backup.reset(t, shop...)
-	w.backup.do(t, "CREATE TABLE big (id int AUTO_INCREMENT PRIMARY KEY, v varchar(1000))", "INSERT INTO big (v) VALUES (REPEAT('x', 1000))")
-	for range 15 {
-		w.backup.do(t, "INSERT INTO big (v) SELECT v FROM big")
-	}
+	w.backup.createBig(t, 15)
 	replica := startServer(t, "replica", mysqltest.Options{PKI: w.live.PKI})
 	check(t, replica.SQL.Execute(t.Context(), "SET GLOBAL read_only = ON"))
 	check(t, replica.Follow(t.Context(), w.live.Source(w.live.PKI.Issue(t, "cnmsql-replication"))))
@@ -286,4 +284,34 @@ func TestRestoreContinuesOnAPrimaryThatLacksItsLastWrites(t *testing.T) {
 		s.do(t, "DROP TABLE app.big")
 	}
 	g.Expect(replica.state(t)).To(Equal(w.backup.state(t)))
+}
+
+// createBig creates app.big with 2^doublings rows of 1000 bytes.
+func (s server) createBig(t *testing.T, doublings int) {
+	t.Helper()
+	s.do(t, "CREATE TABLE app.big (id int AUTO_INCREMENT PRIMARY KEY, v varchar(1000))", "INSERT INTO app.big (v) VALUES (REPEAT('x', 1000))")
+	for range doublings {
+		s.do(t, "INSERT INTO app.big (v) SELECT v FROM app.big")
+	}
+}
+
+func TestRestoreIntoAGroupKeepsItsTransactionLimit(t *testing.T) {
+	mysqltest.Extended(t)
+	g, o := NewWithT(t), mysqltest.NewGroup(t)
+	w := &world{backup: startServer(t, "backup", mysqltest.Options{}), live: server{Server: mysqltest.StartMember(t, "live", o)}}
+	account := mysqltest.Accounts.Replication
+	member := groupsql.New(groupsql.Options{SQL: w.live.SQL, User: account.User, Password: func() (string, error) { return account.Password, nil }})
+	check(t, member.Bootstrap(t.Context()))
+	g.Eventually(member.Read, time.Minute).WithContext(t.Context()).Should(Satisfy((*protocol.MySQL).Writable))
+	check(t, member.AdmitClients(t.Context()))
+	w.live.db = w.live.DB(t)
+	w.live.root = w.live.session(t)
+	w.live.reset(t, append(slices.Clone(shop), "SET GLOBAL group_replication_transaction_size_limit = 2000000")...)
+	w.backup.reset(t, append(slices.Clone(shop), "CREATE DATABASE other", "CREATE TABLE other.keyless AS SELECT 1 AS n")...)
+	w.backup.createBig(t, 12)
+
+	_, err := w.restorer(t, w.job(t, protocol.RestoreJob{Databases: []string{"other"}})).run(t.Context())
+	g.Expect(protocol.CauseOf(err)).To(Equal(protocol.CauseTableUnsupported), "%v", err)
+	result := w.restore(t, protocol.RestoreJob{Databases: []string{"app"}, Replace: true})
+	g.Expect(result).To(And(HaveField("Rows", int64(4096+5)), HaveField("Warning", "")))
 }
