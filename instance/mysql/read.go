@@ -14,15 +14,15 @@ import (
 // parsed is an error. Heartbeat writes are in none of the sets.
 func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 	paused := s.applierPaused.Load()
-	m, err := s.read(ctx)
+	m, err := readUnmasked(ctx, s)
 	if err == nil && m.Replication != nil && m.Replication.SQLErrno == 0 && (paused || s.applierPaused.Load()) {
 		m.Replication.SQLRunning, m.Replication.Paused = true, true
 	}
 	return m, err
 }
 
-// read reports a paused applier as stopped.
-func (s *Server) read(ctx context.Context) (*protocol.MySQL, error) {
+// readUnmasked reports a paused applier as stopped.
+func readUnmasked(ctx context.Context, s *Server) (*protocol.MySQL, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	if err := s.ordered.killUnanswered(ctx); err != nil {

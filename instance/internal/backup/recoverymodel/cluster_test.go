@@ -94,7 +94,7 @@ func (c *cluster) mountSecret() {
 }
 
 func (c *cluster) open(s store.Store, key string) *repository.Repository {
-	return repository.New(s, c.world.codec(key), c.info).WithSnapshots(c.world.snapshotNames())
+	return repository.WithSnapshots(repository.New(s, c.world.codec(key), c.info), c.world.snapshotNames())
 }
 
 func (c *cluster) replicas() []*server {

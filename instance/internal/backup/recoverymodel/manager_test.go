@@ -40,7 +40,7 @@ func (c *cluster) restartArchiver() {
 		Manager: m, ClusterUID: c.info.ID, BinlogDir: c.primary.dir.path, ChunkSize: chunkSize, Log: logr.Discard(),
 		DestinationFile: filepath.Join(c.secret.path, protocol.ArchiveFile),
 		Open: func(d protocol.Destination) (*repository.Repository, error) {
-			return c.open(c.world.link, d.Store.EncryptionKey).WithSnapshots(d.Snapshots), nil
+			return repository.WithSnapshots(c.open(c.world.link, d.Store.EncryptionKey), d.Snapshots), nil
 		},
 	})
 	c.manager = m

@@ -34,8 +34,8 @@ func Open(d protocol.Destination) (*Repository, error) {
 	if err != nil {
 		return nil, err
 	}
-	return New(s, codec, format.Info{ID: d.ArchiveID, Cluster: d.Cluster, Namespace: d.Namespace, Parent: d.Parent, ParentEnd: d.ParentEnd}).
-		WithSnapshots(d.Snapshots), nil
+	r := New(s, codec, format.Info{ID: d.ArchiveID, Cluster: d.Cluster, Namespace: d.Namespace, Parent: d.Parent, ParentEnd: d.ParentEnd})
+	return WithSnapshots(r, d.Snapshots), nil
 }
 
 func connect(c protocol.Store) (store.Store, *store.Codec, error) {
@@ -53,9 +53,8 @@ func New(s store.Store, codec *store.Codec, info format.Info) *Repository {
 	return &Repository{store: s, codec: codec, info: info}
 }
 
-// WithSnapshots lets plans use the base backups in these VolumeSnapshots. By default they use none. Call it before any
-// other method.
-func (r *Repository) WithSnapshots(names protocol.SnapshotNames) *Repository {
+// WithSnapshots lets the plans of a new Repository use the base backups in these VolumeSnapshots. By default they use none.
+func WithSnapshots(r *Repository, names protocol.SnapshotNames) *Repository {
 	r.snapshots = names
 	return r
 }

@@ -31,7 +31,7 @@ func ResolveIn(ctx context.Context, s store.Store, codec *store.Codec, q protoco
 	}
 	var first error
 	for _, c := range line {
-		r := New(s, codec, c.Info).WithSnapshots(q.Snapshots)
+		r := WithSnapshots(New(s, codec, c.Info), q.Snapshots)
 		plan, err := r.Plan(ctx, r.Opening(c, server), q.BackupID, q.Target)
 		if err == nil {
 			return r, plan, nil
