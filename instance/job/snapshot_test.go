@@ -95,7 +95,7 @@ func runOn(t *testing.T, j protocol.Job, volume string) protocol.JobResult {
 
 func (s *source) snapshotJob(name string, at time.Time) protocol.Job {
 	return protocol.Job{Destination: s.destination, Backup: &protocol.BackupJob{
-		ID: name, Name: name, Checksums: true, Timeline: s.timeline, Donor: protocol.Donor{Instance: "donor"},
+		ID: name, Name: name, Checksums: true, Donor: protocol.Donor{Instance: "donor"},
 		Snapshot: &protocol.SnapshotBackup{Name: name, ConsistentAt: at},
 	}}
 }
@@ -139,6 +139,9 @@ func TestASnapshotUnderLoadRecoversToTheLatestPoint(t *testing.T) {
 				server = replicaOf(t, s)
 			}
 			d := newSnapshotDonor(t, server, tc.role, tc.sharedVolume, timeout)
+			if status := &d.cluster.Load().Status; !mysqltest.IsMySQL(t) {
+				status.MariaDBTimeline = []api.TimelineEntry{{Generation: 1, Instance: s.Name, ServerID: int64(s.Port)}}
+			}
 			var volume string
 			var state protocol.PauseState
 			s.whileWriting(t, func() {
@@ -157,6 +160,7 @@ func TestASnapshotUnderLoadRecoversToTheLatestPoint(t *testing.T) {
 			result := runOn(t, s.snapshotJob("snap", state.ConsistentAt), volume)
 			g.Expect(result.Failure).To(BeNil())
 			g.Expect(result.Backup.GTIDs.Equal(mark.GTIDs)).To(Equal(tc.paused), "the backup has %s, the mark %s", result.Backup.GTIDs, mark.GTIDs)
+			g.Expect(s.repo.Manifest(t.Context(), "snap")).To(HaveField("Timeline", HaveLen(len(s.timeline))))
 			s.session(t, insert("'after the snapshot'"))
 			want := s.point(t, "the end")
 			s.archive(t)

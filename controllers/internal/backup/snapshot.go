@@ -293,13 +293,13 @@ func (r *reconciler) reclaimSnapshot(ctx context.Context, b *api.Backup) error {
 	return err
 }
 
-// addSnapshot makes the Job of a snapshot backup start from its snapshot. It then needs no access to the donor.
+// addSnapshot makes the Job of a snapshot backup start from its snapshot.
 func addSnapshot(spec jobs.Spec, b *api.Backup) jobs.Spec {
 	if b.Status.VolumeSnapshots == nil {
 		return spec
 	}
 	name, task := b.Status.VolumeSnapshots.Data.Name, spec.Job.Backup
-	spec.Source.Snapshot, task.Snapshot, task.Donor = name, &protocol.SnapshotBackup{Name: name}, protocol.Donor{Instance: task.Donor.Instance}
+	spec.Source.Snapshot, task.Snapshot = name, &protocol.SnapshotBackup{Name: name}
 	if at := b.Status.ConsistentAt; at != nil {
 		task.Snapshot.ConsistentAt = at.UTC()
 	}

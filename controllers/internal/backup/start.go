@@ -161,9 +161,12 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 	if err != nil {
 		return jobs.Spec{}, err
 	}
-	donor, err := r.donor(ctx, c, b.Status.InstanceName)
-	if err != nil {
-		return jobs.Spec{}, err
+	// The Job of a snapshot never connects to the donor, which may be gone by now.
+	donor := protocol.Donor{Instance: b.Status.InstanceName}
+	if !usesSnapshot(b) {
+		if donor, err = r.donor(ctx, c, donor.Instance); err != nil {
+			return jobs.Spec{}, err
+		}
 	}
 	// A clone needs the donor's server version and options, which differ from the spec's until the donor is updated.
 	pod := &corev1.Pod{}

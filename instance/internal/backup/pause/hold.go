@@ -49,6 +49,7 @@ func (h *hold) run(ctx context.Context, begun chan<- struct{}) (time.Time, error
 	if err != nil {
 		return time.Time{}, err
 	}
+	h.mark = snapshot.Mark{Snapshot: h.name, Binlog: h.SharedVolume, Timeline: protocol.ArchiveTimeline(&c.Status)}
 	limit = cmp.Or(h.Limit, limit)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, tooLong(limit))
 	defer cancel()
@@ -103,7 +104,7 @@ func (h *hold) begin(ctx context.Context, how method) (err error) {
 	if err != nil {
 		return err
 	}
-	h.mark = snapshot.Mark{Snapshot: h.name, Paused: h.pause != nil, GTIDs: m.Executed, Binlog: h.SharedVolume}
+	h.mark.Paused, h.mark.GTIDs = h.pause != nil, m.Executed
 	return within(ctx, func() error { return h.Volume.SetMark(h.mark) })
 }
 

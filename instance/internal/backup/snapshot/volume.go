@@ -35,6 +35,8 @@ type Mark struct {
 	// Paused is set if nothing commits while the mark exists. The data then holds exactly GTIDs.
 	Paused bool     `json:"paused,omitempty"`
 	GTIDs  gtid.Set `json:"gtids,omitzero"`
+	// Timeline names MariaDB's GTIDs. By the time the snapshot is ready, a later one may give them to other transactions.
+	Timeline []gtid.TimelineEntry `json:"timeline,omitempty"`
 	// Binlog is set if the binary logs are on this volume.
 	Binlog bool `json:"binlog,omitempty"`
 }
