@@ -9,6 +9,9 @@ type Snapshot struct {
 	// LockBlockers returns a row if Lock would wait for a statement, and so block the other users of its tables. It is
 	// empty if Lock never does that.
 	LockBlockers string
+	// BlockDDL keeps DDL statements out of a snapshot of a running server, until the session ends. It is empty if crash
+	// recovery logs no transaction of its own for them.
+	BlockDDL []string
 	// Flush makes the data directory of a paused server recoverable without the binary log.
 	Flush []string
 	// Position returns the transactions of a running server that has a binary log.
@@ -40,6 +43,7 @@ var mysqlSnapshot = Snapshot{
 
 var mariadbSnapshot = Snapshot{
 	Lock:     []string{"SET SESSION lock_wait_timeout = 1", "BACKUP STAGE START", "BACKUP STAGE BLOCK_COMMIT"},
+	BlockDDL: []string{"SET SESSION lock_wait_timeout = 1", "BACKUP STAGE START", "BACKUP STAGE BLOCK_DDL"},
 	Flush:    []string{"FLUSH LOCAL ENGINE LOGS"},
 	Position: "SELECT @@global.gtid_binlog_pos",
 	// As a semi-sync replica, some versions would truncate the binary log and others would not.

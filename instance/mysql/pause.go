@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Pause keeps transactions from committing. It belongs to one session, so it never acts on a restarted server.
+// Pause keeps transactions, or only DDL statements, from committing. It belongs to one session, so it never acts on a restarted server.
 type Pause struct {
 	s    *Server
 	conn *sql.Conn
@@ -67,6 +67,20 @@ func PauseCommits(ctx context.Context, s *Server) (*Pause, error) {
 	if err != nil {
 		p.close()
 		return nil, fmt.Errorf("blocking commits: %w", err)
+	}
+	return p, nil
+}
+
+// PauseDDL takes a lock that DDL statements wait for, if the flavor needs one for a snapshot of a running server.
+func PauseDDL(ctx context.Context, s *Server) (*Pause, error) {
+	conn, err := s.db.Conn(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("blocking DDL: %w", err)
+	}
+	p := &Pause{s: s, conn: conn}
+	if err := run(ctx, conn, s.d.Snapshot().BlockDDL...); err != nil {
+		p.close()
+		return nil, fmt.Errorf("blocking DDL: %w", err)
 	}
 	return p, nil
 }

@@ -91,7 +91,7 @@ func optionsAdvice(o *api.BackupOptions) []string {
 	if o.Method == api.BackupMethodXtrabackup {
 		all = append(all, "spec.method: XtraBackup is not used; the clone plugin takes this backup. Set it to clone, or remove it")
 	}
-	if o.Online != nil && !*o.Online {
+	if o.Online != nil && !*o.Online && o.Method != api.BackupMethodVolumeSnapshot {
 		all = append(all, "spec.online: false has no effect, because a backup never stops the server. Remove it")
 	}
 	return all

@@ -30,7 +30,6 @@ type hold struct {
 	name string
 	end  context.CancelCauseFunc
 
-	// pause is nil while the server keeps running.
 	pause *mysql.Pause
 	mark  snapshot.Mark
 	// pausedAt is later than the last commit.
@@ -92,8 +91,9 @@ func (h *hold) begin(ctx context.Context, how method) (err error) {
 	case blockCommits:
 		h.pause, err = mysql.PauseCommits(ctx, h.Server)
 	case keepRunning:
+		h.pause, err = mysql.PauseDDL(ctx, h.Server)
 	}
-	if err == nil && h.pause != nil {
+	if h.mark.Paused = how != keepRunning; err == nil && h.mark.Paused {
 		h.pausedAt = time.Now().UTC()
 		err = h.pause.Flush(ctx)
 	}
@@ -104,13 +104,13 @@ func (h *hold) begin(ctx context.Context, how method) (err error) {
 	if err != nil {
 		return err
 	}
-	h.mark.Paused, h.mark.GTIDs = h.pause != nil, m.Executed
+	h.mark.GTIDs = m.Executed
 	return within(ctx, func() error { return h.Volume.SetMark(h.mark) })
 }
 
 // check fails if a transaction has committed during the pause.
 func (h *hold) check(ctx context.Context) error {
-	if h.pause == nil {
+	if !h.mark.Paused {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)

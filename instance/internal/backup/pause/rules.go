@@ -16,7 +16,7 @@ type method string
 const (
 	stopApplier  method = "stop the applier"
 	blockCommits method = "block commits"
-	// keepRunning pauses nothing. The snapshot is then like the volume after a power failure.
+	// keepRunning lets transactions commit. The snapshot is then like the volume after a power failure.
 	keepRunning method = "keep running"
 )
 
