@@ -95,9 +95,13 @@ func (s *sightings) first(file string, offset int64) int {
 	return sort.Search(len(s.list), func(i int) bool { return s.list[i].end.committed(file, offset) })
 }
 
-// forget drops the sightings that end before an archived offset. The last one stays, for comparison.
+// forget joins the sightings that end before an archived offset into one without a lower bound. A backup of a lagging
+// replica can still make the archiver read those transactions. The last sighting stays, for comparison.
 func (s *sightings) forget(file string, offset int64) {
-	s.list = slices.Delete(s.list, 0, max(0, min(s.first(file, offset), len(s.list)-1)))
+	if n := min(s.first(file, offset), len(s.list)-1); n > 0 {
+		s.list = slices.Delete(s.list, 0, n-1)
+		s.list[0].after = time.Time{}
+	}
 }
 
 // bound returns the bounds of a transaction of a size. s is nil for a log that was not watched.

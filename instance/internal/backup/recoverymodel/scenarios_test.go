@@ -26,6 +26,18 @@ func begin(w *world, c *cluster) {
 func (c *cluster) lose(key string) { c.world.lose(clusterName + "/" + c.info.ID + "/" + key) }
 
 var scenarios = []scenario{
+	{"a transaction that is archived late for a lagging backup keeps an early commit time", true, func(w *world, c *cluster) {
+		begin(w, c)
+		c.startBackup(c.servers[1])
+		w.observe()
+		target := time.Now().Add(time.Minute - time.Second/2)
+		time.Sleep(3 * time.Minute)
+		c.insert()
+		w.observe()
+		c.finishBackup()
+		w.observe()
+		w.expect(w.queryAt(target, false))
+	}},
 	{"retention does not postpone the check of the store", false, func(w *world, c *cluster) {
 		begin(w, c)
 		c.lose(format.PartKey(w.backups[0].manifest.ID, 0))
