@@ -83,15 +83,21 @@ func (w *world) merged(repo *repository.Repository, base format.Manifest, first 
 
 func takeDifferential(w *world, c *cluster) {
 	c.startBackup(pick(w, c.primary, c.donor()))
-	if c.claimBase(); w.chance(60) {
+	c.claimBase()
+	if base := c.running.base; base != nil && w.chance(25) {
+		c.deleteAmong(slices.DeleteFunc(slices.Clone(w.backups), func(b *backup) bool { return b.manifest.ID != base.ID }))
+	}
+	if w.chance(60) {
 		c.finishBackup()
 	}
 }
 
-// deleteBackup deletes a Backup with reclaimPolicy Delete.
-func deleteBackup(w *world, c *cluster) {
-	prefix := clusterName + "/" + c.info.ID + "/"
-	own := slices.DeleteFunc(slices.Clone(w.backups), func(b *backup) bool {
+func deleteBackup(w *world, c *cluster) { c.deleteAmong(w.backups) }
+
+// deleteAmong deletes one of some Backups with reclaimPolicy Delete.
+func (c *cluster) deleteAmong(backups []*backup) {
+	w, prefix := c.world, clusterName+"/"+c.info.ID+"/"
+	own := slices.DeleteFunc(slices.Clone(backups), func(b *backup) bool {
 		return b.deleted || !slices.Contains(w.bucket.Keys(), prefix+format.ManifestKey(b.manifest.ID))
 	})
 	if len(own) == 0 {
@@ -115,20 +121,19 @@ func deleteBackup(w *world, c *cluster) {
 	c.checkBases()
 }
 
-// damageBackup overwrites a part or the manifest of a full backup that a differential one needs, or its hashes.
+// damageBackup truncates a part or the manifest of a full backup that a differential one needs, or its hashes.
 func damageBackup(w *world, c *cluster) {
 	differentials := slices.DeleteFunc(slices.Clone(w.backups), func(b *backup) bool { return b.manifest.Base == nil })
 	if len(differentials) == 0 {
 		return
 	}
-	// The status reads the last part of a backup. Only a verification finds damage in the others for certain.
+	// The objects get shorter. Only a verification is certain to find damage to a part that keeps its size.
 	id := pick(w, differentials...).manifest.Base.ID
-	key := clusterName + "/" + c.info.ID + "/" + pick(w, format.PartKey(id, 1), format.ManifestKey(id), format.HashesKey(id, 0))
+	key := clusterName + "/" + c.info.ID + "/" + pick(w, format.PartKey(id, w.random.IntN(2)), format.ManifestKey(id), format.HashesKey(id, 0))
 	if data := slices.Clone(w.bucket.Bytes(key)); len(data) > 0 {
 		time.Sleep(time.Second)
 		w.logf("%s is damaged", key)
-		data[len(data)/2]++
-		w.bucket.Set(key, data)
+		w.bucket.Set(key, data[:len(data)/2])
 		w.damaged, w.backedUpAt, w.staleUntil = true, time.Time{}, time.Now().Add(checkInterval)
 		w.forgetArchived()
 	}

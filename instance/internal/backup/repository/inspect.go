@@ -57,6 +57,11 @@ func (i *Inspector) Inspect(ctx context.Context, c format.Catalog) (Inspection, 
 	if err != nil {
 		return Inspection{}, err
 	}
+	if before == nil { // The catalog may be older than this inspector.
+		for _, m := range c.Bases {
+			modified = append(modified, format.ManifestKey(m.ID))
+		}
+	}
 	for _, key := range modified {
 		if err := i.note(key, i.r.verify(ctx, key)); err != nil {
 			return Inspection{}, err
