@@ -58,5 +58,6 @@ func aPointInTimeIsRecoveredFromADifferentialBackup(t *testing.T) {
 	explainFailure(t, e, recovered)
 	ready(t, e, recovered)
 	g.Expect(recoveredKeys(t, e, recovered, "history")).To(Equal([]int64{1, 2}))
+	becomesTrue(t, e, recovered, api.ConditionRecovered)
 	g.Expect(status(t, e, recovered).Status.Recovery).To(HaveField("BackupID", daily.Status.BackupID))
 }
