@@ -25,6 +25,8 @@ type facts struct {
 	pods    []corev1.Pod
 	// usage is what each reachable instance reports of its file systems.
 	usage map[string][]protocol.Volume
+	// capacities tell which PVCs were just expanded.
+	capacities map[types.UID]seenCapacity
 	// refusals are the expansions that the API server rejected, by PVC.
 	refusals map[types.UID]refusal
 }

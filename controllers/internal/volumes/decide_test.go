@@ -66,8 +66,12 @@ func (f *facts) used(maxSize, size string, percent uint64) *facts {
 	return f
 }
 
-func (f *facts) marked(name string, kind corev1.PersistentVolumeClaimConditionType) {
-	f.claim(name).Status.Conditions = []corev1.PersistentVolumeClaimCondition{{Type: kind, Status: corev1.ConditionTrue}}
+func (f *facts) marked(name string, kinds ...corev1.PersistentVolumeClaimConditionType) {
+	status := &f.claim(name).Status
+	status.Conditions = nil
+	for _, kind := range kinds {
+		status.Conditions = append(status.Conditions, corev1.PersistentVolumeClaimCondition{Type: kind, Status: corev1.ConditionTrue})
+	}
 }
 
 func TestGrowth(t *testing.T) {
@@ -94,6 +98,12 @@ func TestGrowth(t *testing.T) {
 		{"the driver fails", func(f *facts) {
 			f.sized("8Gi", "4Gi", "c1-2").marked("c1-2", corev1.PersistentVolumeClaimControllerResizeError)
 		}, "", api.ReasonResizeFailed, ""},
+		{"the driver succeeds after an error", func(f *facts) {
+			f.sized("8Gi", "4Gi", "c1-2").marked("c1-2", corev1.PersistentVolumeClaimControllerResizeError, corev1.PersistentVolumeClaimFileSystemResizePending)
+		}, "", resizing, ""},
+		{"the kubelet fails", func(f *facts) {
+			f.sized("8Gi", "4Gi", "c1-2").marked("c1-2", corev1.PersistentVolumeClaimFileSystemResizePending, corev1.PersistentVolumeClaimNodeResizeError)
+		}, "", api.ReasonResizeFailed, ""},
 		{"the driver gives up", func(f *facts) {
 			f.sized("8Gi", "4Gi", "c1-2").claim("c1-2").Status.AllocatedResourceStatuses = map[corev1.ResourceName]corev1.ClaimResourceStatus{
 				corev1.ResourceStorage: corev1.PersistentVolumeClaimControllerResizeInfeasible,
@@ -110,7 +120,13 @@ func TestGrowth(t *testing.T) {
 		{"at maxSize", func(f *facts) { f.used("8Gi", "8Gi", 90) }, "", api.ReasonMaxSizeReached, ""},
 		{"the provider rounded up", func(f *facts) { f.sized("8Gi", "16Gi", "c1-1", "c1-2").used("99Gi", "16Gi", 90) }, "c1-1=20Gi c1-2=20Gi", fine, ""},
 		{"no second step while the first is pending", func(f *facts) { f.sized("10Gi", "8Gi", "c1-1", "c1-2").used("99Gi", "8Gi", 95) }, "", resizing, ""},
-		{"no second step before the file system has grown", func(f *facts) { f.sized("10Gi", "10Gi", "c1-1", "c1-2").used("99Gi", "8Gi", 95) }, "", fine, "10Gi"},
+		{"no second step if the file system has not grown", func(f *facts) {
+			f.sized("10Gi", "10Gi", "c1-1", "c1-2").used("99Gi", "8Gi", 95)
+		}, "", api.ReasonResizeFailed, "10Gi"},
+		{"a small XFS, whose journal takes a fifth", func(f *facts) {
+			f.sized("300Mi", "300Mi", "c1-1", "c1-2").used("1Gi", "236Mi", 81).cluster.Spec.Storage.Size = *quantity("300Mi")
+		}, "c1-1=375Mi c1-2=375Mi", fine, ""},
+		{"no space at all", func(f *facts) { f.used("20Gi", "7800Mi", 100) }, "c1-1=10Gi c1-2=10Gi", fine, ""},
 		{"a second step despite a stuck replica", func(f *facts) {
 			f.sized("10Gi", "10Gi", "c1-1").sized("10Gi", "8Gi", "c1-2").used("99Gi", "10Gi", 95)
 		}, "c1-1=12800Mi c1-2=12800Mi", resizing, "10Gi"},

@@ -18,12 +18,6 @@ import (
 const (
 	// usagePoll is how often usage is checked. A report that differs only in usage wakes no reconciler.
 	usagePoll = 10 * time.Second
-	// fullShare of a file system in use makes its volume grow.
-	fullShare = 0.8
-	// A file system is judged only if its size is between these shares of the PVC's capacity. Below, it has not followed
-	// the last growth, which leaves it at 0.8 at most. Above, it is shared with other data, as with local-path, and
-	// growing the PVC would free nothing.
-	smallestShare, largestShare = 0.82, 1.05
 
 	mebibyte = 1 << 20
 )
@@ -156,8 +150,15 @@ func (p *plan) nextSize(f *facts, g group) (size resource.Quantity, full string)
 	}
 	for _, m := range g.members {
 		capacity := m.capacity()
-		switch {
-		case claims.Resizing(m.claim) || !nearlyFull(f.usage[m.instance], g.reported, capacity.Value()):
+		v, needsSpace := nearlyFull(f.usage[m.instance], g.reported, capacity.Value())
+		switch left := f.capacities[m.claim.UID].unmeasuredFor(f.now); {
+		case claims.Resizing(m.claim) || !needsSpace:
+		case left > 0:
+			p.resizing = append(p.resizing, m.claim.Name)
+			p.recheckIn(left)
+		case !fillsVolume(v, capacity.Value()):
+			p.failed = append(p.failed, fmt.Sprintf("PVC %s is more than 80%% full and does not grow, because its file system has only %dMi of its %s: "+
+				"check that the storage driver expands file systems", m.claim.Name, v.SizeBytes/mebibyte, &capacity))
 		case capacity.Cmp(*g.spec.MaxSize) >= 0:
 			p.full = append(p.full, fmt.Sprintf("PVC %s is more than 80%% full and has reached %s.maxSize: raise that, or free disk space", m.claim.Name, g.field))
 		default:
@@ -168,15 +169,6 @@ func (p *plan) nextSize(f *facts, g group) (size resource.Quantity, full string)
 		}
 	}
 	return size, full
-}
-
-// nearlyFull reports whether the named file system needs a larger PVC than one of this capacity.
-func nearlyFull(usage []protocol.Volume, name string, capacity int64) bool {
-	return capacity > 0 && slices.ContainsFunc(usage, func(v protocol.Volume) bool {
-		size := float64(v.SizeBytes)
-		share := size / float64(capacity)
-		return v.Name == name && share > smallestShare && share < largestShare && size-float64(v.AvailableBytes) > fullShare*size
-	})
 }
 
 func larger(a, b resource.Quantity) resource.Quantity {

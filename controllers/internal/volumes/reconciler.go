@@ -39,6 +39,8 @@ type reconciler struct {
 
 	// refusals are the rejected expansions of each Cluster, by the UID of the claim.
 	refusals memo.Map[map[types.UID]refusal]
+	// capacities are those of each Cluster's PVCs in the previous pass.
+	capacities memo.Map[map[types.UID]seenCapacity]
 }
 
 // Reconcile implements reconcile.Reconciler.
@@ -46,6 +48,7 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	c := &api.Cluster{}
 	if err := r.client.Get(ctx, req.NamespacedName, c); apierrors.IsNotFound(err) {
 		r.remember(req.NamespacedName, nil)
+		r.capacities.Delete(req.NamespacedName)
 		return ctrl.Result{}, nil
 	} else if err != nil {
 		return ctrl.Result{}, fmt.Errorf("reading Cluster %s: %w", req.NamespacedName, err)
@@ -77,6 +80,9 @@ func (r *reconciler) observe(ctx context.Context, c *api.Cluster) (*facts, error
 			f.usage[name] = report.Volumes
 		}
 	}
+	f.capacities = r.capacities.Update(key, func(before map[types.UID]seenCapacity, _ bool) map[types.UID]seenCapacity {
+		return trackCapacities(before, f.claims, f.now)
+	})
 	last, _ := r.refusals.Get(key)
 	maps.Copy(f.refusals, last)
 	return f, nil

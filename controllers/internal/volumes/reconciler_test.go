@@ -119,9 +119,31 @@ func TestAFullVolumeGrowsOnceAndTheSpecStays(t *testing.T) {
 	if n := b.settle(); n != 0 {
 		t.Errorf("%d patches after the expansion", n)
 	}
+	b.usage["c1-1"] = converged().used("99Gi", "10Gi", 72).usage["c1-1"]
+	b.settle()
 	b.shows(api.ReasonReconciled)
 	if c := get(b, "c1", &api.Cluster{}); c.Spec.Storage.Size.String() != "8Gi" || c.Status.GrownStorage.Size.String() != "10Gi" {
 		t.Errorf("size %s, grown %+v", &c.Spec.Storage.Size, c.Status.GrownStorage)
+	}
+}
+
+// The PVC shows its new capacity a moment before the instance reports the larger file system.
+func TestReportFromBeforeAnExpansionIsNotJudged(t *testing.T) {
+	for _, maxSize := range []string{"9Gi", "99Gi"} {
+		b := newBench(t, converged().sized("9Gi", "8Gi", "c1-1", "c1-2").used(maxSize, "8Gi", 85))
+		b.settle()
+		b.finish("c1-1", "c1-2")
+		if n := b.settle(); n != 0 {
+			t.Errorf("maxSize %s: %d patches", maxSize, n)
+		}
+		b.shows(api.ReasonResizing, "c1-1")
+		b.usage["c1-1"], b.now = converged().used(maxSize, "9Gi", 81).usage["c1-1"], b.now.Add(measuredWithin)
+		b.settle()
+		if maxSize == "9Gi" {
+			b.shows(api.ReasonMaxSizeReached)
+		} else {
+			b.shows(api.ReasonResizing, "c1-1", "c1-2")
+		}
 	}
 }
 

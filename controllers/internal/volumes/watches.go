@@ -34,7 +34,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		Watches(&corev1.PersistentVolumeClaim{}, scope.ByLabel(), changed).
 		Watches(&corev1.Secret{}, scope.ByLabel(), changed).
 		Watches(&corev1.Pod{}, scope.ByLabel(), ownerless).
-		OnResign(r.refusals.Clear).
+		OnResign(r.refusals.Clear, r.capacities.Clear).
 		Complete(r)
 }
 

@@ -24,9 +24,11 @@ func Infeasible(claim *corev1.PersistentVolumeClaim) bool {
 	return Resizing(claim) && (state == corev1.PersistentVolumeClaimControllerResizeInfeasible || state == corev1.PersistentVolumeClaimNodeResizeInfeasible)
 }
 
-// Failing reports whether the storage driver's last attempt at the expansion failed.
+// Failing reports whether the storage driver's last attempt at the expansion failed. external-resizer leaves
+// ControllerResizeError in place after a later attempt has succeeded, as in every offline expansion.
 func Failing(claim *corev1.PersistentVolumeClaim) bool {
-	return Resizing(claim) && (has(claim, corev1.PersistentVolumeClaimControllerResizeError) || has(claim, corev1.PersistentVolumeClaimNodeResizeError))
+	controller := has(claim, corev1.PersistentVolumeClaimControllerResizeError) && !has(claim, corev1.PersistentVolumeClaimFileSystemResizePending)
+	return Resizing(claim) && (controller || has(claim, corev1.PersistentVolumeClaimNodeResizeError))
 }
 
 // AwaitsDriver reports whether the volume itself has yet to be expanded. Its file system follows, and that needs a Pod.
