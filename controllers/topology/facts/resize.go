@@ -24,6 +24,7 @@ func (f *Facts) offlineResize(i *snapshot.Instance) {
 		}
 		if claims.StopsPod(claim, f.pods[i.Name]) {
 			i.Pod.Due = cmp.Or(i.Pod.Due, "PVC "+claim.Name+" must be expanded offline")
+			i.Volumes[n].StopsPod = true
 		}
 		i.Volumes[n].Expanding = claims.OfflineLeft(claim, f.Now) > 0
 	}

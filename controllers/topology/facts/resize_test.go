@@ -33,7 +33,7 @@ func TestWhatAnExpansionMeansForThePod(t *testing.T) {
 			claim.Status.Conditions = []corev1.PersistentVolumeClaimCondition{{Type: corev1.PersistentVolumeClaimFileSystemResizePending, Status: corev1.ConditionTrue}}
 		}
 		i := snapshotAt(start, c, claim, aPod("c1-1")).Instances[0]
-		if (i.Pod.Due != "") != tc.due || i.Volumes[0].Expanding != tc.expanding {
+		if (i.Pod.Due != "") != tc.due || i.Volumes[0].StopsPod != tc.due || i.Volumes[0].Expanding != tc.expanding {
 			t.Errorf("%s: due %q, volume %+v", tc.name, i.Pod.Due, i.Volumes[0])
 		}
 	}

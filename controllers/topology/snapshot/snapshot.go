@@ -143,6 +143,8 @@ type Volume struct {
 	Small string `json:"small,omitempty"`
 	// Expanding is set while it should stay unused, because it is being expanded offline.
 	Expanding bool `json:"expanding,omitempty"`
+	// StopsPod is set if the instance's present Pod must stop for that expansion.
+	StopsPod bool `json:"stopsPod,omitempty"`
 	// DeletedNode is the node of its local volume, if that node no longer exists. NodeUnknown is why that could not be
 	// checked. Both are empty unless failoverPolicy.autoReinit lists nodeDeleted and the instance has no Pod on a node.
 	DeletedNode string `json:"deletedNode,omitempty"`

@@ -38,7 +38,7 @@ func restartsLeft(p *plan.Plan) []string {
 	turn := func(name string) int {
 		message, _ := health.Problem(p.Instance(name))
 		switch r := p.Standing(name).Replica(); {
-		case r.Outside:
+		case r.Outside || needsDiskSpace(p, name):
 			return 0
 		case name == p.Status.CurrentPrimary:
 			return 2
@@ -102,6 +102,8 @@ func restartBlocker(p *plan.Plan, name string) string {
 	if t := p.Pending(); p.Standing(name).Replica().Outside && (t == nil || t.To != name) {
 		// The restart may be what the group is waiting for.
 		checks = []func(*plan.Plan, string) string{cannotRecreate, validatingConfig, oneAtATime}
+	} else if needsDiskSpace(p, name) {
+		checks = []func(*plan.Plan, string) string{primaryChanges, cannotRecreate, validatingConfig, oneAtATime, cannotStayStopped, neededForMajority}
 	}
 	for _, keeps := range checks {
 		if why := keeps(p, name); why != "" {
