@@ -64,7 +64,7 @@ func (r *Repository) PutManifest(ctx context.Context, m format.Manifest) (string
 		}
 	}
 	if m.Base != nil {
-		if err := r.protect(ctx, m.Base.ID); err != nil {
+		if err := protect(ctx, r, m.Base.ID); err != nil {
 			return "", err
 		}
 	}

@@ -214,7 +214,7 @@ func (r *Repository) manifests(ctx context.Context, ids []string, known []format
 			bases = append(bases, read[i])
 		case protocol.CauseObjectMissing: // The backup is unfinished.
 		case protocol.CauseObjectDamaged, protocol.CauseUnknownFormat:
-			u, err := r.unreadableBase(ctx, ids[i], err)
+			u, err := unreadableBase(ctx, r, ids[i], err)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -230,7 +230,7 @@ func (r *Repository) manifests(ctx context.Context, ids []string, known []format
 }
 
 // unreadableBase describes a backup whose manifest gave an error.
-func (r *Repository) unreadableBase(ctx context.Context, id string, cause error) (format.Unreadable, error) {
+func unreadableBase(ctx context.Context, r *Repository, id string, cause error) (format.Unreadable, error) {
 	u := format.Unreadable{ID: id, Failure: *protocol.FailureOf(cause)}
 	if u.Cause != protocol.CauseObjectDamaged {
 		return u, nil

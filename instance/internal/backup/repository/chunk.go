@@ -171,7 +171,7 @@ func (r *Repository) storedEvents(ctx context.Context, w format.Writer, n int64)
 // Chunks yields, in order, the chunks of the spans that hold any of the wanted transactions. A transaction that two
 // spans hold may come twice. It reads ahead. The caller owns each Data.
 func (r *Repository) Chunks(ctx context.Context, spans []format.Span, want gtid.Set) iter.Seq2[Events, error] {
-	wanted := func(ctx context.Context) iter.Seq2[chunkOf, error] { return r.wantedChunks(ctx, spans, want) }
+	wanted := func(ctx context.Context) iter.Seq2[chunkOf, error] { return wantedChunks(ctx, r, spans, want) }
 	stored := transfer.Ahead(ctx, chunksAhead, wanted, func(ctx context.Context, c chunkOf) (Events, error) {
 		e, err := r.storedEvents(ctx, c.span.Writer, c.number)
 		e.Skip = c.span.Dead
@@ -195,7 +195,7 @@ type chunkOf struct {
 	number int64
 }
 
-func (r *Repository) wantedChunks(ctx context.Context, spans []format.Span, want gtid.Set) iter.Seq2[chunkOf, error] {
+func wantedChunks(ctx context.Context, r *Repository, spans []format.Span, want gtid.Set) iter.Seq2[chunkOf, error] {
 	return func(yield func(chunkOf, error) bool) {
 		for i, s := range spans {
 			numbers, err := r.wanted(ctx, s, want)

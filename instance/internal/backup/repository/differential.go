@@ -98,7 +98,7 @@ func (r *Repository) CheckBase(ctx context.Context, base format.Manifest) error 
 
 // protect raises the format in the envelope of a full backup's manifest, and leaves the document as it is. An older
 // version deletes a backup of a Cluster that is gone without reading archive.json.
-func (r *Repository) protect(ctx context.Context, id string) error {
+func protect(ctx context.Context, r *Repository, id string) error {
 	key := format.ManifestKey(id)
 	line, err := r.read(ctx, nil, key, store.Range{}, maxDocument)
 	if err == nil {
@@ -147,7 +147,7 @@ func (r *Repository) Hashes(ctx context.Context, base format.Manifest) iter.Seq2
 }
 
 // withParts returns a catalog's base backup with its Parts, and with those of its full backup.
-func (r *Repository) withParts(ctx context.Context, m format.Manifest) (format.Manifest, error) {
+func withParts(ctx context.Context, r *Repository, m format.Manifest) (format.Manifest, error) {
 	stored, err := r.Manifest(ctx, m.ID)
 	if m.Parts = stored.Parts; err != nil || m.Base == nil {
 		return m, err
@@ -160,7 +160,7 @@ func (r *Repository) withParts(ctx context.Context, m format.Manifest) (format.M
 
 // retained returns the catalog of only a full backup that has expired and is kept for a differential one. It restores
 // as it is: its binary logs may be gone.
-func (r *Repository) retained(ctx context.Context, c format.Catalog, id string, t protocol.Target) (format.Catalog, error) {
+func retained(ctx context.Context, r *Repository, c format.Catalog, id string, t protocol.Target) (format.Catalog, error) {
 	if t.Kind != protocol.TargetImmediate {
 		return c, protocol.Failf(protocol.CauseBackupNotFound,
 			"backup %s has expired and is kept only for differential backups: use targetImmediate, or a later backup", id)

@@ -10,9 +10,9 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// needs finds the differential backups that have not expired. They include those whose manifest is unreadable, and
+// findNeeds finds the differential backups that have not expired. They include those whose manifest is unreadable, and
 // those that may still get one: the active ones, and any with a recent object.
-func (r *Repository) needs(ctx context.Context, c format.Catalog, active []string, now time.Time) (format.Needs, error) {
+func findNeeds(ctx context.Context, r *Repository, c format.Catalog, active []string, now time.Time) (format.Needs, error) {
 	ids, err := r.baseIDs(ctx)
 	if err != nil {
 		return nil, err
@@ -40,12 +40,12 @@ func (r *Repository) needs(ctx context.Context, c format.Catalog, active []strin
 
 // deleteBase removes a base backup that no differential one needs. One that is needed expires instead, and is removed
 // with the last of those, here or by Prune.
-func (r *Repository) deleteBase(ctx context.Context, job protocol.DeleteJob, now time.Time) (protocol.DeleteResult, error) {
+func deleteBase(ctx context.Context, r *Repository, job protocol.DeleteJob, now time.Time) (protocol.DeleteResult, error) {
 	c, err := r.withoutIndex(ctx)
 	if err != nil {
 		return protocol.DeleteResult{}, err
 	}
-	needs, err := r.needs(ctx, c, []string{job.Running}, now)
+	needs, err := findNeeds(ctx, r, c, []string{job.Running}, now)
 	if err != nil {
 		return protocol.DeleteResult{}, err
 	}

@@ -22,7 +22,7 @@ func (r *Repository) Plan(ctx context.Context, c format.Catalog, backupID string
 	var err error
 	switch {
 	case c.Retains(backupID):
-		c, err = r.retained(ctx, c, backupID, t)
+		c, err = retained(ctx, r, c, backupID, t)
 	case t.Kind == protocol.TargetLatest:
 		c, err = r.WithEnd(ctx, c)
 	}
@@ -48,7 +48,7 @@ func (r *Repository) Plan(ctx context.Context, c format.Catalog, backupID string
 		case refusal != nil:
 			return format.Plan{}, refusal
 		default:
-			plan.Base, err = r.withParts(ctx, plan.Base)
+			plan.Base, err = withParts(ctx, r, plan.Base)
 			return plan, err
 		}
 	}

@@ -49,7 +49,7 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 		result.KeptFrom = kept[0].ConsistentAt
 	}
 	// A differential backup that expires now still counts, so that its base outlasts its grace period.
-	needs, err := r.needs(ctx, c, job.Active, now)
+	needs, err := findNeeds(ctx, r, c, job.Active, now)
 	if err != nil {
 		return result, err
 	}
@@ -156,7 +156,7 @@ func (r *Repository) Delete(ctx context.Context, job protocol.DeleteJob, now tim
 			return protocol.DeleteResult{Kept: true}, nil
 		}
 	}
-	return r.deleteBase(ctx, job, now)
+	return deleteBase(ctx, r, job, now)
 }
 
 // deleteAll removes manifests first and archive.json last, so that an interrupted run leaves no backup that seems whole.
