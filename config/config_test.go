@@ -107,6 +107,8 @@ func TestOperatorRoleHasLeastPrivilege(t *testing.T) {
 		"coordination.k8s.io/leases":                               "create get list update watch", // update is granted to instances too, and releases the Lease of one that has exited
 		"events.k8s.io/events":                                     "create patch",
 		"storage.k8s.io/storageclasses":                            "list",
+		"snapshot.storage.k8s.io/volumesnapshots":                  "create delete get list patch",
+		"snapshot.storage.k8s.io/volumesnapshotclasses":            "list",
 		"admissionregistration.k8s.io/validatingadmissionpolicies": "list",
 		"admissionregistration.k8s.io/validatingadmissionpolicybindings": "list",
 		"cert-manager.io/certificates":                                   "create delete list patch watch",

@@ -27,6 +27,7 @@ var Fields = map[string]string{
 	"backup":                     `{archiveID: other}`,
 	"lastRetentionRunTime":       `"2026-01-02T03:04:05Z"`,
 	"recovery":                   `{backupID: other}`,
+	"recoverySnapshot":           `{name: other}`,
 	"targetPrimary":              `c1-3`,
 	"targetPrimaryTimestamp":     `null`,
 	"primaryTransition":          `null`,
