@@ -71,7 +71,7 @@ func TestOnlySpecChangesDependOnTheOperator(t *testing.T) {
 	var validating admissionv1.ValidatingWebhookConfiguration
 	unmarshal(t, parts[0], &mutating)
 	unmarshal(t, parts[1], &validating)
-	if len(mutating.Webhooks) != 1 || len(validating.Webhooks) != 5 {
+	if len(mutating.Webhooks) != 1 || len(validating.Webhooks) != 6 {
 		t.Fatalf("%d and %d webhooks", len(mutating.Webhooks), len(validating.Webhooks))
 	}
 	one, other := mutating.Webhooks[0], clusterValidation(t, validating)

@@ -30,6 +30,7 @@ patches:
     - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/2/namespaceSelector}
     - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/3/namespaceSelector}
     - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/4/namespaceSelector}
+    - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/5/namespaceSelector}
 - target: {group: admissionregistration.k8s.io, kind: ValidatingAdmissionPolicyBinding}
   patch: |-
     - op: add

@@ -36,27 +36,27 @@ func restoreCommand(o Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore [CLUSTER]",
 		Short: "Load tables or databases from a backup into a running Cluster",
-		Long: "Create a Restore. Its Job recovers a point in time, by default the latest, and loads the tables through the primary. " +
-			"An existing table is refused unless you give --into or --replace. Put a name with a dot or a comma in backquotes. " + namesCluster,
-		Example: "  kubectl cnmsql restore demo --tables app.orders --target-before-gtid GTID --into app_restored --wait\n" +
-			"  kubectl cnmsql restore demo --databases app --backup nightly-1 --replace --wait",
+		Long: "Create a Restore, which loads tables as of a point in time, by default the latest, through the primary. " +
+			"An existing table needs --into or --replace. Put a name with a dot or a comma in backquotes.",
+		Example: "  kubectl cnmsql restore demo --tables app.orders --into app_restored --wait\n" +
+			"  kubectl cnmsql restore demo --databases app --target-immediate --replace",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: complete(o),
 		RunE:              func(cmd *cobra.Command, args []string) error { return r.run(cmd, o, first(args)) },
 	}
 	f := cmd.Flags()
-	f.StringArrayVar(&r.tables, "tables", nil, "the tables to restore, as DATABASE.TABLE, separated by commas")
-	f.StringArrayVar(&r.databases, "databases", nil, "the databases to restore whole, separated by commas")
-	f.StringVar(&r.into, "into", "", "the database to load into (default: each table's own)")
-	f.BoolVar(&r.spec.Replace, "replace", false, "swap existing tables for the restored ones, and keep the old ones")
-	f.StringVar(&r.target.TargetTime, "target-time", "", "restore the data as of this RFC 3339 time")
-	f.StringVar(&r.target.TargetGTID, "target-gtid", "", "restore the data as of this GTID set")
-	f.StringVar(&r.target.TargetBeforeGTID, "target-before-gtid", "", "restore the data from just before this transaction")
-	f.BoolVar(&r.target.TargetImmediate, "target-immediate", false, "restore the data of the base backup")
+	f.StringArrayVar(&r.tables, "tables", nil, "DATABASE.TABLE, separated by commas")
+	f.StringArrayVar(&r.databases, "databases", nil, "whole databases, separated by commas")
+	f.StringVar(&r.into, "into", "", "load into this database")
+	f.BoolVar(&r.spec.Replace, "replace", false, "swap existing tables, and keep the old ones")
+	f.StringVar(&r.target.TargetTime, "target-time", "", "stop after this RFC 3339 time")
+	f.StringVar(&r.target.TargetGTID, "target-gtid", "", "stop once this GTID set is applied")
+	f.StringVar(&r.target.TargetBeforeGTID, "target-before-gtid", "", "stop just before this transaction")
+	f.BoolVar(&r.target.TargetImmediate, "target-immediate", false, "restore the base backup only")
 	f.StringVar(&r.backup, "backup", "", "the Backup to start from; without a target, restore its data")
 	f.StringVar(&r.spec.BackupID, "backup-id", "", "like --backup, for a backup in the store")
-	f.StringVar(&r.spec.ArchiveID, "archive-id", "", "the archive of an earlier Cluster of the same name")
-	f.StringVar(&r.spec.Source, "source", "", "the entry of spec.externalClusters whose store has the data")
+	f.StringVar(&r.spec.ArchiveID, "archive-id", "", "the archive of an earlier Cluster")
+	f.StringVar(&r.spec.Source, "source", "", "read this entry of spec.externalClusters")
 	f.StringVar(&r.name, "name", "", "the Restore's name (default: the Cluster's name and the time)")
 	f.BoolVar(&r.dryRun, "dry-run", false, "print the plan and the manifest; create nothing")
 	f.BoolVarP(&r.yes, "yes", "y", false, "do not ask for confirmation of --replace")

@@ -11,6 +11,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/backup/stores"
+	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/webhooks/validate"
 )
@@ -61,7 +62,11 @@ func (p *pass) namedBackup(ctx context.Context, q protocol.Recovery) (protocol.R
 	for _, e := range c.Spec.ExternalClusters {
 		candidates = append(candidates, e.Store)
 	}
-	access, err := stores.Reopen(ctx, p.live, b, append(candidates, origin.BackupStore(), b.Status.Store, c.BackupStore()),
+	candidates = append(candidates, origin.BackupStore())
+	if former := jobs.DecodeSettings(b.Status.JobSettings); former != nil {
+		candidates = append(candidates, former.Store)
+	}
+	access, err := stores.Reopen(ctx, p.live, b, append(candidates, b.Status.Store, c.BackupStore()),
 		"recreate it, or add an entry with the same store and the present credentials to spec.externalClusters of Cluster "+c.Name)
 	if err != nil {
 		return q, api.Store{}, fmt.Errorf("spec.backup: %w", err)
