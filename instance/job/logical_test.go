@@ -34,6 +34,7 @@ func TestALogicalBackupIsImportedAfterAFailureAndAnInterruption(t *testing.T) {
 	mysqltest.Extended(t)
 	g, s := NewWithT(t), newSource(t, protocol.Store{Directory: t.TempDir()}, nil)
 	s.session(t, "CREATE DATABASE app", "CREATE DATABASE other", "USE app", "CREATE TABLE t (id int PRIMARY KEY, v varchar(9))", "INSERT INTO t VALUES (1, 'a'), (2, NULL)",
+		"CREATE TABLE several_parts (b longblob)", "INSERT INTO several_parts SELECT REPEAT(x'ff0a', id * 2000000) FROM t",
 		"CREATE DEFINER = app@'%' VIEW v AS SELECT id FROM t", "CREATE DEFINER = gone@'%' PROCEDURE p() SELECT 1",
 		"CREATE EVENT e ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DO DELETE FROM t")
 	g.Expect(s.logicalBackup(t, "typo", "ap").Failure).To(HaveField("Cause", protocol.CauseNotDumpable))
@@ -66,7 +67,7 @@ func TestALogicalBackupIsImportedAfterAFailureAndAnInterruption(t *testing.T) {
 	to.observe = nil
 	db, outcome := to.recover(t, 0)
 	g.Expect(outcome.BackupID).To(BeEmpty(), "an import is no recovery")
-	g.Expect(outcome.Imported).To(And(HaveField("BackupID", "dump"), HaveField("Rows", int64(2)),
+	g.Expect(outcome.Imported).To(And(HaveField("BackupID", "dump"), HaveField("Rows", int64(4)),
 		HaveField("Warning", And(ContainSubstring("'gone'@'%'"), Not(ContainSubstring("'app'"))))))
 	g.Expect(rowsOf(t, db, "SELECT id FROM app.v ORDER BY 1")).To(Equal([][]string{{"1"}, {"2"}, {"3"}}))
 	g.Expect(rowsOf(t, db, "SELECT STATUS FROM information_schema.EVENTS")).To(Equal([][]string{{"ENABLED"}}))

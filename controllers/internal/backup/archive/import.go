@@ -141,3 +141,11 @@ func (f *facts) lastLogical() (last *metav1.Time) {
 	}
 	return last
 }
+
+// dumpedSince reports whether a failed Backup is a logical one that a later one has made up for. The time of the last
+// successful backup, with which an alert compares failures, does not show that.
+func (f *facts) dumpedSince(failed *api.Backup) bool {
+	return failed.IsLogical() && slices.ContainsFunc(f.backups, func(b api.Backup) bool {
+		return b.IsLogical() && b.Status.Phase == api.BackupCompleted && stoppedAt(&b).After(stoppedAt(failed))
+	})
+}

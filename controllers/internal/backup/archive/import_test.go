@@ -86,3 +86,13 @@ func TestALogicalBackupIsNoBase(t *testing.T) {
 	g.Expect(expiredLogical(f, noon)).To(HaveLen(1))
 	g.Expect(protocol.CauseOf(checkRestorable("dump", dump))).To(Equal(protocol.CauseLogicalBackup))
 }
+
+func TestALaterLogicalBackupEndsTheFailureOfOnlyALogicalOne(t *testing.T) {
+	g, f := NewWithT(t), healthy()
+	f.addLogical("failed", api.BackupFailed, noon.Add(-2*time.Hour))
+	g.Expect(gauges(f, f.step(0))).To(HaveKey(lastFailure))
+	f.addLogical("dump", api.BackupCompleted, noon.Add(-time.Hour))
+	g.Expect(gauges(f, f.step(0))).NotTo(HaveKey(lastFailure))
+	f.add("clone", api.BackupFailed, noon.Add(-3*time.Hour))
+	g.Expect(gauges(f, f.step(0))).To(HaveKey(lastFailure))
+}

@@ -131,7 +131,7 @@ func gauges(f *facts, s *api.ClusterStatus) map[*prometheus.Desc]float64 {
 	// Cluster of this name.
 	for i := range f.backups {
 		b := &f.backups[i]
-		if at := stoppedAt(b); b.Status.Phase == api.BackupFailed && !at.Before(f.cluster.CreationTimestamp.Time) {
+		if at := stoppedAt(b); b.Status.Phase == api.BackupFailed && !at.Before(f.cluster.CreationTimestamp.Time) && !f.dumpedSince(b) {
 			values[lastFailure] = max(values[lastFailure], float64(at.Unix()))
 		}
 	}
