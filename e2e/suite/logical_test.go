@@ -42,7 +42,6 @@ func TestLogicalBackupOfAnOlderSeriesIsImported(t *testing.T) {
 	changeSpec(t, e, to, "/spec/bootstrap/initdb/import/databases", []string{"app"})
 	ready(t, e, to)
 	becomesTrue(t, e, to, api.ConditionImported)
-	t.Log(conditionMessage(status(t, e, to), api.ConditionImported))
 	const checksum = "SELECT CONCAT((SELECT n FROM app.total), ' ', SUM(CRC32(CONCAT_WS('|', id, name, price, at, HEX(body))))) FROM app.kept"
 	for _, name := range status(t, e, to).Status.InstanceNames {
 		g.Expect(asked(t, e, to, name, "SELECT VERSION()")).To(HavePrefix("9.7."))
