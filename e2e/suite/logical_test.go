@@ -26,7 +26,9 @@ func TestLogicalBackupOfAnOlderSeriesIsImported(t *testing.T) {
 
 	_, err := e.Plugin(t.Context(), namespace, "backup", from.Name, "--name", "dumped-app", "--method", "logical", "--databases", "app", "--wait")
 	must(t, err)
-	t.Cleanup(func() { _, _ = e.Kubectl(context.WithoutCancel(t.Context()), "-n", namespace, "delete", "mybackup", "dumped-app") })
+	t.Cleanup(func() {
+		_, _ = e.Kubectl(context.WithoutCancel(t.Context()), "-n", namespace, "delete", "mybackup", "dumped-app")
+	})
 	g.Expect(status(t, e, from).Status.Backup.LastSuccessful).To(BeNil())
 	g.Expect(e.Plugin(t.Context(), namespace, "backup", "list", from.Name, "--store")).To(ContainSubstring("dumped-app"))
 

@@ -27,6 +27,9 @@ const queuedRecheck = time.Minute
 
 // admit moves a pending Backup to running, or records what it waits for.
 func (r *reconciler) admit(ctx context.Context, b *api.Backup) (time.Duration, error) {
+	if why := unsupportedMethod(b.Spec.Method); why != "" {
+		return 0, r.fail(ctx, b, api.ReasonBackupMethodUnsupported, why)
+	}
 	// The webhook is optional.
 	if problems := validate.Backup(b); len(problems) > 0 {
 		return 0, r.fail(ctx, b, api.ReasonInvalid, problems.ToAggregate().Error())
