@@ -18,14 +18,15 @@ func UsesAzureIdentity(s api.Store) bool {
 	return s.ObjectStore != nil && s.ObjectStore.Provider == api.ProviderAzure && s.ObjectStore.Credentials.WorkloadIdentity
 }
 
-// RecoversWithAzureIdentity reports whether a pending recovery from a Backup may need an Azure identity. The Backup's
-// store is not known here, so an identity in the ServiceAccount's template stands for its use.
-func RecoversWithAzureIdentity(c *api.Cluster) bool {
-	r := c.Recovery()
-	return r != nil && r.Backup != nil && !c.Established() && ServiceAccount(c, "").Annotations[AnnotationAzureClientID] != ""
+// BootstrapsWithAzureIdentity reports whether a pending recovery or import of a Backup may need an Azure identity. The
+// Backup's store is not known here, so an identity in the ServiceAccount's template stands for its use.
+func BootstrapsWithAzureIdentity(c *api.Cluster) bool {
+	r, i := c.Recovery(), c.Spec.Import()
+	named := r != nil && r.Backup != nil || i != nil && i.Backup != nil
+	return named && !c.Established() && ServiceAccount(c, "").Annotations[AnnotationAzureClientID] != ""
 }
 
 func needsAzureIdentity(c *api.Cluster) bool {
-	return UsesAzureIdentity(c.BackupStore()) || RecoversWithAzureIdentity(c) ||
+	return UsesAzureIdentity(c.BackupStore()) || BootstrapsWithAzureIdentity(c) ||
 		slices.ContainsFunc(c.Spec.ExternalClusters, func(e api.ExternalCluster) bool { return UsesAzureIdentity(e.Store) })
 }

@@ -3,6 +3,7 @@ package jobs
 import (
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -29,6 +30,22 @@ func TestOnlyPodsThatUseAnAzureIdentityGetItsLabel(t *testing.T) {
 		}
 		if instance.Annotations[api.AnnotationRevision] != plain.Annotations[api.AnnotationRevision] {
 			t.Errorf("provider %q changes the revision", provider)
+		}
+	}
+}
+
+func TestAClusterThatLoadsANamedBackupGetsTheIdentityOfItsTemplate(t *testing.T) {
+	backup := &corev1.LocalObjectReference{Name: "b"}
+	for _, bootstrap := range []*api.BootstrapConfiguration{
+		{Recovery: &api.RecoveryConfiguration{Backup: backup}},
+		{InitDB: &api.InitDBConfiguration{Import: &api.Import{BackupReference: api.BackupReference{Backup: backup}}}},
+	} {
+		for clientID, want := range map[string]string{"a": "true", "": ""} {
+			c := &api.Cluster{Spec: api.ClusterSpec{Bootstrap: bootstrap, ServiceAccountTemplate: &api.ServiceAccountTemplate{}}}
+			c.Spec.ServiceAccountTemplate.Metadata.Annotations = map[string]string{objects.AnnotationAzureClientID: clientID}
+			if got := objects.Pod(c, "c1-1", objects.Options{}).Labels[objects.LabelAzureIdentity]; got != want {
+				t.Errorf("%+v with client ID %q: %q", bootstrap, clientID, got)
+			}
 		}
 	}
 }

@@ -66,7 +66,7 @@ func (f *facts) accessFailure() *metav1.Condition {
 		switch id, old := f.identities[instance], f.tooOldFor(instance, f.cluster.BackupStore()); {
 		case old != nil:
 			failures[instance] = old
-		case f.recovering(): // The identities are for the source's store.
+		case f.recovering(), f.importing(): // The identities are for the source's store.
 			if access != nil && access.Failure != nil {
 				failures[instance] = condition(metav1.ConditionFalse, string(access.Failure.Cause), access.Failure.Message)
 			}

@@ -18,13 +18,19 @@ const (
 	envAzureTokenFile = "AZURE_FEDERATED_TOKEN_FILE"
 )
 
-// neededStore is the store that the instances need now. It is not set during a recovery from a Backup.
+// neededStore is the store that the instances need now. It is not set while they load a Backup that is given by name.
 func (f *facts) neededStore() api.Store {
 	c := f.cluster
-	if !f.recovering() {
+	var source string
+	switch {
+	case f.recovering():
+		source = c.Recovery().Source
+	case f.importing():
+		source = c.Spec.Import().Source
+	default:
 		return c.BackupStore()
 	}
-	if i := slices.IndexFunc(c.Spec.ExternalClusters, func(e api.ExternalCluster) bool { return e.Name == c.Recovery().Source }); i >= 0 {
+	if i := slices.IndexFunc(c.Spec.ExternalClusters, func(e api.ExternalCluster) bool { return e.Name == source }); i >= 0 {
 		return c.Spec.ExternalClusters[i].Store
 	}
 	return api.Store{}
@@ -35,7 +41,7 @@ func (f *facts) workloadIdentity() api.StoreProvider {
 	if o := f.neededStore().ObjectStore; o != nil && o.Credentials.WorkloadIdentity {
 		return o.Provider
 	}
-	if objects.RecoversWithAzureIdentity(f.cluster) {
+	if objects.BootstrapsWithAzureIdentity(f.cluster) {
 		return api.ProviderAzure
 	}
 	return ""
