@@ -8,9 +8,30 @@ import (
 // Grace is how long expired objects stay, so that a recovery that planned with them can finish.
 const Grace = 24 * time.Hour
 
-// Kept are the usable bases that a recovery window needs, oldest first: the newest readable one from before its start,
-// and all later ones. A retention of 0 keeps all.
-func (c Catalog) Kept(retention time.Duration, now time.Time) (kept []Manifest) {
+// Kept are the usable bases that retention keeps, oldest first. If the recovery window needs only snapshots, they begin
+// with the newest base whose data is in the store, because no snapshot survives the loss of its Kubernetes cluster.
+func (c Catalog) Kept(retention time.Duration, now time.Time) []Manifest {
+	kept := c.windowBases(retention, now)
+	if slices.ContainsFunc(kept, Manifest.inStore) {
+		return kept
+	}
+	all := c.windowBases(0, now)
+	for n, base := range slices.Backward(all) {
+		if base.inStore() {
+			return all[n:]
+		}
+	}
+	return kept
+}
+
+// HeldBack reports whether Kept has bases only because no later one is in the store.
+func (c Catalog) HeldBack(retention time.Duration, now time.Time) bool {
+	return len(c.Kept(retention, now)) > len(c.windowBases(retention, now))
+}
+
+// windowBases are the usable bases that a recovery window needs, oldest first: the newest readable one from before its
+// start, and all later ones. A retention of 0 needs all.
+func (c Catalog) windowBases(retention time.Duration, now time.Time) (kept []Manifest) {
 	for _, one := range c.Histories() {
 		own := one.history().kept(retention, now)
 		kept = slices.Concat(own, kept)
@@ -21,7 +42,7 @@ func (c Catalog) Kept(retention time.Duration, now time.Time) (kept []Manifest) 
 	return kept
 }
 
-// kept is Kept within one history, without the bases that have a fault.
+// kept is windowBases within one history, without the bases that have a fault.
 func (h history) kept(retention time.Duration, now time.Time) []Manifest {
 	first := 0
 	for n, base := range h.bases {
@@ -116,6 +137,7 @@ func (e Expired) Pending(listed *Index, now time.Time) Expired {
 
 // Needs reports whether deleting a base would cost the archive its last usable backup or a part of its recovery window.
 // Without a retention policy only the last usable base and the only one that reaches the archive's end are needed.
+// A snapshot does not replace the last base in the store.
 func (c Catalog) Needs(id string, retention time.Duration, now time.Time) bool {
 	is := func(m Manifest) bool { return m.ID == id }
 	kept := c.Kept(retention, now)
@@ -126,8 +148,10 @@ func (c Catalog) Needs(id string, retention time.Duration, now time.Time) bool {
 	without.Bases = slices.DeleteFunc(slices.Clone(c.Bases), is)
 	windows, recoverable := c.Windows()
 	remaining, stillRecoverable := without.Windows()
-	switch {
-	case len(without.Kept(0, now)) == 0, recoverable && !stillRecoverable:
+	switch others := without.Kept(0, now); {
+	case len(others) == 0, recoverable && !stillRecoverable:
+		return true
+	case slices.ContainsFunc(kept, Manifest.inStore) && !slices.ContainsFunc(others, Manifest.inStore):
 		return true
 	case retention == 0:
 		return false

@@ -9,6 +9,8 @@ import (
 // MethodVolumeSnapshot is the Method of a base backup whose files are in a VolumeSnapshot. It has no Parts.
 const MethodVolumeSnapshot = "volumeSnapshot"
 
+func (m Manifest) inStore() bool { return m.Method != MethodVolumeSnapshot }
+
 // WithSnapshots returns the catalog with a Fault on each snapshot backup whose VolumeSnapshot is not available.
 func (c Catalog) WithSnapshots(available protocol.SnapshotNames) Catalog {
 	c.Bases = slices.Clone(c.Bases)

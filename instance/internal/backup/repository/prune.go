@@ -44,10 +44,14 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 	for _, u := range c.Unreadable {
 		warnings = append(warnings, "kept: "+u.Message)
 	}
-	result.Warning = strings.Join(warnings[:min(len(warnings), 3)], "; ")
 	if kept := c.Kept(job.Retention, now); len(kept) > 0 && job.Retention > 0 {
 		result.KeptFrom = kept[0].ConsistentAt
+		if c.HeldBack(job.Retention, now) {
+			warnings = slices.Insert(warnings, 0, "nothing after backup "+kept[0].ID+" expires, because all later backups are volume snapshots, "+
+				"which do not survive the loss of the Kubernetes cluster: take a backup with method clone")
+		}
 	}
+	result.Warning = strings.Join(warnings[:min(len(warnings), 3)], "; ")
 	// A differential backup that expires now still counts, so that its base outlasts its grace period.
 	needs, err := findNeeds(ctx, r, c, job.Active, now)
 	if err != nil {
