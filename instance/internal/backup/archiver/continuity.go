@@ -98,10 +98,20 @@ func precedes(a, b string) bool { return len(a) < len(b) || len(a) == len(b) && 
 // lastCommit is the latest commit time among some executed transactions, in the last file that has any of them. It is
 // zero if the files have none.
 func (l *Log) lastCommit(s Server, of gtid.Set) (last time.Time, err error) {
+	err = l.lastFile(s, of, func(e entry) {
+		if e.Commit.After(last) {
+			last = e.Commit
+		}
+	})
+	return last, err
+}
+
+// lastFile visits some executed transactions in log order, in the last file that has any of them.
+func (l *Log) lastFile(s Server, of gtid.Set, visit func(entry)) error {
 	of = of.Intersect(s.Executed).Minus(s.Purged)
 	files, err := l.files()
 	if err != nil || of.IsEmpty() {
-		return last, err
+		return err
 	}
 	line := branch.LineOf(s.Executed)
 	for _, file := range slices.Backward(files) {
@@ -112,15 +122,13 @@ func (l *Log) lastCommit(s Server, of gtid.Set) (last time.Time, err error) {
 	}
 	left := of
 	_, err = (&Log{Dir: l.Dir}).walk(s, of, func(e entry) error {
-		if e.Commit.After(last) {
-			last = e.Commit
-		}
+		visit(e)
 		if left = left.Minus(e.GTID); left.IsEmpty() {
 			return errStop
 		}
 		return nil
 	})
-	return last, err
+	return err
 }
 
 // departure explains why a server does not continue the catalog's history; empty if it does. A failover that loses
@@ -141,23 +149,34 @@ func (l *Log) departure(ctx context.Context, r *repository.Repository, c format.
 	if reason, err := l.sourceMismatch(ctx, r, c, s); reason != "" || err != nil {
 		return reason, err
 	}
+	if reason, err := l.baseMismatch(c.Index, s); reason != "" || err != nil {
+		return reason, err
+	}
 	if s.MariaDB != nil && s.owns(c.Index.Mark) {
 		return "", nil // The mark is proof, and a session can log any time.
 	}
+	return l.chunkMismatch(ctx, r, c, s)
+}
+
+// chunkMismatch compares a server with the last span that it shares. It reads a chunk only if the index does not decide.
+func (l *Log) chunkMismatch(ctx context.Context, r *repository.Repository, c format.Catalog, s Server) (string, error) {
 	span, shared := c.LastShared(s.Executed)
 	last, err := l.lastCommit(s, shared)
 	if last.After(span.LastCommit) {
 		return fmt.Sprintf("it has later transactions under the archived GTIDs %s", branch.Text(shared)), err
 	}
-	if err != nil || s.MariaDB != nil || shared.IsEmpty() || shared.Equal(span.GTIDs) && (last.IsZero() || last.Equal(span.LastCommit)) {
+	if err != nil || s.MariaDB != nil || shared.IsEmpty() {
 		return "", err
 	}
-	return l.mismatch(ctx, r, span, s)
+	if shared.Equal(span.GTIDs) && (last.Equal(span.LastCommit) || last.IsZero() && !l.purgedBefore(c.Index, s, shared, span.LastCommit)) {
+		return "", nil
+	}
+	return l.mismatch(ctx, r, c.Index, span, s)
 }
 
 // mismatch compares the last transaction that a server shares with a span. A former primary has the original of one
 // that was lost and applied again, with an earlier time and after other transactions.
-func (l *Log) mismatch(ctx context.Context, r *repository.Repository, span format.Span, s Server) (string, error) {
+func (l *Log) mismatch(ctx context.Context, r *repository.Repository, x *format.Index, span format.Span, s Server) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
 	defer cancel()
 	archived, before, err := r.Last(ctx, span, span.GTIDs.Intersect(s.Executed))
@@ -169,7 +188,7 @@ func (l *Log) mismatch(ctx context.Context, r *repository.Repository, span forma
 		return "", err
 	}
 	committed, err := l.lastCommit(s, archived.GTID)
-	if !s.Executed.Contains(before) || !committed.IsZero() && !committed.Equal(archived.Commit) {
+	if !s.Executed.Contains(before) || !committed.IsZero() && !committed.Equal(archived.Commit) || l.purgedBefore(x, s, archived.GTID, archived.Commit) {
 		return fmt.Sprintf("it has another transaction under the archived GTID %s", archived.GTID), err
 	}
 	return "", err
@@ -182,12 +201,18 @@ func (l *Log) startedAt() time.Time {
 	if len(files) == 0 || path.Ext(files[0]) != ".000001" {
 		return time.Time{}
 	}
-	_, p, err := l.digest(files[0], 0)
+	_, created := l.opening(files[0])
+	return created
+}
+
+// opening returns what the server had logged before a file, and when it created the file; zero if that is unreadable.
+func (l *Log) opening(file string) (previous gtid.Set, created time.Time) {
+	_, p, err := l.digest(file, 0)
 	if err != nil {
-		return time.Time{}
+		return previous, created
 	}
 	h, _ := binlog.ParseHeader(p.Description) // digest has parsed it.
-	return time.Unix(int64(h.Timestamp), 0)
+	return p.Previous, time.Unix(int64(h.Timestamp), 0)
 }
 
 // foreign returns the IDs of the base backups that have other transactions under the server's GTIDs: the server

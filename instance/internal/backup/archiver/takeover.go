@@ -106,7 +106,8 @@ func (a *Archiver) succeed(ctx context.Context, stored format.Catalog, v View) (
 		x.Mark = mark
 	}
 	c.Index = &x
-	return c, nil
+	x.BaseEnd, err = a.log.baseEnd(c, server)
+	return c, err
 }
 
 // refresh looks for new base backups and expiries when that is due. A failure does not hold up uploads.
@@ -164,6 +165,11 @@ func (a *Archiver) judge(ctx context.Context) error {
 	catalog = catalog.Judge(t.server.ReadAt, apart)
 	catalog.Index.Drop(catalog.Expired)
 	catalog.Index.Disowned = catalog.Disown(t.server.Executed, t.server.UUID)
+	if len(apart) > 0 || !catalog.Unarchived().Equal(known.Unarchived()) {
+		if catalog.Index.BaseEnd, err = a.log.baseEnd(catalog, t.server); err != nil {
+			return err
+		}
+	}
 	vanished := slices.ContainsFunc(known.Bases, func(m format.Manifest) bool { return !catalog.Has(m.ID) && !catalog.Expired.HasBase(m.ID) })
 	// A lost expired.json brings back bases that no check has covered.
 	returned := slices.ContainsFunc(catalog.Bases, func(m format.Manifest) bool { return known.Expired.HasBase(m.ID) })

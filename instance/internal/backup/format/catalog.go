@@ -132,10 +132,11 @@ func (c Catalog) Takeover(generation int64, executed gtid.Set, serverUUID string
 		Format: Format, Writer: Writer{Term: max(x.Writer.Term, c.LastWriter.Term) + 1, Generation: generation}, Next: 1,
 		Spans: slices.Clone(x.Spans), Disowned: c.Disown(executed, serverUUID), Missing: x.Missing.Intersect(executed), Until: x.Until,
 	}
-	next.Timeline, next.Group, next.Mark = x.Timeline, x.Group, x.Mark
+	next.Timeline, next.Group, next.Mark, next.BaseEnd = x.Timeline, x.Group, x.Mark, x.BaseEnd
 	next.From, next.Earlier, next.Judged, next.Apart = x.From, x.Earlier, x.Judged, x.Apart
 	if reused := x.Disowned.Minus(next.Disowned); !reused.IsEmpty() {
 		next.bury(reused, x.Disowned, c.Bases)
+		next.reopen(c.Archived().Intersect(executed))
 		// Until does not cover transactions that have yet to be archived.
 		next.Missing = next.Missing.Union(reused.Minus(Catalog{Bases: c.Bases, Index: &next, Expired: c.Expired}.Covered()))
 	}

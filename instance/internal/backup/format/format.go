@@ -228,6 +228,9 @@ type Index struct {
 	Group *Group `json:"group,omitempty"`
 	// Mark is the last archived place in the writer's binary log.
 	Mark *Mark `json:"mark,omitempty"`
+	// BaseEnd is the last transaction that every usable base backup holds, if no chunk has it. It is for MySQL without a
+	// group. Earlier versions leave it out.
+	BaseEnd *Commit `json:"baseEnd,omitempty"`
 
 	// From is when this history began; zero for the archive's first. Earlier are those before it, newest first.
 	From    time.Time `json:"from,omitzero"`

@@ -86,6 +86,16 @@ func (h history) departs(base Manifest) bool {
 		slices.ContainsFunc(slices.Concat(h.bases, h.faulty), func(m Manifest) bool { return lacks(m.GTIDs, m.ConsistentAt) })
 }
 
+// mayFollowReset reports whether a base backup can have other data than a plan that contains its GTIDs.
+func (h history) mayFollowReset(m Manifest, plan Plan) bool {
+	if !h.lone(m) {
+		return false
+	}
+	// Even equal sets prove nothing about a time that no archiver has seen.
+	unseen := m.StartedAt.After(later(h.judged, plan.Base.ConsistentAt).Add(maxDonorLag))
+	return unseen || h.departs(m) || h.lone(plan.Base) && !plan.End.Equal(m.GTIDs)
+}
+
 // walk returns the steps that lead on from a base backup, and how far they get.
 func (h history) walk(base Manifest) (steps []step, reached gtid.Set) {
 	switch {
@@ -116,10 +126,11 @@ func (h history) completeUntil(reached gtid.Set) time.Time {
 	}
 	var until time.Time
 	for _, s := range h.steps {
-		if s.to.Equal(reached) {
+		// Until counts a span's dead transactions, and the primary may have those again with their original times.
+		if s.to.Equal(reached) && s.Dead.IsEmpty() {
 			until = later(until, s.Until)
 			switch {
-			case overlaps(s.GTIDs, h.disowned) || !s.Dead.IsEmpty():
+			case overlaps(s.GTIDs, h.disowned):
 			case len(h.catalog.index().Timeline) > 0:
 				until = later(until, s.FirstCommit) // On MariaDB, LastCommit is an upper bound that later commits can share.
 			default:

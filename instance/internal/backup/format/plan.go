@@ -74,13 +74,32 @@ func (c Catalog) route(r Reader, backupID string, t protocol.Target) (p planner,
 	plan.Skipped = slices.DeleteFunc(slices.Clone(p.faulty), func(m Manifest) bool {
 		return backupID != "" || m.ConsistentAt.Before(plan.Base.ConsistentAt)
 	})
-	return p, plan, p.checkSkipped(plan)
+	if err := p.checkSkipped(plan); err != nil {
+		return p, plan, err
+	}
+	return p, plan, p.checkDisowned(plan)
+}
+
+// checkDisowned refuses the latest point if a backup from a dead branch has later transactions that were not disowned.
+// The archiver that disowned it has yet to upload those.
+func (p planner) checkDisowned(plan Plan) error {
+	if p.target.Kind != protocol.TargetLatest || p.disowned.IsEmpty() {
+		return nil
+	}
+	x := p.catalog.index()
+	for _, m := range p.catalog.members() {
+		lacking := m.GTIDs.Minus(p.disowned).Minus(plan.End)
+		if x.disowns(m) && !x.Group.lost(m) && !lacking.IsEmpty() && !p.catalog.backedUpSince(m.ConsistentAt) {
+			return p.refuse(protocol.CauseTargetInGap, "%s is not archived, and backup %s has it only with transactions that a failover disowned", lacking, m.ID)
+		}
+	}
+	return nil
 }
 
 // checkSkipped refuses the latest point or the newest backup if a backup with a fault has later data than the plan.
 func (p planner) checkSkipped(plan Plan) error {
 	for _, m := range slices.Backward(plan.Skipped) {
-		ahead := !plan.End.Contains(m.GTIDs) || p.departs(m) || p.lone(m) && p.lone(plan.Base) && !plan.End.Equal(m.GTIDs)
+		ahead := !plan.End.Contains(m.GTIDs) || p.mayFollowReset(m, plan)
 		if p.target.Kind == protocol.TargetImmediate || p.target.Kind == protocol.TargetLatest && ahead {
 			return p.refuse(m.Fault.Cause, "the newest backup cannot be restored: %s", m.Fault.Message)
 		}

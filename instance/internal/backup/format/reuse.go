@@ -95,6 +95,16 @@ func (x *Index) bury(reused, disowned gtid.Set, bases []Manifest) {
 	}
 }
 
+// reopen clears Until in the spans that reach the fork of a revived branch. A primary without that branch may have set
+// it, and the branch has earlier commits.
+func (x *Index) reopen(fork gtid.Set) {
+	for i, s := range x.Spans {
+		if s.after().Contains(fork) {
+			x.Spans[i].Until = time.Time{}
+		}
+	}
+}
+
 // LastShared returns the last span with transactions that a server has executed, and those transactions.
 func (c Catalog) LastShared(executed gtid.Set) (Span, gtid.Set) {
 	x := c.index()

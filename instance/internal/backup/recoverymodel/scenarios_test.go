@@ -23,6 +23,18 @@ func begin(w *world, c *cluster) {
 	w.observe()
 }
 
+// revive loses the primary's last transaction in a failover, and promotes its holder again. No window may then have
+// that transaction's time, because no log has it.
+func revive(w *world, c *cluster) {
+	last := w.tip()
+	c.failOver(c.servers[1])
+	w.observe()
+	c.failOver(c.servers[0])
+	if w.observe().covers(last.at) {
+		w.expect(query{protocol.Recovery{Cluster: clusterName, Target: protocol.Target{Kind: protocol.TargetTime, Time: last.at}}, []*state{last}, true})
+	}
+}
+
 func (c *cluster) lose(key string) { c.world.lose(clusterName + "/" + c.info.ID + "/" + key) }
 
 var scenarios = []scenario{
@@ -239,6 +251,81 @@ var scenarios = []scenario{
 		q := w.latestQuery(w.observe())
 		q.request.ArchiveID = ""
 		w.expect(q)
+	}},
+	{"a former primary does not continue a backup of the empty transaction that replaced its own", false, func(w *world, c *cluster) {
+		c.insert()
+		c.failOver(c.servers[1])
+		c.commit(c.lost[0].id, time.Now(), "empty")
+		c.backUp(c.primary)
+		w.observe()
+		c.failOver(c.servers[0])
+	}},
+	{"a former primary does not continue such a backup that completed during a term", false, func(w *world, c *cluster) {
+		c.insert()
+		c.primary.rotate()
+		c.primary.purge(1)
+		c.failOver(c.servers[1])
+		w.observe()
+		c.commit(c.lost[0].id, time.Now(), "empty")
+		c.backUp(c.primary)
+		w.observe()
+		c.failOver(c.servers[0])
+	}},
+	{"a former primary that purged the original does not continue the empty transaction", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.primary.rotate()
+		c.primary.purge(1)
+		c.failOver(c.servers[1])
+		c.commit(c.lost[0].id, time.Now(), "empty")
+		w.observe()
+		c.backUp(c.primary)
+		c.failOver(c.servers[0])
+	}},
+	{"no window covers a revived transaction that is missing", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.insert()
+		c.replicate()
+		c.insert()
+		w.observe()
+		c.primary.rotate()
+		c.primary.purge(1)
+		revive(w, c)
+	}},
+	{"no window covers a revived transaction that only a backup had", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.insert()
+		c.replicate()
+		c.insert()
+		c.backUp(c.primary)
+		c.primary.rotate()
+		c.primary.purge(1)
+		revive(w, c)
+	}},
+	{"an older backup with the same GTIDs does not stand in for a snapshot after a reset", false, func(w *world, c *cluster) {
+		toggleArchiving(w, c)
+		c.backUp(c.primary)
+		c.insert()
+		time.Sleep(2 * donorLag)
+		c.reset()
+		c.startBackup(c.primary)
+		c.cutSnapshot()
+		c.finishBackup()
+		q := w.latestQuery(status{})
+		q.request.Snapshots = elsewhere
+		w.expect(q)
+	}},
+	{"disowning the newest backup does not make the latest point an older backup", true, func(w *world, c *cluster) {
+		toggleArchiving(w, c)
+		begin(w, c)
+		c.insert()
+		c.replicate()
+		time.Sleep(2 * donorLag)
+		c.insert()
+		c.backUp(c.primary)
+		c.failOver(c.servers[1])
+		w.link.outage, w.link.putsLeft = true, 1
+		toggleArchiving(w, c)
+		w.expect(w.latestQuery(w.observe()))
 	}},
 }
 
