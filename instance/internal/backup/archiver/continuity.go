@@ -168,7 +168,7 @@ func (l *Log) chunkMismatch(ctx context.Context, r *repository.Repository, c for
 	if err != nil || s.MariaDB != nil || shared.IsEmpty() {
 		return "", err
 	}
-	if shared.Equal(span.GTIDs) && (last.Equal(span.LastCommit) || last.IsZero() && !l.purgedBefore(c.Index, s, shared, span.LastCommit)) {
+	if shared.Equal(span.GTIDs) && (last.Equal(span.LastCommit) || last.IsZero() && !l.purgedOther(c.Index, s, shared, span.LastCommit)) {
 		return "", nil
 	}
 	return l.mismatch(ctx, r, c.Index, span, s)
@@ -188,7 +188,7 @@ func (l *Log) mismatch(ctx context.Context, r *repository.Repository, x *format.
 		return "", err
 	}
 	committed, err := l.lastCommit(s, archived.GTID)
-	if !s.Executed.Contains(before) || !committed.IsZero() && !committed.Equal(archived.Commit) || l.purgedBefore(x, s, archived.GTID, archived.Commit) {
+	if !s.Executed.Contains(before) || !committed.IsZero() && !committed.Equal(archived.Commit) || l.purgedOther(x, s, archived.GTID, archived.Commit) {
 		return fmt.Sprintf("it has another transaction under the archived GTID %s", archived.GTID), err
 	}
 	return "", err

@@ -25,6 +25,7 @@ var (
 	errBudget = errors.New("time to upload the primary's own transactions")
 	// The first base backup of a history has all that the primary committed before that history began.
 	errEarlierHistory = errors.New("its transactions precede the archive's current history, and may be others under the same GTIDs")
+	errReplaced       = errors.New("its transactions are later than a base backup that has their GTIDs")
 )
 
 // lacking is what the archive needs and the primary's files cannot supply. Without a base nothing can be recovered,
@@ -86,6 +87,9 @@ func (a *Archiver) fetch(ctx context.Context, peer string, deadline time.Time) e
 	return receive(stallReader{answer, stall}, want, a.buffer, func(c format.Chunk, events []byte) error {
 		if c.FirstCommit.Before(t.index().From) {
 			return errEarlierHistory
+		}
+		if t.replaced(c) {
+			return errReplaced
 		}
 		// Only the primary knows how far history is complete, and the peer's errant transactions are no part of it.
 		c.Until, c.Before = time.Time{}, line.Select(c.Before).Intersect(t.server.Executed)

@@ -2,6 +2,7 @@ package archiver
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
@@ -24,29 +25,44 @@ func (l *Log) baseEnd(c format.Catalog, s Server) (end *format.Commit, err error
 	return end, err
 }
 
-// baseMismatch explains why a server has an earlier transaction than the base backups under one GTID; empty if it has
-// not. foreign finds a later one.
+// baseMismatch explains why a server may have another transaction than the base backups under their last GTID; empty if
+// it has not. foreign finds a later one in its log.
 func (l *Log) baseMismatch(x *format.Index, s Server) (string, error) {
 	end := x.BaseEnd
 	if end == nil || s.owns(x.Mark) || !s.Executed.Minus(x.Disowned).Contains(end.GTID) {
 		return "", nil
 	}
 	committed, err := l.lastCommit(s, end.GTID)
-	if !committed.IsZero() && committed.Before(end.At) || l.purgedBefore(x, s, end.GTID, end.At) {
-		return fmt.Sprintf("it has an earlier transaction than the base backups under the GTID %s", end.GTID), err
+	if !committed.IsZero() && committed.Before(end.At) || l.purgedOther(x, s, end.GTID, end.At) {
+		return fmt.Sprintf("it does not have the base backups' transaction under the GTID %s", end.GTID), err
 	}
 	return "", err
 }
 
-// purgedBefore reports whether a server that is new to the archive had logged a purged set well before a time: its
-// oldest file is that old. A file has the time of the statement that caused the rotation, which can be too early. That
-// costs a backup, and never data.
-func (l *Log) purgedBefore(x *format.Index, s Server, set gtid.Set, t time.Time) bool {
+// purgedOther reports whether a server that is new to the archive may have purged other transactions than the archived
+// ones, the last of which was committed at a time. That is so if a GTID is known to be reused, or if the server's oldest
+// file is from well before that time. A false alarm costs a backup, and never data.
+func (l *Log) purgedOther(x *format.Index, s Server, set gtid.Set, committed time.Time) bool {
 	files, _ := l.files() // The upload reports an unreadable log.
-	if len(files) == 0 || s.owns(x.Mark) {
+	if len(files) == 0 || s.owns(x.Mark) || !s.Purged.Contains(set) {
 		return false
 	}
+	if !x.Reused.Intersect(set).IsEmpty() {
+		return true
+	}
+	// A file has the second in which the statement began that caused the rotation.
 	previous, created := l.opening(files[0])
-	// The file's time is rounded down to the second.
-	return !created.IsZero() && previous.Contains(set) && created.Add(time.Second+clockTolerance).Before(t)
+	return !created.IsZero() && previous.Contains(set) && created.Add(time.Second+clockTolerance).Before(committed)
+}
+
+// replaced reports whether a peer's chunk has a transaction that was committed after a base backup with its GTID.
+func (t *term) replaced(c format.Chunk) bool {
+	if t.server.MariaDB != nil || t.server.Group != nil {
+		return false
+	}
+	gtids := c.GTIDs.Union(c.Partial)
+	return slices.ContainsFunc(t.catalog.Usable(), func(m format.Manifest) bool {
+		limit := m.ConsistentAt.Add(clockTolerance)
+		return m.GTIDs.Contains(gtids) && c.LastCommit.After(limit) || !m.GTIDs.Intersect(gtids).IsEmpty() && c.FirstCommit.After(limit)
+	})
 }

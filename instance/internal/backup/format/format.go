@@ -231,6 +231,8 @@ type Index struct {
 	// BaseEnd is the last transaction that every usable base backup holds, if no chunk has it. It is for MySQL without a
 	// group. Earlier versions leave it out.
 	BaseEnd *Commit `json:"baseEnd,omitempty"`
+	// Reused are GTIDs that may name different transactions on different instances. Earlier versions leave it out.
+	Reused gtid.Set `json:"reused,omitzero"`
 
 	// From is when this history began; zero for the archive's first. Earlier are those before it, newest first.
 	From    time.Time `json:"from,omitzero"`

@@ -14,7 +14,7 @@ import (
 // the clock that dated it was ahead.
 func (c Catalog) Restart(now time.Time) Catalog {
 	old := c.index()
-	next := Index{Format: Format, Writer: old.Writer, From: now}
+	next := Index{Format: Format, Writer: old.Writer, From: now, Reused: old.Reused}
 	for _, m := range c.Bases {
 		next.From = later(next.From, m.StartedAt.Add(time.Nanosecond))
 	}
@@ -68,7 +68,9 @@ func (c Catalog) Judge(at time.Time, apart []string) Catalog {
 	x := c.index()
 	x.Judged = later(x.Judged, at)
 	for _, m := range c.Bases {
-		x.Judged = later(x.Judged, m.ConsistentAt)
+		if x.Judged = later(x.Judged, m.ConsistentAt); slices.Contains(apart, m.ID) {
+			x.Reused = x.Reused.Union(m.GTIDs)
+		}
 	}
 	x.Apart = append(slices.Clip(x.Apart), apart...)
 	c.Index = &x
@@ -87,7 +89,7 @@ func (x *Index) bury(reused, disowned gtid.Set, bases []Manifest) {
 			spans = append(spans, s)
 		}
 	}
-	x.Spans = spans
+	x.Spans, x.Reused = spans, x.Reused.Union(reused)
 	for _, m := range bases {
 		if x.has(m) && overlaps(m.GTIDs, reused) {
 			x.Apart = append(slices.Clip(x.Apart), m.ID)

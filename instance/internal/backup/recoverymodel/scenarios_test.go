@@ -281,6 +281,39 @@ var scenarios = []scenario{
 		c.backUp(c.primary)
 		c.failOver(c.servers[0])
 	}},
+	{"a former primary that purged a reused GTID later does not continue the archive", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.failOver(c.servers[1])
+		c.backUp(c.primary)
+		w.observe()
+		c.commit(c.lost[0].id, time.Now(), "empty")
+		w.observe()
+		c.servers[0].rotate()
+		c.servers[0].purge(1)
+		c.failOver(c.servers[0])
+	}},
+	{"a new history remembers which GTIDs were reused", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.failOver(c.servers[1])
+		c.commit(c.lost[0].id, time.Now(), "empty")
+		w.observe()
+		c.primary.rotate()
+		c.primary.purge(1)
+		c.failOver(c.servers[0])
+		w.observe()
+		c.backUp(c.primary)
+		w.observe()
+		c.failOver(c.servers[1])
+	}},
+	{"a peer fills no gap with the empty transaction that replaced the primary's", false, func(w *world, c *cluster) {
+		begin(w, c)
+		c.backUp(c.servers[1])
+		c.primary.rotate()
+		c.primary.purge(1)
+		c.failOver(c.servers[1])
+		c.commit(c.lost[0].id, time.Now(), "empty")
+		c.failOver(c.servers[0])
+	}},
 	{"no window covers a revived transaction that is missing", false, func(w *world, c *cluster) {
 		begin(w, c)
 		c.insert()
