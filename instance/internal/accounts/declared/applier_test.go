@@ -308,7 +308,7 @@ func lockedSchema(t *testing.T, c *cluster) {
 func onlyThePrimary(t *testing.T, c *cluster) {
 	d := user("errant")
 	d.Schema = &protocol.DeclaredSchema{Name: "errant"}
-	d.Generation = c.primary.generation.Load() + 1
+	d.Generation = c.primary.generation.Load() + 100 // no later switchover reuses it
 	for _, i := range []*instance{c.primary, c.replica} {
 		if _, err := i.Apply(t.Context(), d); !errors.Is(err, declared.ErrBusy) {
 			t.Errorf("%s: %v", i.Name, err)

@@ -30,19 +30,23 @@ func (a *Applier) Run(ctx context.Context) error {
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
 	var due time.Time
+	var scanned int64
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-ticker.C:
 		}
-		if _, primary := a.o.Primary(); !primary {
+		generation, primary := a.o.Primary()
+		if !primary {
 			due = time.Time{}
 			continue
 		}
-		if !a.written.Swap(false) && time.Now().Before(due) {
+		// Another instance may have been the primary, and set a deadline, between two ticks.
+		if !a.written.Swap(false) && generation == scanned && time.Now().Before(due) {
 			continue
 		}
+		scanned = generation
 		var err error
 		if due, err = a.discardExpired(ctx); err != nil {
 			due = time.Now().Add(retryAfter)
