@@ -226,10 +226,11 @@ test-demo: bin/kubectl ## Run the demo and check that no acknowledged write is l
 e2e: ## Run all end-to-end tests (FEATURE= or E2E="-run TestX")
 	@CNMSQL_TEST_ALL=1 $(MAKE) test-e2e
 
+# Without -v, the log of a failed test is printed under its name, not among those of the tests that ran beside it.
 test-e2e: build image bin/kubectl ## Run one end-to-end test for each feature
 	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_FLAVOR=$(FLAVOR) CNMSQL_MARIADB_VERSION=$(MARIADB_VERSION) CNMSQL_MYSQL_VERSION=$(MYSQL_VERSION) CNMSQL_SATURATION=$(SATURATION) \
 	  CNMSQL_LAB=$(CURDIR)/$(LAB) CNMSQL_OPERATOR_ARCHIVE=$(CURDIR)/bin/operator.tar CNMSQL_BIN=$(CURDIR)/bin \
-	  ../.ci/with-lab go test -count=1 -timeout 3h -v ./suite $(E2E)
+	  $(TELL) "running the end-to-end tests" ../.ci/with-lab go test -count=1 -timeout 3h $(if $(CNMSQL_TEST_ALL)$(E2E),-v) ./suite $(E2E)
 
 chaos: build image bin/kubectl ## Inject random faults while clients write (SEED= DURATION=)
 	@cd e2e && $(TELL) "compiling the chaos runner" go build -o ../bin/chaos ./chaos
