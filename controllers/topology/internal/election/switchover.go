@@ -40,6 +40,27 @@ func AwaitsProbe(view *plan.View, name string) bool {
 	if lag, known := i.Lag(); known && health.Lagging(view, i) && lag > view.Cluster.MaxReadyLag()+probeTimeout {
 		return false
 	}
+	return justChanged(view, i)
+}
+
+// Attaching reports whether an instance is blocked only by its replication, for a reason that ends by itself: it has just
+// started or got a new primary, or the primary's next report decides whether it has diverged.
+func Attaching(view *plan.View, name string) bool {
+	if instanceBlocker(view, name) != "" {
+		return false
+	}
+	i := view.Instance(name)
+	switch r := i.Report.MySQL.Replication; {
+	case r != nil && r.Broken():
+		return false
+	case r == nil || i.Source() != view.Status.CurrentPrimary || !r.IORunning || !r.SQLRunning || !r.Connected:
+		return justChanged(view, i)
+	}
+	return slices.Contains(view.Suspects, name) && view.PrimaryLeads()
+}
+
+// justChanged reports whether an instance's server has started, or the primary has changed, within probeTimeout.
+func justChanged(view *plan.View, i *snapshot.Instance) bool {
 	// Both times are by the clocks of other nodes.
 	recent := func(t time.Time) bool { return view.Snapshot.Now.Sub(t).Abs() < probeTimeout }
 	promoted := view.Status.CurrentPrimaryTimestamp
@@ -48,6 +69,14 @@ func AwaitsProbe(view *plan.View, name string) bool {
 
 // SwitchoverBlocker returns why an instance cannot be the target of a switchover. It runs before any demotion.
 func SwitchoverBlocker(view *plan.View, name string) string {
+	if why := instanceBlocker(view, name); why != "" {
+		return why
+	}
+	return replicationBlocker(view, view.Instance(name))
+}
+
+// instanceBlocker is the part of SwitchoverBlocker that does not depend on the instance's replication.
+func instanceBlocker(view *plan.View, name string) string {
 	i := view.Instance(name)
 	switch {
 	case i == nil || !view.IsMember(name):
@@ -68,11 +97,16 @@ func SwitchoverBlocker(view *plan.View, name string) string {
 		return "it does not have its data yet"
 	case !i.Running():
 		return "its server is not running"
-	case i.Report.MySQL.Replication == nil:
-		return "it is not a replica"
 	}
+	return ""
+}
+
+// replicationBlocker is the part of SwitchoverBlocker for an instance whose server runs.
+func replicationBlocker(view *plan.View, i *snapshot.Instance) string {
 	r := i.Report.MySQL.Replication
 	switch fault := r.Fault(); {
+	case r == nil:
+		return "it is not a replica"
 	case fault != nil && fault.Applier:
 		// An applier error would also keep it from replicating from another primary.
 		return fault.String()
@@ -86,7 +120,7 @@ func SwitchoverBlocker(view *plan.View, name string) string {
 		return "it has no connection to the current primary"
 	case r.SecondsBehind != nil && *r.SecondsBehind > int64(view.Cluster.Spec.MaxSwitchoverDelay):
 		return fmt.Sprintf("it is %d s behind, more than maxSwitchoverDelay (%d s)", *r.SecondsBehind, view.Cluster.Spec.MaxSwitchoverDelay)
-	case slices.Contains(view.Suspects, name):
+	case slices.Contains(view.Suspects, i.Name):
 		return "it may have diverged from the primary; the check is in progress"
 	}
 	return ""

@@ -232,7 +232,7 @@ func switchoverRequested(p *plan.Plan) bool {
 	case restartsApplier(p):
 		catchup.Await(p, api.CauseAsked, p.Instance(to))
 		return false
-	case p.Instance(to).Settling(p.Snapshot.Now) || election.AwaitsProbe(p.View, to):
+	case p.Instance(to).Settling(p.Snapshot.Now) || election.AwaitsProbe(p.View, to) || election.Attaching(p.View, to):
 		p.SetOutcome(api.PhaseReady, api.ReasonHealthy, "the switchover to %s is waiting for its next status report: %s", to, why)
 		p.Recheck(time.Second)
 		return true

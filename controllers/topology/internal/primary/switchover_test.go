@@ -299,6 +299,18 @@ func TestSwitchoverTargetMustBeReady(t *testing.T) {
 		{"not Ready for another reason", func(w *World) { w.Lag(2, time.Second) }, refused, HasEvent(api.EventSwitchoverRefused, "its Pod is not Ready")},
 		{"just started, and far behind", func(w *World) { w.Lag(2, time.Hour).Inst(2).Report.Server.Since = Now }, refused, HasEvent(api.EventSwitchoverRefused, "maxReadyLag")},
 		{"just started, and not probed yet", func(w *World) { w.Lag(2, time.Second).Inst(2).Report.Server.Since = Now }, waits, nil},
+		{"just started, and still connecting", func(w *World) {
+			w.Inst(2).Report.Server.Since, w.Inst(2).Report.MySQL.Replication.Connected = Now.Add(-10*time.Second), false
+		}, waits, nil},
+		{"just stepped down, and not a replica yet", func(w *World) {
+			w.Cluster.Status.CurrentPrimaryTimestamp, w.Inst(2).Report.MySQL.Replication = &metav1.MicroTime{Time: Now}, nil
+		}, waits, nil},
+		{"just started, with an applier error", func(w *World) {
+			w.Inst(2).Report.Server.Since, w.Inst(2).Report.MySQL.Replication.SQLErrno = Now, 1062
+		}, refused, nil},
+		{"read later than the primary, with transactions that the primary's report lacks", func(w *World) {
+			w.Holds(2, "1:1-100, 3:1", "").Inst(1).Age = time.Second
+		}, waits, nil},
 		{"the primary cannot write its heartbeat", func(w *World) {
 			w.Lag(2, time.Minute).Inst(1).Report.Heartbeat = &protocol.Heartbeat{WaitingMillis: 60_000}
 		}, starts, HasEvent(api.EventSwitchoverStarted)},
