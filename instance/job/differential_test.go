@@ -2,6 +2,8 @@ package job_test
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,6 +54,12 @@ func TestDifferentialBackups(t *testing.T) {
 	t.Logf("the full backup has %d bytes, the differential one %d", full.Size, s.base.Size)
 	if s.base.BaseID != "full" || s.base.FullBecause != "" || s.base.Size >= full.Size {
 		t.Errorf("the differential backup reports %+v", s.base)
+	}
+	manifest := read(t, filepath.Join(s.destination.Store.Directory, s.destination.Cluster, s.destination.ArchiveID, format.ManifestKey("full")))
+	for _, r := range []protocol.BackupResult{s.base, s.differential(t, "daily")} {
+		if want := fmt.Sprintf("%x", sha256.Sum256(manifest)); r.BaseSHA256 != want {
+			t.Errorf("the checksum of the full backup is reported as %s, but is %s", r.BaseSHA256, want)
+		}
 	}
 	for range 4 {
 		s.write(t, func(n int) bool { return n < 60 })

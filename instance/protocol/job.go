@@ -112,7 +112,9 @@ type BackupResult struct {
 	ConsistentAt time.Time `json:"consistentAt"`
 	Size         int64     `json:"size"`
 	// BaseID is the full backup that a differential one needs. FullBecause is why a differential one was not stored.
-	BaseID      string `json:"baseID,omitempty"`
+	BaseID string `json:"baseID,omitempty"`
+	// BaseSHA256 is the checksum of the manifest of BaseID, which its first differential backup changes.
+	BaseSHA256  string `json:"baseSHA256,omitempty"`
 	FullBecause string `json:"fullBecause,omitempty"`
 	// Warning names tables that were copied without their rows because they are not InnoDB.
 	Warning string `json:"warning,omitempty"`

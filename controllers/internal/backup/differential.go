@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/backup/stores"
 	"cnmsql.co/operator/instance/protocol"
@@ -86,6 +88,29 @@ func recordType(next *api.BackupStatus, result *protocol.BackupResult) (remark s
 		return ""
 	}
 	return "; it is a full backup, because " + next.FullBecause
+}
+
+// updateBaseChecksum precedes the completion of a differential Backup, whose Job may have rewritten the manifest of the
+// full backup.
+func (r *reconciler) updateBaseChecksum(ctx context.Context, b *api.Backup, result *protocol.BackupResult) error {
+	if result.BaseSHA256 == "" {
+		return nil
+	}
+	all, err := r.list(ctx, b, IndexCluster)
+	if err != nil {
+		return err
+	}
+	for i := range all {
+		if s := &all[i].Status; s.BackupID != result.BaseID || s.SHA256 == result.BaseSHA256 {
+			continue
+		}
+		base := all[i].DeepCopy()
+		base.Status.SHA256 = result.BaseSHA256
+		if err := r.client.Status().Patch(ctx, base, client.MergeFrom(&all[i]), client.FieldOwner(Manager)); client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("writing the checksum of Backup %s: %w", base.Name, err)
+		}
+	}
+	return nil
 }
 
 // runningID is the backup ID of the running Backup of b's Cluster; empty if there is none.

@@ -80,3 +80,15 @@ func fullForOldManagers(w *world) {
 	w.Expect(b.Status.Type).To(Equal(api.BackupFull))
 	w.Expect(b.Status.FullBecause).NotTo(BeEmpty())
 }
+
+func updatesBaseChecksum(w *world) {
+	other, full := w.completed("other", nil), w.completed("full", nil)
+	b := w.backup("daily", differential)
+	w.await(b, api.ReasonBackupJobPending)
+	result := *stored.Backup
+	result.BaseID, result.BaseSHA256 = full.Status.BackupID, "rewritten"
+	w.FinishJob(w.t, w.ns, b.Status.JobName, protocol.JobResult{Backup: &result})
+	w.await(b, api.ReasonBackupCompleted)
+	w.Expect([]error{w.get(other.Name, other), w.get(full.Name, full)}).To(HaveEach(Succeed()))
+	w.Expect([]string{other.Status.SHA256, full.Status.SHA256, b.Status.SHA256}).To(Equal([]string{result.SHA256, "rewritten", result.SHA256}))
+}

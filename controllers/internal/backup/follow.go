@@ -123,6 +123,9 @@ func (r *reconciler) complete(ctx context.Context, b *api.Backup, result *protoc
 	} else if err != nil {
 		return err
 	}
+	if err := r.updateBaseChecksum(ctx, b, result); err != nil {
+		return err
+	}
 	next := b.Status.DeepCopy()
 	next.Phase, next.Progress, next.StoppedAt = api.BackupCompleted, nil, new(metav1.NewTime(r.now()))
 	next.SHA256, next.Size, next.EndGTID = result.SHA256, result.Size, result.GTIDs.String()

@@ -34,6 +34,7 @@ func TestOnAnAPIServer(t *testing.T) {
 		"a deleted Job or Cluster fails the backup":         {nil, canceled},
 
 		"a differential backup records its base": {nil, storesDifferential},
+		"the checksum of a base is updated":      {nil, updatesBaseChecksum},
 		"earlier managers get a full backup":     {nil, fullForOldManagers},
 
 		"an evicted backup is retried a limited number of times": {nil, evicted},

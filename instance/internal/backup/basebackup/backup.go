@@ -34,7 +34,10 @@ func Take(ctx context.Context, repo *repository.Repository, space scratch.Scratc
 			return protocol.BackupResult{}, err
 		}
 		sum, err := repository.ManifestSHA256(m)
-		return withManifest(protocol.BackupResult{SHA256: sum}, m), err
+		if err != nil {
+			return protocol.BackupResult{}, err
+		}
+		return protectBase(ctx, repo, withManifest(protocol.BackupResult{SHA256: sum}, m))
 	case protocol.CauseOf(err) != protocol.CauseObjectMissing:
 		return protocol.BackupResult{}, err
 	}
@@ -62,7 +65,7 @@ func Take(ctx context.Context, repo *repository.Repository, space scratch.Scratc
 			return protocol.BackupResult{}, err
 		}
 	}
-	return b.result, nil
+	return protectBase(ctx, repo, b.result)
 }
 
 // taker is one attempt at a backup. Each step fills in more of the manifest and the result.

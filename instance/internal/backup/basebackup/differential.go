@@ -79,6 +79,18 @@ func (b *taker) putHashes(ctx context.Context, piece []byte) error {
 	})
 }
 
+// protectBase ends a differential backup, and adds the new checksum of its full backup to the result.
+func protectBase(ctx context.Context, repo *repository.Repository, r protocol.BackupResult) (protocol.BackupResult, error) {
+	if r.BaseID == "" {
+		return r, nil
+	}
+	err := transfer.Retry(ctx, func() (err error) {
+		r.BaseSHA256, err = repository.ProtectBase(ctx, repo, r.BaseID)
+		return err
+	})
+	return r, err
+}
+
 // withManifest completes a result with what a manifest records.
 func withManifest(r protocol.BackupResult, m format.Manifest) protocol.BackupResult {
 	r.GTIDs, r.ConsistentAt, r.Size, r.FullBecause = m.GTIDs, m.ConsistentAt, m.Size, m.FullBecause

@@ -63,11 +63,6 @@ func (r *Repository) PutManifest(ctx context.Context, m format.Manifest) (string
 			return "", err
 		}
 	}
-	if m.Base != nil {
-		if err := protect(ctx, r, m.Base.ID); err != nil {
-			return "", err
-		}
-	}
 	return put(ctx, r, format.ManifestKey(m.ID), m, store.PutOptions{Immutable: true})
 }
 

@@ -96,29 +96,34 @@ func (r *Repository) CheckBase(ctx context.Context, base format.Manifest) error 
 	return err
 }
 
-// protect raises the format in the envelope of a full backup's manifest, and leaves the document as it is. An older
-// version deletes a backup of a Cluster that is gone without reading archive.json.
-func protect(ctx context.Context, r *Repository, id string) error {
+// ProtectBase raises the format in the envelope of a full backup's manifest, and returns the SHA-256 of the object as it
+// is stored then. An older version deletes a backup of a Cluster that is gone without reading archive.json. Call it as
+// the last step of a differential backup, so that one that fails leaves the full backup's checksum as it is.
+func ProtectBase(ctx context.Context, r *Repository, id string) (string, error) {
 	key := format.ManifestKey(id)
-	line, err := r.read(ctx, nil, key, store.Range{}, maxDocument)
+	stored, err := r.read(ctx, nil, key, store.Range{}, maxDocument)
 	if err == nil {
-		_, err = unmarshal[format.Manifest](key, line)
+		_, err = unmarshal[format.Manifest](key, stored)
 	}
 	var e envelope
 	if err == nil {
-		err = json.Unmarshal(line, &e)
+		err = json.Unmarshal(stored, &e)
 	}
 	if err != nil || e.Format >= format.FormatBases {
-		return err
+		return describe(stored).SHA256, err
 	}
 	e.Format = format.FormatBases
-	if line, err = json.Marshal(e); err == nil {
-		err = r.store.Put(ctx, r.key(key), append(line, '\n'), store.PutOptions{})
+	line, err := json.Marshal(e)
+	if line = append(line, '\n'); err == nil {
+		err = r.store.Put(ctx, r.key(key), line, store.PutOptions{})
 	}
-	if err != nil && protocol.CauseOf(err) != protocol.CauseStoreLocked { // Nothing can delete a locked one.
-		return fmt.Errorf("writing %s: %w", key, err)
+	switch {
+	case protocol.CauseOf(err) == protocol.CauseStoreLocked: // Nothing can delete a locked one.
+		return describe(stored).SHA256, nil
+	case err != nil:
+		return "", fmt.Errorf("writing %s: %w", key, err)
 	}
-	return nil
+	return describe(line).SHA256, nil
 }
 
 // PutHashes compresses, encrypts and stores piece n of a full backup's page hashes. Every differential backup reads

@@ -2,7 +2,9 @@ package repository_test
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"runtime"
 	"slices"
 	"strings"
@@ -53,6 +55,11 @@ func (f *fixture) start(id string) (complete func()) {
 		m.Base = base.AsBase()
 		_, err := f.PutManifest(f.t.Context(), m)
 		must(f.t, err)
+		sum, err := repository.ProtectBase(f.t.Context(), f.Repository, base.ID)
+		must(f.t, err)
+		if want := fmt.Sprintf("%x", sha256.Sum256(f.memory.Bytes(archive+format.ManifestKey(base.ID)))); sum != want {
+			f.t.Errorf("the checksum of %s is reported as %s, but is %s", base.ID, sum, want)
+		}
 	}
 }
 
