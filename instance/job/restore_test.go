@@ -1,6 +1,7 @@
 package job_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/go-logr/logr/funcr"
 	. "github.com/onsi/gomega"
 
+	"cnmsql.co/operator/instance/internal/backup/partial"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/job"
 	"cnmsql.co/operator/instance/protocol"
@@ -77,4 +79,31 @@ func TestATableIsRestoredFromALogicalBackup(t *testing.T) {
 	g.Expect(result.Failure).To(BeNil())
 	g.Expect(result.Restore.BackupID).To(Equal("dump"))
 	g.Expect(s.Query(t, "SELECT id FROM app.orders")).To(Equal("1"))
+}
+
+func TestARecoveryDoesNotInheritARunningRestore(t *testing.T) {
+	mysqltest.Extended(t)
+	const id = "0123456789abcdef"
+	s, _ := newRestoreSource(t, t.TempDir())
+	s.session(t, "CREATE USER 'cnmsql-restore-"+id+"' IDENTIFIED BY 'secret'", "CREATE USER 'cnmsql-restore-team' IDENTIFIED BY 'secret'",
+		"CREATE DATABASE cnmsql_restore", "CREATE DATABASE cnmsql_restore_"+id,
+		"CREATE TABLE cnmsql_restore.ledger (id varchar(64) PRIMARY KEY, name text, uid text, plan blob, result blob)",
+		"INSERT INTO cnmsql_restore.ledger (id, name, uid) VALUES ('"+id+"', 'default/undo', 'uid')")
+	s.backup(t, "base")
+	for standby, want := range map[bool][]string{false: {"1", "0"}, true: {"2", "1"}} {
+		t.Run(fmt.Sprint("standby ", standby), func(t *testing.T) {
+			g, to := NewWithT(t), newTarget(t, s.request(protocol.Target{Kind: protocol.TargetLatest}), nil)
+			to.plan.Recovery.Seeds = func() bool { return standby }
+			to.plan.Recovery.CleanUpRestores = partial.CleanUpInherited
+			db, outcome := to.recover(t, 0)
+			g.Expect(outcome.Warning).To(BeEmpty())
+			g.Expect([]string{
+				value(t, db, "SELECT COUNT(*) FROM mysql.user WHERE User LIKE 'cnmsql-restore-%'"),
+				value(t, db, "SELECT COUNT(*) FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'cnmsql_restore_"+id+"'"),
+			}).To(Equal(want))
+			open(t, to.Server)
+			g.Expect(to.Client(t, "cnmsql-restore-team", "secret").PingContext(t.Context())).To(Succeed())
+			g.Expect(to.Client(t, "cnmsql-restore-"+id, "secret").PingContext(t.Context())).NotTo(Succeed())
+		})
+	}
 }

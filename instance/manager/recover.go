@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/backup/partial"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
@@ -28,6 +29,8 @@ func (m *manager) recovery() *provision.Recovery {
 		RunDir:   m.Paths.Run,
 		Snapshot: m.data.recoverySnapshot,
 		Seeds:    func() bool { return m.data.cluster().Status.ReadOnly() },
+
+		CleanUpRestores: partial.CleanUpInherited,
 	}
 }
 

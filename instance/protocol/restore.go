@@ -10,6 +10,9 @@ import (
 // RestoreLedger is the database that records the Restores of a Cluster. The names of staging databases begin with it.
 const RestoreLedger = "cnmsql_restore"
 
+// RestoreUserPrefix begins the name of a Restore's account. The RestoreJob's ID follows.
+const RestoreUserPrefix = "cnmsql-restore-"
+
 // The causes that only a Restore has.
 const (
 	CauseTableNotFound      Cause = "TableNotFound"

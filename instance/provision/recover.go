@@ -3,6 +3,7 @@ package provision
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"slices"
@@ -34,6 +35,8 @@ type Recovery struct {
 	// Snapshot waits for the Cluster, and returns the VolumeSnapshot from which the operator creates the data volume, or
 	// "". It may be nil.
 	Snapshot func(context.Context) (string, error)
+	// CleanUpRestores removes what the Restores that were running at the target have left. It may be nil.
+	CleanUpRestores func(context.Context, *sql.DB) (warning string, err error)
 }
 
 // seeds is true if the source's later transactions will be applied, so that its rows and events must stay as they are.

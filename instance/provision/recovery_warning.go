@@ -18,7 +18,7 @@ const withoutKey = "(CAST(TABLE_SCHEMA AS BINARY), CAST(TABLE_NAME AS BINARY)) N
 // review holds the scheduled events of an earlier point, and returns what needs the user's attention. Nothing here
 // refuses a recovery: the other data is right, and each finding can be fixed in the running Cluster.
 func (m *provisioner) review(ctx context.Context, s *restore.Server, target protocol.Target) (string, error) {
-	var warnings []string
+	warnings := []string{m.p.Recovery.cleanUpRestores(ctx, s.Server)}
 	if target.Kind != protocol.TargetLatest && !m.p.Recovery.seeds() {
 		held, err := holdEvents(ctx, s.Server, m.p.Dialect.OrDefault())
 		if err != nil {

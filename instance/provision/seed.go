@@ -258,6 +258,9 @@ func (m *provisioner) takeOverSource(ctx context.Context, s *scratch.Server) err
 	if err := m.resetMonitor(ctx, s, accounts); err != nil {
 		return err
 	}
+	if err := disableRestoreAccounts(ctx, s, d, true); err != nil {
+		return err
+	}
 	if err := s.ForgetChannels(ctx); err != nil {
 		return fmt.Errorf("removing the source's replication settings: %w", err)
 	}

@@ -165,11 +165,14 @@ func TestSeedByDumpWithAHostedServicesPrivileges(t *testing.T) {
 	g.Expect(s.Client(t, "root", "plain").PingContext(t.Context())).NotTo(gomega.Succeed())
 }
 
+const restoreUser = protocol.RestoreUserPrefix + "0123456789abcdef"
+
 func TestSeedByCloneFromAPlainServer(t *testing.T) {
 	mysqltest.Extended(t)
 	mysqltest.OnlyMySQL(t, "clone plugin")
 	g, from := gomega.NewWithT(t), startPlainServer(t)
 	from.prepare(t)
+	from.exec(t, "CREATE USER '"+restoreUser+"' IDENTIFIED BY 'Aa1-secret'")
 	from.exec(t, append(shop, "GRANT BACKUP_ADMIN, SELECT, EVENT, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO migration",
 		"INSTALL PLUGIN clone SONAME 'mysql_clone.so'", "SET PERSIST collation_server = 'latin1_bin'",
 		"CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'old.invalid' FOR CHANNEL 'upstream'")...)
@@ -184,7 +187,8 @@ func TestSeedByCloneFromAPlainServer(t *testing.T) {
 	for _, table := range []string{"mysql.slave_master_info", "mysql.plugin", "performance_schema.persisted_variables"} {
 		g.Expect(s.Query(t, "SELECT COUNT(*) FROM "+table)).To(gomega.Equal("0"), table)
 	}
-	from.exec(t, "INSERT INTO app.t VALUES (3)")
+	g.Expect(s.Query(t, "SELECT account_locked FROM mysql.user WHERE User = '"+restoreUser+"'")).To(gomega.Equal("Y"))
+	from.exec(t, "INSERT INTO app.t VALUES (3)", "DROP USER '"+restoreUser+"'")
 	follow(t, s, from.access)
 	awaitSameGTIDs(t, s, from.access)
 }

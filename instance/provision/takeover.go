@@ -27,6 +27,9 @@ func (m *provisioner) takeOver(ctx context.Context, s *scratch.Server) error {
 			return err
 		}
 	}
+	if err := disableRestoreAccounts(ctx, s, m.p.Dialect, m.p.Recovery.seeds()); err != nil {
+		return err
+	}
 	if m.p.Dialect.Stamps && !m.p.Recovery.seeds() {
 		// The rows carry the source's generations, which would outrank this Cluster's.
 		err := s.Exec(ctx, m.p.Dialect.Heartbeat.Clear)

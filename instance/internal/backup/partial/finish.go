@@ -18,8 +18,6 @@ type finishing struct {
 	plan *plan
 	// failed are the steps that the server refused. The tables are live by now, so these are warnings.
 	failed []string
-	// doubled are the triggers that an earlier attempt left under two names.
-	doubled []string
 }
 
 // finish does what follows the publishing, and records the result.
@@ -32,10 +30,7 @@ func (p *primary) finish(ctx context.Context, todo *plan) (*protocol.RestoreResu
 		}
 	}
 	result := todo.Result
-	result.Warning = sentences(
-		warn(f.failed, "The server refused these steps, which you need to do yourself: %s."),
-		warn(f.doubled, "The restore was interrupted while it renamed triggers, which fired twice until it continued: %s. Check their effects."),
-		result.Warning)
+	result.Warning = sentences(warn(f.failed, "The server refused these steps, which you need to do yourself: %s."), result.Warning)
 	// The column holds 64 KiB, and the status far less.
 	result.End, result.Warning = dropIfLong(result.End), strings.ToValidUTF8(result.Warning[:min(len(result.Warning), protocol.MaxJobResult)], "")
 	return &result, record(ctx, p, "plan = NULL, result", &result)
@@ -145,11 +140,7 @@ func (f *finishing) renameAttachments(ctx context.Context) error {
 		if !slices.Contains(names, t.Interim) {
 			continue
 		}
-		created := slices.Contains(names, t.Trigger.Name)
-		if created {
-			f.doubled = append(f.doubled, flavor.Identifier(t.Trigger.Name)+" of "+t.Table.String())
-		}
-		if err := f.tolerate(ctx, f.renameTrigger(ctx, t, created)); err != nil {
+		if err := f.tolerate(ctx, f.renameTrigger(ctx, t, slices.Contains(names, t.Trigger.Name))); err != nil {
 			return err
 		}
 	}
@@ -165,7 +156,7 @@ func (f *finishing) renameAttachments(ctx context.Context) error {
 	return nil
 }
 
-// renameTrigger locks the table, so that no write fires both triggers. No statement renames one.
+// renameTrigger creates the trigger and drops the interim one, because no statement renames one. See createInterim.
 func (f *finishing) renameTrigger(ctx context.Context, t interimTrigger, created bool) error {
 	interim := dump.Name{Schema: t.Table.Schema, Name: t.Interim}
 	return f.patiently(ctx, "renaming trigger "+interim.String()+" to "+flavor.Identifier(t.Trigger.Name), func() error {

@@ -96,12 +96,24 @@ func (p *primary) tablesIn(ctx context.Context, database string) ([]string, erro
 	return names, nil
 }
 
+func (p *primary) databases(ctx context.Context) ([]string, error) {
+	rows, err := p.Rows(ctx, "SELECT SCHEMA_NAME FROM information_schema.SCHEMATA")
+	if err != nil {
+		return nil, fmt.Errorf("listing the databases: %w", err)
+	}
+	names := make([]string, len(rows))
+	for i, r := range rows {
+		names[i] = r[0]
+	}
+	return names, nil
+}
+
 // discard removes all that an unpublished attempt has left. The row goes last.
 func (p *primary) discard(ctx context.Context, e entry) error {
 	if !e.started {
 		return nil
 	}
-	for n, database := range p.job.Destinations() {
+	for _, database := range p.job.Destinations() {
 		tables, err := p.tablesIn(ctx, database)
 		if err != nil {
 			return err
@@ -114,11 +126,16 @@ func (p *primary) discard(ctx context.Context, e entry) error {
 				return err
 			}
 		}
-		if tables, err = p.tablesIn(ctx, p.job.ReplacedDatabase(n)); err == nil && len(tables) == 0 {
-			err = p.write(ctx, "DROP DATABASE IF EXISTS "+p.job.ReplacedDatabase(n))
-		}
-		if err != nil {
-			return err
+	}
+	all, err := p.databases(ctx)
+	if err != nil {
+		return err
+	}
+	for _, name := range all {
+		if strings.HasPrefix(name, p.job.ReplacedDatabase(0)) || e.plan != nil && slices.Contains(e.plan.Created, name) {
+			if err := p.dropIfEmpty(ctx, name); err != nil {
+				return err
+			}
 		}
 	}
 	if err := p.removeStaging(ctx); err != nil {
@@ -127,11 +144,32 @@ func (p *primary) discard(ctx context.Context, e entry) error {
 	return p.write(ctx, "DELETE FROM "+ledger+p.ownRow())
 }
 
-// removeStaging drops the staging databases and the marker table.
+// dropIfEmpty checks again after each wait for a lock, because the lock's holder may have created a table.
+func (p *primary) dropIfEmpty(ctx context.Context, database string) error {
+	statement := "DROP DATABASE IF EXISTS " + flavor.Identifier(database)
+	return p.patiently(ctx, statement, func() error {
+		programs, err := p.Programs(ctx, []string{database})
+		if err != nil || len(programs) > 0 {
+			return err
+		}
+		if tables, err := p.tablesIn(ctx, database); err != nil || len(tables) > 0 {
+			return err
+		}
+		return p.Exec(ctx, statement)
+	})
+}
+
+// removeStaging drops the staging databases, and the marker table last.
 func (p *primary) removeStaging(ctx context.Context) error {
+	all, err := p.databases(ctx)
+	if err != nil {
+		return err
+	}
 	var statements []string
-	for n := range p.job.Destinations() {
-		statements = append(statements, "DROP DATABASE IF EXISTS "+p.job.StagingDatabase(n))
+	for _, name := range all {
+		if strings.HasPrefix(name, p.job.StagingDatabase(0)) {
+			statements = append(statements, "DROP DATABASE IF EXISTS "+flavor.Identifier(name))
+		}
 	}
 	return p.write(ctx, append(statements, "DROP TABLE IF EXISTS "+p.loading().String()+", "+p.published().String())...)
 }

@@ -17,6 +17,8 @@ import (
 type plan struct {
 	Result   protocol.RestoreResult `json:"result"`
 	Replaced []replaced             `json:"replaced,omitempty"`
+	// Created are the destinations that did not exist. They are recorded before they are created.
+	Created []string `json:"created,omitempty"`
 	// Triggers and ForeignKeys get their own names once the replaced tables have released them.
 	Triggers    []interimTrigger    `json:"triggers,omitempty"`
 	ForeignKeys []interimForeignKey `json:"foreignKeys,omitempty"`
@@ -104,6 +106,16 @@ func (s *preparation) createDestinations(ctx context.Context) error {
 	sources := slices.Clone(job.Databases)
 	for _, t := range job.Tables {
 		sources = append(sources, t.Database)
+	}
+	existing, err := s.databases(ctx)
+	if err != nil {
+		return err
+	}
+	s.plan.Created = slices.DeleteFunc(job.Destinations(), func(name string) bool { return slices.Contains(existing, name) })
+	if len(s.plan.Created) > 0 {
+		if err := record(ctx, s.primary, "plan", &plan{Created: s.plan.Created}); err != nil {
+			return err
+		}
 	}
 	for _, source := range sources {
 		name := cmp.Or(job.Into, source)
@@ -199,20 +211,39 @@ func (s *preparation) addTriggers(ctx context.Context, m move) error {
 	for i, own := range m.table.Triggers {
 		trigger := own
 		label := "trigger " + flavor.Identifier(own.Name) + " of " + m.final.String()
+		create := func() error { return s.CreateTrigger(ctx, trigger, m.ready, "") }
 		var lasting bool
 		if trigger.Name, lasting = s.name(&s.live.triggers, m, own.Name, i); lasting {
 			s.renamed = append(s.renamed, label+" is now "+flavor.Identifier(trigger.Name))
 		} else if trigger.Name != own.Name {
 			s.plan.Triggers = append(s.plan.Triggers, interimTrigger{m.final, trigger.Name, own})
+			create = func() error { return s.createInterim(ctx, m, own, trigger.Name) }
 		}
 		if m.final != m.table.Name && own.Mentions(m.table.Name.Schema) {
 			s.qualified = append(s.qualified, label)
 		}
-		if err := s.patiently(ctx, "creating "+label, func() error { return s.CreateTrigger(ctx, trigger, m.ready, "") }); err != nil {
+		if err := s.patiently(ctx, "creating "+label, create); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// createInterim creates a trigger that does nothing once the table has the trigger under its own name. Renaming takes
+// two statements, and a failover between them leaves both triggers on a writable server.
+func (s *preparation) createInterim(ctx context.Context, m move, own dump.Trigger, name string) (err error) {
+	// The names are hexadecimal, because the statement has the character set and the SQL mode of the trigger.
+	guard := fmt.Sprintf("IF NOT EXISTS (SELECT 1 FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = _utf8mb4 x'%x'"+
+		" AND EVENT_OBJECT_TABLE = _utf8mb4 x'%x' AND HEX(TRIGGER_NAME) = '%X') THEN", m.final.Schema, m.final.Name, own.Name)
+	interim := own
+	// A stored body may have its own semicolon, before a comment.
+	for _, end := range []string{"; END IF", "END IF"} {
+		interim.Name, interim.Text = name, fmt.Appendf(nil, "%s\n%s\n%s", guard, own.Text, end)
+		if err = s.CreateTrigger(ctx, interim, m.ready, ""); scratch.ErrorNumber(err) != flavor.ErrnoSyntax {
+			break
+		}
+	}
+	return err
 }
 
 // planSequences leaves these defaults until the sequences have their final names, because they do not follow a RENAME.

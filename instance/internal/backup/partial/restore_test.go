@@ -30,6 +30,10 @@ func TestRestoreOnRealServers(t *testing.T) {
 		{"bad input changes nothing", badInputChangesNothing},
 		{"a locked table does not block the application", lockedTableDoesNotBlockTheApplication},
 		{"an interruption after any write", interruptionAfterAnyWrite},
+		{"a trigger under two names fires once", triggerUnderTwoNamesFiresOnce},
+		{"replace accepts any trigger body", replaceAcceptsAnyTriggerBody},
+		{"a failed restore drops only the empty database that it created", failedRestoreDropsItsDatabase},
+		{"a recovery to any write cleans up", recoveryToAnyWriteCleansUp},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w.backup.reset(t, shop...)
