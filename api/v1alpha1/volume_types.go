@@ -25,7 +25,8 @@ const (
 	// ReasonResizeRefused: the API server rejected the expansion of a PVC, for example because its storage class does
 	// not allow expansion or a quota is exhausted.
 	ReasonResizeRefused = "ResizeRefused"
-	// ReasonResizeFailed: the storage driver reports that it cannot expand a volume.
+	// ReasonResizeFailed: the storage driver reports that it cannot expand a volume. Or, with maxSize, a file system is
+	// over 80% full and much smaller than its PVC.
 	ReasonResizeFailed = "ResizeFailed"
 	// ReasonMaxSizeReached: a volume is more than 80% full and has reached maxSize.
 	ReasonMaxSizeReached = "MaxSizeReached"
