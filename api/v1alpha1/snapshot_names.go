@@ -20,6 +20,15 @@ const (
 	ReasonSnapshotNeedsReplica = "SnapshotNeedsReplica"
 )
 
+// ConditionEncrypted is False on a Backup whose data the store's encryptionKey does not cover. Other Backups do not have it.
+const ConditionEncrypted = "Encrypted"
+
+// Reasons of the condition Encrypted.
+const (
+	// ReasonSnapshotNotEncrypted: the store has an encryptionKey, but it does not encrypt a VolumeSnapshot.
+	ReasonSnapshotNotEncrypted = "SnapshotNotEncrypted"
+)
+
 // Reasons of events about VolumeSnapshots.
 const (
 	// EventSnapshotDeleted: retention or reclaimPolicy deleted a VolumeSnapshot.

@@ -44,6 +44,7 @@ var advice = []func(*api.Cluster) string{
 	backupWithoutStore,
 	ignoredXtrabackupOptions,
 	insecureBackupStore,
+	unencryptedSnapshots,
 	missingAzureIdentity,
 	insecureSource,
 }

@@ -31,3 +31,14 @@ func volumeSnapshot(path *field.Path, v *api.VolumeSnapshotConfiguration) field.
 	}
 	return errs
 }
+
+// unencryptedSnapshots warns a Cluster that is set up for snapshots. A Backup's webhook does not see the Cluster's key, so
+// the Backup gets the condition Encrypted instead.
+func unencryptedSnapshots(c *api.Cluster) string {
+	s := c.BackupStore()
+	hasKey := s.ObjectStore != nil && s.ObjectStore.EncryptionKey != nil || s.VolumeStore != nil && s.VolumeStore.EncryptionKey != nil
+	if !hasKey || c.Spec.Backup.VolumeSnapshot == nil {
+		return ""
+	}
+	return backupPath.Child("volumeSnapshot").String() + ": encryptionKey does not encrypt volume snapshots. Use an encrypted storage class, or method clone"
+}

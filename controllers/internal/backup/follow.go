@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/stores"
 	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
 	"cnmsql.co/operator/instance/protocol"
@@ -135,6 +136,9 @@ func (r *reconciler) complete(ctx context.Context, b *api.Backup, result *protoc
 	message += recordType(next, result)
 	if s := next.VolumeSnapshots; s != nil {
 		message = fmt.Sprintf("the data is in VolumeSnapshot %s, and its manifest at %s", s.Data.Name, next.DestinationPath)
+		if stores.EncryptionKey(next.Store) != nil {
+			message += "; " + notEncrypted.Message
+		}
 	}
 	if result.Warning != "" {
 		message += "; " + result.Warning

@@ -136,6 +136,11 @@ func (r *reconciler) createSnapshot(ctx context.Context, b *api.Backup, c *api.C
 	if err != nil {
 		return 0, err
 	}
+	if stores.EncryptionKey(b.Status.Store) != nil {
+		if err := r.commit(ctx, b, b.Status.DeepCopy(), notEncrypted); err != nil {
+			return 0, err
+		}
+	}
 	if why := r.pause(ctx, b, false).Interrupted; why != "" {
 		if r.now().Sub(b.Status.StartedAt.Time) > startTimeout {
 			return 0, protocol.Failf(protocol.CauseSnapshotFailed, "cannot pause %s: %s; take the backup again later, or use method clone", donor, why)
@@ -154,6 +159,11 @@ func (r *reconciler) createSnapshot(ctx context.Context, b *api.Backup, c *api.C
 		return 0, err
 	}
 	return r.poll / cutPolls, r.commit(ctx, b, b.Status.DeepCopy(), cutting(b.Status.InstanceName))
+}
+
+var notEncrypted = metav1.Condition{
+	Type: api.ConditionEncrypted, Status: metav1.ConditionFalse, Reason: api.ReasonSnapshotNotEncrypted,
+	Message: "the store's encryptionKey does not encrypt a VolumeSnapshot: use an encrypted storage class, or method clone",
 }
 
 func cutting(donor string) metav1.Condition {

@@ -83,6 +83,16 @@ func TestSnapshotBackups(t *testing.T) {
 		w.Create(t, &snapshotv1.VolumeSnapshotClass{ObjectMeta: metav1.ObjectMeta{Name: "disks"}, Driver: testDriver})
 		w.awaitSnapshot(w.backup("later", bySnapshot), 0)
 	})
+	t.Run("a snapshot reports that encryptionKey does not cover it", func(t *testing.T) {
+		w := snapshotWorld(t, server, func(c *api.Cluster) {
+			c.Spec.Backup.ObjectStore.EncryptionKey = c.Spec.Backup.ObjectStore.Credentials.SecretAccessKey
+		})
+		b := w.backup("b1", bySnapshot)
+		w.awaitSnapshot(b, 0)
+		w.awaitEvent(corev1.EventTypeWarning, api.ReasonSnapshotNotEncrypted)
+		w.Expect(w.get(b.Name, b)).To(Succeed())
+		w.Expect(reasonOf(b, api.ConditionEncrypted)).To(Equal(api.ReasonSnapshotNotEncrypted))
+	})
 	for name, run := range map[string]func(*world){
 		"the donor resumes at the cut, and the snapshot outlives an eviction until it is reclaimed": snapshotCompletes,
 		"a snapshot from an interrupted pause is discarded":                                         snapshotInterrupted,
@@ -100,10 +110,13 @@ func bySnapshot(s *api.BackupSpec) {
 	s.Method, s.ReclaimPolicy = api.BackupMethodVolumeSnapshot, api.ReclaimDelete
 }
 
-func snapshotWorld(t *testing.T, server *apitest.Server) *world {
+func snapshotWorld(t *testing.T, server *apitest.Server, changes ...func(*api.Cluster)) *world {
 	t.Helper()
 	w := newWorld(t, server, func(c *api.Cluster) {
 		c.Spec.Backup.VolumeSnapshot = &api.VolumeSnapshotConfiguration{Labels: map[string]string{"team": "shop"}}
+		for _, change := range changes {
+			change(c)
+		}
 	})
 	claim := objects.PVCs(w.cluster, "c1-3")[0]
 	claim.Annotations["volume.kubernetes.io/storage-provisioner"] = testDriver
@@ -159,6 +172,7 @@ func snapshotCompletes(w *world) {
 	})))
 	w.FinishJob(w.t, w.ns, b.Status.JobName, stored)
 	w.await(b, api.ReasonBackupCompleted)
+	w.Expect(reasonOf(b, api.ConditionEncrypted)).To(BeEmpty())
 	w.Expect(w.snapshots()).To(ConsistOf(And(HaveField("OwnerReferences", BeEmpty()), HaveField("Annotations", HaveKey(api.AnnotationSnapshotConsistentAt)))))
 
 	w.delete(b)
