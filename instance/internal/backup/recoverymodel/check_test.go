@@ -23,6 +23,7 @@ const (
 	baseLeft        code = "P6: a full backup stays after the last differential one"
 	snapshotMisused code = "P7: a plan needs a VolumeSnapshot that is not available"
 	snapshotLeft    code = "P8: a VolumeSnapshot stays after retention has removed its backup"
+	snapshotRemoved code = "P9: retention deletes the VolumeSnapshot of a backup that it keeps"
 )
 
 const (

@@ -56,7 +56,7 @@ var mutants = []mutant{
 	},
 	{
 		"retention deletes the snapshot at the start of the window", "../../../../internal/recoverable/snapshot.go",
-		"consistentAt.Before(keptFrom.Truncate(time.Microsecond)) &&", "", prunedTooMuch,
+		"consistentAt.Before(keptFrom.Truncate(time.Microsecond)) &&", "", snapshotRemoved,
 	},
 }
 

@@ -69,21 +69,25 @@ func (c *cluster) deleteSnapshots(selects func(*backup) bool) {
 	c.mountSecret()
 }
 
-// expireSnapshots follows a retention run, and requires that it leaves none whose backup it has expired.
+// expireSnapshots follows a retention run, and requires that it deletes exactly those whose backups it has expired.
 func (c *cluster) expireSnapshots(keptFrom time.Time) {
 	w := c.world
 	own := func(b *backup) bool { return b.archive == c.info.ID && b != c.running }
+	before := slices.Clone(w.snapshots)
 	c.deleteSnapshots(func(b *backup) bool {
 		return own(b) && recoverable.SnapshotExpired(b.manifest.ConsistentAt, keptFrom, time.Now(), retention)
 	})
-	if len(w.snapshots) == 0 || w.damaged {
+	if len(before) == 0 || w.damaged {
 		return
 	}
 	var catalog format.Catalog
 	must(c.open(w.bucket, w.key).Refresh(w.ctx, &catalog))
-	for _, b := range w.snapshots {
-		if own(b) && !catalog.Has(b.manifest.ID) {
+	for _, b := range before {
+		switch exists, kept := slices.Contains(w.snapshots, b), catalog.Has(b.manifest.ID); {
+		case own(b) && exists && !kept:
 			w.violate(snapshotLeft, "backup %s is gone", b.manifest.ID)
+		case kept && !exists:
+			w.violate(snapshotRemoved, "backup %s has not expired", b.manifest.ID)
 		}
 	}
 }
