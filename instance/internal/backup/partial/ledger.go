@@ -108,7 +108,8 @@ func (p *primary) databases(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
-// discard removes all that an unpublished attempt has left. The row goes last.
+// discard removes all that an unpublished attempt has left. The row goes last. A destination that the attempt created
+// stays: no statement drops a database only if it is empty, and a client may have just created a table in it.
 func (p *primary) discard(ctx context.Context, e entry) error {
 	if !e.started {
 		return nil
@@ -132,31 +133,21 @@ func (p *primary) discard(ctx context.Context, e entry) error {
 		return err
 	}
 	for _, name := range all {
-		if strings.HasPrefix(name, p.job.ReplacedDatabase(0)) || e.plan != nil && slices.Contains(e.plan.Created, name) {
-			if err := p.dropIfEmpty(ctx, name); err != nil {
-				return err
-			}
+		if !strings.HasPrefix(name, p.job.ReplacedDatabase(0)) {
+			continue
+		}
+		tables, err := p.tablesIn(ctx, name)
+		if err == nil && len(tables) == 0 {
+			err = p.write(ctx, "DROP DATABASE IF EXISTS "+flavor.Identifier(name))
+		}
+		if err != nil {
+			return err
 		}
 	}
 	if err := p.removeStaging(ctx); err != nil {
 		return err
 	}
 	return p.write(ctx, "DELETE FROM "+ledger+p.ownRow())
-}
-
-// dropIfEmpty checks again after each wait for a lock, because the lock's holder may have created a table.
-func (p *primary) dropIfEmpty(ctx context.Context, database string) error {
-	statement := "DROP DATABASE IF EXISTS " + flavor.Identifier(database)
-	return p.patiently(ctx, statement, func() error {
-		programs, err := p.Programs(ctx, []string{database})
-		if err != nil || len(programs) > 0 {
-			return err
-		}
-		if tables, err := p.tablesIn(ctx, database); err != nil || len(tables) > 0 {
-			return err
-		}
-		return p.Exec(ctx, statement)
-	})
 }
 
 // removeStaging drops the staging databases, and the marker table last.

@@ -63,32 +63,20 @@ func replaceAcceptsAnyTriggerBody(t *testing.T, w *world) {
 	NewWithT(t).Expect([]string{w.live.get(t, "SELECT n FROM app.t"), result.Warning}).To(Equal([]string{"17", ""}))
 }
 
-func failedRestoreDropsItsDatabase(t *testing.T, w *world) {
+func failedRestoreKeepsWhatAClientCreated(t *testing.T, w *world) {
 	t.Helper()
 	g, job := NewWithT(t), w.job(t, protocol.RestoreJob{Tables: tables("orders"), Into: "copy"})
-	cleanUp := job
-	cleanUp.CleanUp = true
-	for _, c := range []struct {
-		before, meanwhile []string
-		want              string
-	}{
-		{},
-		{before: []string{"CREATE DATABASE copy"}, want: "copy"},
-		{meanwhile: []string{"CREATE TABLE copy.own (id int)"}, want: "copy"},
-		{meanwhile: []string{"CREATE PROCEDURE copy.own() DO 1"}, want: "copy"},
-	} {
-		w.live.reset(t, c.before...)
-		g.Expect(w.stopAfter(t, job, func(s string) bool { return strings.HasPrefix(s, "creating trigger") })).To(BeTrue())
-		w.live.do(t, c.meanwhile...)
-		_, err := w.restorer(t, cleanUp).run(t.Context())
-		check(t, err)
-		g.Expect(w.live.get(t, "SHOW DATABASES LIKE 'copy'")).To(Equal(c.want), "%+v", c)
-	}
+	g.Expect(w.stopAfter(t, job, func(s string) bool { return strings.HasPrefix(s, "creating trigger") })).To(BeTrue())
+	w.live.do(t, "CREATE TABLE copy.own (id int)")
+	job.CleanUp = true
+	_, err := w.restorer(t, job).run(t.Context())
+	check(t, err)
+	g.Expect(w.live.get(t, "SHOW TABLES FROM copy")).To(Equal("own"))
 }
 
 func recoveryToAnyWriteCleansUp(t *testing.T, w *world) {
 	t.Helper()
-	g, changed := NewWithT(t), append(slices.Clone(shop), "UPDATE orders SET total = 7")
+	g, changed := NewWithT(t), append(slices.Clone(shop), "UPDATE orders SET total = 7", "CREATE DATABASE other")
 	w.backup.do(t, "CREATE DATABASE other", "CREATE TABLE other.t AS SELECT 1 AS n")
 	job := w.job(t, protocol.RestoreJob{Tables: tables("orders", "items"), Databases: []string{"other"}, Replace: true})
 	w.live.reset(t, changed...)

@@ -17,8 +17,6 @@ import (
 type plan struct {
 	Result   protocol.RestoreResult `json:"result"`
 	Replaced []replaced             `json:"replaced,omitempty"`
-	// Created are the destinations that did not exist. They are recorded before they are created.
-	Created []string `json:"created,omitempty"`
 	// Triggers and ForeignKeys get their own names once the replaced tables have released them.
 	Triggers    []interimTrigger    `json:"triggers,omitempty"`
 	ForeignKeys []interimForeignKey `json:"foreignKeys,omitempty"`
@@ -106,16 +104,6 @@ func (s *preparation) createDestinations(ctx context.Context) error {
 	sources := slices.Clone(job.Databases)
 	for _, t := range job.Tables {
 		sources = append(sources, t.Database)
-	}
-	existing, err := s.databases(ctx)
-	if err != nil {
-		return err
-	}
-	s.plan.Created = slices.DeleteFunc(job.Destinations(), func(name string) bool { return slices.Contains(existing, name) })
-	if len(s.plan.Created) > 0 {
-		if err := record(ctx, s.primary, "plan", &plan{Created: s.plan.Created}); err != nil {
-			return err
-		}
 	}
 	for _, source := range sources {
 		name := cmp.Or(job.Into, source)

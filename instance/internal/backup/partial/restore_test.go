@@ -32,7 +32,7 @@ func TestRestoreOnRealServers(t *testing.T) {
 		{"an interruption after any write", interruptionAfterAnyWrite},
 		{"a trigger under two names fires once", triggerUnderTwoNamesFiresOnce},
 		{"replace accepts any trigger body", replaceAcceptsAnyTriggerBody},
-		{"a failed restore drops only the empty database that it created", failedRestoreDropsItsDatabase},
+		{"a failed restore keeps what a client created", failedRestoreKeepsWhatAClientCreated},
 		{"a recovery to any write cleans up", recoveryToAnyWriteCleansUp},
 	} {
 		t.Run(c.name, func(t *testing.T) {
