@@ -33,6 +33,9 @@ func (r *reconciler) reclaim(ctx context.Context, key client.ObjectKey) (time.Du
 	if err := r.live.Get(ctx, key, b); err != nil || b.DeletionTimestamp == nil {
 		return 0, client.IgnoreNotFound(err)
 	}
+	if mayPauseDonor(b) {
+		r.pause(ctx, b, true) // If this fails, the pause ends at its deadline.
+	}
 	held := controllerutil.ContainsFinalizer(b, api.FinalizerBackupFiles)
 	switch {
 	case held && (b.Spec.ReclaimPolicy != api.ReclaimDelete || b.Status.BackupID == ""):

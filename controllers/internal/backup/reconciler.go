@@ -95,7 +95,7 @@ func (r *reconciler) step(ctx context.Context, b *api.Backup) (time.Duration, er
 	if b.DeletionTimestamp != nil {
 		return r.reclaim(ctx, client.ObjectKeyFromObject(b))
 	}
-	if err := r.setFinalizer(ctx, b, b.Spec.ReclaimPolicy == api.ReclaimDelete); err != nil {
+	if err := r.setFinalizer(ctx, b, b.Spec.ReclaimPolicy == api.ReclaimDelete || mayPauseDonor(b)); err != nil {
 		return 0, err
 	}
 	switch {

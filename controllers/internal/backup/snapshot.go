@@ -92,6 +92,12 @@ func awaitsSnapshot(b *api.Backup) bool {
 	return b.Status.VolumeSnapshots != nil && (reason == api.ReasonSnapshotCutting || reason == api.ReasonSnapshotPending)
 }
 
+// mayPauseDonor reports whether a Backup's snapshot is not cut yet. Such a Backup has the finalizer whatever its
+// reclaimPolicy, so that its deletion resumes the donor.
+func mayPauseDonor(b *api.Backup) bool {
+	return b.Status.Phase == api.BackupRunning && b.Status.VolumeSnapshots != nil && b.Status.VolumeSnapshots.CutAt == nil
+}
+
 // followSnapshot takes the snapshot and waits until it is ready. It returns when to reconcile again.
 func (r *reconciler) followSnapshot(ctx context.Context, b *api.Backup) (time.Duration, error) {
 	after, err := r.advanceSnapshot(ctx, b)

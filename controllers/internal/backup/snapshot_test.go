@@ -11,6 +11,7 @@ import (
 	. "github.com/onsi/gomega"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -98,6 +99,7 @@ func TestSnapshotBackups(t *testing.T) {
 		"a snapshot from an interrupted pause is discarded":                                         snapshotInterrupted,
 		"a failed snapshot resumes the donor and is deleted":                                        snapshotFails,
 		"a failed Job leaves no snapshot":                                                           snapshotJobFails,
+		"deleting a Backup with reclaimPolicy Retain resumes the donor":                             snapshotDeletedDuringThePause,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -214,4 +216,18 @@ func snapshotJobFails(w *world) {
 	w.FinishJob(w.t, w.ns, b.Status.JobName, denied())
 	w.await(b, string(protocol.CauseStoreAccessDenied))
 	w.Expect(w.snapshots()).To(BeEmpty())
+}
+
+func snapshotDeletedDuringThePause(w *world) {
+	retained := func(s *api.BackupSpec) { s.Method, s.ReclaimPolicy = api.BackupMethodVolumeSnapshot, api.ReclaimRetain }
+	b := w.backup("b1", retained)
+	w.awaitSnapshot(b, 0)
+	w.delete(b)
+	w.Eventually(func() error { return w.get(b.Name, &api.Backup{}) }).Should(Satisfy(apierrors.IsNotFound))
+	w.Expect(w.pauser.pausedFor()).To(BeEmpty())
+
+	b = w.backup("b2", retained)
+	w.setSnapshot(w.awaitSnapshot(b, 0), true)
+	w.await(b, api.ReasonBackupJobPending)
+	w.Expect(b.Finalizers).To(BeEmpty())
 }
