@@ -216,6 +216,25 @@ func TestALostBaseIsNamedAndAnotherPlanIsUsed(t *testing.T) {
 	}
 }
 
+func TestARefusalOffersNoBackupThatNeedsTheLostOne(t *testing.T) {
+	f := newFixture(t)
+	f.full("older")
+	f.commit(1, time.Minute)
+	f.full("weekly")
+	for _, id := range []string{"monday", "tuesday"} {
+		f.commit(1, time.Minute)
+		f.start(id)()
+	}
+	f.flush()
+	f.drop(format.PartKey("weekly", 0))
+	for _, id := range []string{"weekly", "monday", "tuesday"} {
+		_, err := f.Plan(t.Context(), f.catalog(), id, protocol.Target{Kind: protocol.TargetImmediate})
+		if protocol.CauseOf(err) != protocol.CauseObjectMissing || !strings.Contains(err.Error(), "backupID older") {
+			t.Errorf("%s: %v", id, err)
+		}
+	}
+}
+
 func TestReadingAheadHidesLatency(t *testing.T) {
 	const latency, count = 100 * time.Millisecond, 32
 	// Pooled zstd coders have channels, which must not enter or leave a bubble. Two collections empty a pool.

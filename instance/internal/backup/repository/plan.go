@@ -33,11 +33,12 @@ func (r *Repository) Plan(ctx context.Context, c format.Catalog, backupID string
 		c = r.Opening(c, format.Server{})
 		reader := &planReader{r: r, inspector: inspector, headers: map[string][]format.Chunk{}}
 		plan, refusal := c.Plan(reader.bind(ctx), backupID, t)
-		var bases []format.Manifest
-		if refusal == nil {
-			bases = append(bases, plan.Base)
-		} else if plan.Spans = reader.failed; len(plan.Spans) == 0 {
-			return format.Plan{}, refusal
+		bases := []format.Manifest{plan.Base}
+		if refusal != nil {
+			// A refusal names what can be recovered instead, which must not depend on a backup that is known to be lost.
+			if bases, plan.Spans = implicated(c), reader.failed; len(bases)+len(plan.Spans) == 0 {
+				return format.Plan{}, refusal
+			}
 		}
 		found, err := inspector.inspectSome(ctx, bases, plan.Spans)
 		switch {
@@ -52,6 +53,23 @@ func (r *Repository) Plan(ctx context.Context, c format.Catalog, backupID string
 			return plan, err
 		}
 	}
+}
+
+// implicated returns the backups without a fault that share their full backup with one that has a fault.
+func implicated(c format.Catalog) []format.Manifest {
+	full := func(m format.Manifest) string {
+		if m.Base != nil {
+			return m.Base.ID
+		}
+		return m.ID
+	}
+	suspect := map[string]bool{}
+	for _, m := range c.Bases {
+		if m.Fault != nil {
+			suspect[full(m)] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(c.Bases), func(m format.Manifest) bool { return m.Fault != nil || !suspect[full(m)] })
 }
 
 // WithEnd completes a catalog for a recovery to the latest point: it finds out whether the end of the archive is lost.
