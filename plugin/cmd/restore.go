@@ -87,7 +87,7 @@ func (r *restoration) parse(o Options) error {
 	if r.into != "" {
 		into, err := parseNames([]string{r.into}, 1)
 		if err != nil || len(into) != 1 {
-			return fmt.Errorf("--into %s: name one database, in backquotes if it has a dot or a comma", r.into)
+			return fmt.Errorf("--into %s: name one database; if it has a dot, a comma or a backquote, put it in backquotes and double its own", r.into)
 		}
 		r.spec.Into = api.DatabaseName(into[0][0])
 	}
@@ -229,7 +229,7 @@ func (r *restoration) create(ctx context.Context, o Options, c client.Client, re
 			return false, "", fmt.Errorf("the Restore %s was deleted", restore.Name)
 		case err != nil:
 			return false, "", permitted(err, "read Restores")
-		case now.Status.Phase == api.RestoreFailed:
+		case now.Status.Phase == api.RestoreFailed, view.RestoreRepeated(now):
 			return false, "", errors.New(view.RestoreState(now))
 		}
 		return now.Status.Phase == api.RestoreCompleted, view.RestoreState(now), nil

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -41,23 +42,31 @@ func parseNames(values []string, parts int) (names [][]string, err error) {
 	return names, nil
 }
 
-// plainTable needs no quoting, for a shell or for parseNames.
-var plainTable = regexp.MustCompile(`^[\w-]+\.[\w-]+$`)
+// plainTable needs no quoting, for a shell or for parseNames. A * stands for a whole database.
+var plainTable = regexp.MustCompile(`^[\w-]+\.([\w-]+|\*)$`)
 
 // suggestRestore returns comments with the command that brings the tables of a transaction back into the Cluster.
 func suggestRestore(c *api.Cluster, match protocol.Match, flags string) []string {
-	tables, into := "DATABASE.TABLE", "restored"
-	plain := len(match.Tables) > 0
-	for _, name := range match.Tables {
-		plain = plain && plainTable.MatchString(name)
-	}
-	if plain {
-		database, _, _ := strings.Cut(match.Tables[0], ".")
-		tables, into = strings.Join(match.Tables, ","), fmt.Sprintf("%.55s_restored", database)
-	}
+	selection, into := suggestSelection(match.Tables)
 	return []string{
 		fmt.Sprintf("To load tables from before this transaction into %s (without --into, a dropped table returns to its place):", c.Name),
-		fmt.Sprintf("kubectl cnmsql restore %s --namespace %s%s --tables %s --target-before-gtid %s --into %s --wait",
-			c.Name, c.Namespace, flags, tables, match.GTID, into),
+		fmt.Sprintf("kubectl cnmsql restore %s --namespace %s%s %s --target-before-gtid %s --into %s --wait",
+			c.Name, c.Namespace, flags, selection, match.GTID, into),
 	}
+}
+
+// suggestSelection returns the flag that selects what a transaction changed, and a database for the copy.
+func suggestSelection(tables []string) (selection, into string) {
+	if len(tables) == 0 || slices.ContainsFunc(tables, func(name string) bool { return !plainTable.MatchString(name) }) {
+		return "--tables DATABASE.TABLE", "restored"
+	}
+	database, _, _ := strings.Cut(tables[0], ".")
+	into = fmt.Sprintf("%.55s_restored", database)
+	switch {
+	case !slices.ContainsFunc(tables, func(name string) bool { return strings.HasSuffix(name, ".*") }):
+		return "--tables " + strings.Join(tables, ","), into
+	case len(tables) == 1:
+		return "--databases " + database, into
+	}
+	return "--tables DATABASE.TABLE", "restored"
 }

@@ -65,7 +65,7 @@ func TestRestoreWaitsForATargetThatIsNotArchivedYet(t *testing.T) {
 	state := func(phase api.RestorePhase, reason string) func(*api.Restore) {
 		return func(r *api.Restore) {
 			r.Status = api.RestoreStatus{
-				Phase: phase, TableCount: 1, Rows: 7, ReplacedIn: "kept", Warning: "look", Error: "why",
+				Phase: phase, BackupID: "b1", TableCount: 1, Rows: 7, ReplacedIn: "kept", Warning: "look", Error: "why",
 				Conditions: []metav1.Condition{{Type: api.ConditionCompleted, Reason: reason}},
 			}
 		}
@@ -81,6 +81,13 @@ func TestRestoreWaitsForATargetThatIsNotArchivedYet(t *testing.T) {
 	_, err = w.line(line + " --name again")
 	wantError(t, err, "(TableExists): why")
 
+	progress(w, func(*api.Restore) bool { return true }, func(r *api.Restore) {
+		state(api.RestoreCompleted, api.ReasonBackupCompleted)(r)
+		r.Status.BackupID = ""
+	})
+	_, err = w.line(line + " --name recreated")
+	wantError(t, err, "loaded nothing")
+
 	w.instance.failure.Cause = protocol.CauseTargetBeforeBackup
 	_, err = w.line(line + " --name early")
 	wantError(t, err, "cannot restore (TargetBeforeBackup)")
@@ -89,4 +96,16 @@ func TestRestoreWaitsForATargetThatIsNotArchivedYet(t *testing.T) {
 func TestBackupFindSuggestsARestore(t *testing.T) {
 	out, err := newBackupWorld(t, storedCluster()).line("backup find c1")
 	wantAll(t, out, err, "kubectl cnmsql restore c1 --namespace a --tables shop.orders --target-before-gtid "+badGTID+" --into shop_restored --wait")
+}
+
+func TestADroppedDatabaseIsSuggestedWhole(t *testing.T) {
+	for want, tables := range map[string][]string{
+		"--databases shop":        {"shop.*"},
+		"--tables shop.a,shop.b":  {"shop.a", "shop.b"},
+		"--tables DATABASE.TABLE": {"it's.*"},
+	} {
+		if got, _ := suggestSelection(tables); got != want {
+			t.Errorf("%q: %s", tables, got)
+		}
+	}
 }

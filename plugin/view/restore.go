@@ -16,6 +16,8 @@ func RestoreState(r *api.Restore) string {
 	switch cleaned := meta.FindStatusCondition(st.Conditions, api.ConditionCleanedUp); {
 	case completed == nil:
 		return "waiting for the operator"
+	case RestoreRepeated(r):
+		return fmt.Sprintf("the Restore %s loaded nothing. %s", r.Name, st.Warning)
 	case st.Phase == api.RestoreCompleted:
 		return restored(r)
 	case st.Phase == api.RestoreFailed:
@@ -28,6 +30,12 @@ func RestoreState(r *api.Restore) string {
 		return Progress(*st.Progress)
 	}
 	return join(string(cmp.Or(st.Phase, api.RestorePending)), completed.Message)
+}
+
+// RestoreRepeated reports whether a Restore completed without reading a backup, because one with its name and spec had
+// run before.
+func RestoreRepeated(r *api.Restore) bool {
+	return r.Status.Phase == api.RestoreCompleted && r.Status.BackupID == ""
 }
 
 func restored(r *api.Restore) string {

@@ -115,7 +115,11 @@ func (p *pass) complete(ctx context.Context, result *protocol.RestoreResult) err
 	}
 	// Also if the status that recorded the account was lost.
 	p.set(api.ConditionCleanedUp, metav1.ConditionFalse, state{api.ReasonRestoreCleaningUp, "dropping the Job's account"})
-	err := p.commit(ctx, state{api.ReasonBackupCompleted, fmt.Sprintf("restored %d rows in %d tables from backup %s", s.Rows, s.TableCount, s.BackupID)})
+	message := fmt.Sprintf("restored %d rows in %d tables from backup %s", s.Rows, s.TableCount, s.BackupID)
+	if s.BackupID == "" {
+		message = "nothing was loaded, because a Restore with this name and spec has run before; to restore once more, use another name"
+	}
+	err := p.commit(ctx, state{api.ReasonBackupCompleted, message})
 	if err == nil && result.Warning != "" {
 		p.event(ctx, corev1.EventTypeWarning, state{api.EventRestoreWarning, result.Warning})
 	}

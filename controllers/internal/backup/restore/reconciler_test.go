@@ -213,6 +213,12 @@ func TestReconciler(t *testing.T) {
 			w.Expect(w.restore.Status.Error).To(BeEmpty())
 			w.expectReleased(api.RestoreCompleted)
 		},
+		"a recreated Restore claims no rows": func(w *world) {
+			w.start()
+			w.finish(w.restore.Status.JobName, protocol.JobResult{Restore: &protocol.RestoreResult{Published: true}})
+			w.Expect(meta.FindStatusCondition(w.restore.Status.Conditions, api.ConditionCompleted).Message).To(HavePrefix("nothing was loaded"))
+			w.expectReleased(api.RestoreCompleted)
+		},
 		"a deletion waits for the clean-up": func(w *world) {
 			w.start()
 			w.Expect(w.Client.Delete(w.t.Context(), w.restore)).To(Succeed())

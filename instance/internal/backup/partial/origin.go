@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -109,6 +110,9 @@ func (o *origin) read(ctx context.Context, job *protocol.RestoreJob) (*selected,
 		return nil, fmt.Errorf("reading the recovered data: %w", err)
 	}
 	if absent := absent(x, selection); len(absent) > 0 {
+		if err := o.refuseViews(ctx, selection.Tables); err != nil {
+			return nil, err
+		}
 		return nil, protocol.Failf(protocol.CauseTableNotFound,
 			"the recovered data of %s has no %s; check the spelling and the case, or choose a target at which it existed "+
 				"(kubectl cnmsql backup find shows when it was dropped)", o.point.EndTime.UTC().Format(time.RFC3339), restore.Names(absent))
@@ -133,6 +137,23 @@ func (o *origin) read(ctx context.Context, job *protocol.RestoreJob) (*selected,
 	x.Tables = usable
 	s.warning = warn(leftOut, "Tables that a Restore cannot copy exactly were left out: %s. To get them, "+useRecovery+".")
 	return s, nil
+}
+
+// refuseViews explains a name that the recovered data has, but not as a table.
+func (o *origin) refuseViews(ctx context.Context, names []dump.Name) error {
+	for _, name := range names {
+		var found dump.Name
+		err := o.db.QueryRowContext(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.VIEWS WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?",
+			name.Schema, name.Name).Scan(&found.Schema, &found.Name)
+		switch {
+		case err != nil && !errors.Is(err, sql.ErrNoRows):
+			return fmt.Errorf("reading the recovered views: %w", err)
+		case found == name:
+			return protocol.Failf(protocol.CauseTableUnsupported,
+				"%s is a view, which is restored only with its database; name that in databases, and set into if its tables exist", name)
+		}
+	}
+	return nil
 }
 
 const useRecovery = "recover a new Cluster with kubectl cnmsql recover"

@@ -57,8 +57,8 @@ func droppedTablesReturnOnce(t *testing.T, w *world) {
 	recreated.UID = "uid-2"
 	again, err := w.restorer(t, recreated).run(t.Context())
 	check(t, err)
-	g.Expect(again.Rows).To(Equal(result.Rows))
-	g.Expect(again.Warning).NotTo(BeEmpty())
+	g.Expect(again.Warning).To(ContainSubstring("b1"))
+	g.Expect(again).To(Equal(protocol.RestoreResult{Published: true, Warning: again.Warning}))
 	g.Expect(w.recoveries).To(Equal(1))
 	g.Expect(w.live.get(t, "SHOW TABLES FROM app")).To(Equal("customers"))
 }
@@ -144,7 +144,7 @@ func namesWithQuotesAndDots(t *testing.T, w *world) {
 
 func badInputChangesNothing(t *testing.T, w *world) {
 	t.Helper()
-	w.backup.do(t, "CREATE TABLE v (id int)", "CREATE DATABASE other", "CREATE TABLE other.items (id int)")
+	w.backup.do(t, "CREATE TABLE v (id int)", "CREATE DATABASE other", "CREATE TABLE other.items (id int)", "CREATE VIEW `sumsü` AS SELECT 1 AS n")
 	w.live.do(t, "CREATE VIEW v AS SELECT 1 AS id")
 	before := w.live.state(t)
 	for _, c := range []struct {
@@ -158,6 +158,7 @@ func badInputChangesNothing(t *testing.T, w *world) {
 		{protocol.RestoreJob{Tables: tables("v"), Replace: true}, protocol.CauseTableExists, "`app`.`v`", true},
 		{protocol.RestoreJob{Tables: tables("orders"), Replace: true}, protocol.CauseReferencedTable, "of `app`.`items`", true},
 		{protocol.RestoreJob{Tables: tables("Items")}, protocol.CauseTableNotFound, "`app`.`Items`", false},
+		{protocol.RestoreJob{Tables: tables("sumsü")}, protocol.CauseTableUnsupported, "`app`.`sumsü`", false},
 		{protocol.RestoreJob{Databases: []string{"none"}}, protocol.CauseTableNotFound, "`none`", false},
 		{protocol.RestoreJob{Databases: []string{"other"}, Into: "app"}, protocol.CauseTableExists, "`app`.`items`", false},
 		{protocol.RestoreJob{Databases: []string{"app", "other"}, Into: "both"}, protocol.CauseTableExists, "`both`.`items`", false},

@@ -128,14 +128,31 @@ func (p *primary) advance(ctx context.Context) (protocol.RestoreResult, error) {
 	}
 	result := *e.result
 	if e.uid != p.job.UID {
-		result.Warning = sentences("An earlier Restore with this name and spec did this work, and nothing was loaded again. "+
-			"To restore once more, use another name.", result.Warning)
+		if result, err = p.repeated(ctx, result); err != nil {
+			return result, err
+		}
 	}
 	if err := p.removeStaging(ctx); err != nil {
 		return result, err
 	}
 	warning, err := p.confirm(ctx)
 	result.Warning = sentences(result.Warning, warning)
+	return result, err
+}
+
+// repeated is the result of a recreated Restore. It has no backup and no counts, because the tables of the earlier one
+// may have been changed or dropped since.
+func (p *primary) repeated(ctx context.Context, earlier protocol.RestoreResult) (protocol.RestoreResult, error) {
+	result := protocol.RestoreResult{Published: true, Warning: sentences(fmt.Sprintf(
+		"An earlier Restore with this name and spec loaded backup %s (tables: %d, rows: %d). To restore once more, use another name.",
+		earlier.BackupID, earlier.Tables, earlier.Rows), earlier.Warning)}
+	if earlier.ReplacedIn == "" {
+		return result, nil
+	}
+	kept, err := p.tablesIn(ctx, earlier.ReplacedIn)
+	if len(kept) > 0 {
+		result.ReplacedIn = earlier.ReplacedIn
+	}
 	return result, err
 }
 
