@@ -54,7 +54,11 @@ func (r *Runner) Observe(ctx context.Context, namespace, name string) (State, er
 	if err != nil {
 		return State{}, err
 	}
-	state := State{Exists: true, Created: job.CreationTimestamp.Time, Result: resultOf(job, pods)}
+	result, err := r.result(ctx, job, pods)
+	if err != nil {
+		return State{}, err
+	}
+	state := State{Exists: true, Created: job.CreationTimestamp.Time, Result: result}
 	state.FailureSeen, _ = time.Parse(time.RFC3339Nano, job.Annotations[annotationFailureSeen]) // zero if absent or invalid
 	switch {
 	case state.Result != nil:
@@ -77,6 +81,21 @@ func (r *Runner) whyNoPod(ctx context.Context, job *batchv1.Job) string {
 		return fmt.Sprintf("Job %s cannot create its Pod: %v. Raise the quota or limit, or adjust jobTemplate and start the Job again", job.Name, err)
 	}
 	return fmt.Sprintf("Job %s has no Pod yet; if this lasts, see its events", job.Name)
+}
+
+// result is nil while the Job can still finish.
+func (r *Runner) result(ctx context.Context, job *batchv1.Job, pods []corev1.Pod) (*protocol.JobResult, error) {
+	if result := resultOf(job, pods); result != nil || len(pods) == 0 {
+		return result, nil
+	}
+	name, err := r.lostSnapshot(ctx, &pods[0])
+	if name == "" {
+		return nil, err
+	}
+	return &protocol.JobResult{Failure: &protocol.Failure{
+		Cause:   protocol.CauseSnapshotMissing,
+		Message: fmt.Sprintf("VolumeSnapshot %s was deleted before Job %s had its volume; use or take another backup", name, job.Name),
+	}}, nil
 }
 
 // resultOf prefers what the task reported, except that a task stopped by the deadline only knows it was interrupted.

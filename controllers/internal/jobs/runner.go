@@ -138,9 +138,9 @@ func (r *Runner) Release(ctx context.Context, namespace, name string) error {
 	if err != nil {
 		return err
 	}
-	result := resultOf(job, pods)
+	result, err := r.result(ctx, job, pods)
 	if result == nil || finishing(job, pods) {
-		return nil
+		return err
 	}
 	encoded, err := json.Marshal(result)
 	if err != nil {

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/backup/snapshots"
@@ -60,6 +62,26 @@ func (r *Runner) resolveSnapshot(ctx context.Context, b *builder) error {
 		scratch.StorageClass = nil
 	}
 	return err
+}
+
+// lostSnapshot returns the name of a deleted VolumeSnapshot from which a Pod still awaits its volume; else "".
+func (r *Runner) lostSnapshot(ctx context.Context, pod *corev1.Pod) (string, error) {
+	i := slices.IndexFunc(pod.Spec.Volumes, func(v corev1.Volume) bool {
+		return v.Ephemeral != nil && v.Ephemeral.VolumeClaimTemplate.Spec.DataSource != nil
+	})
+	if i < 0 || pod.Spec.NodeName != "" {
+		return "", nil
+	}
+	volume := pod.Spec.Volumes[i]
+	name := volume.Ephemeral.VolumeClaimTemplate.Spec.DataSource.Name
+	if s, err := r.Snapshots().Get(ctx, pod.Namespace, name); err != nil || s != nil && s.DeletionTimestamp == nil {
+		return "", err
+	}
+	key, claim := client.ObjectKey{Namespace: pod.Namespace, Name: pod.Name + "-" + volume.Name}, &corev1.PersistentVolumeClaim{}
+	if err := ignoreNotFound("reading PVC", key.Name, r.Live.Get(ctx, key, claim)); err != nil || claim.Spec.VolumeName != "" {
+		return "", err
+	}
+	return name, nil
 }
 
 // NeededSnapshot is the VolumeSnapshot from which the Job must be started again; empty if it has not asked for one.

@@ -191,6 +191,7 @@ func TestReconciler(t *testing.T) {
 			w.Expect(w.finish(job.Name, published)).To(Equal(api.ReasonBackupCompleted))
 			w.Expect(w.restore.Status.Retries).To(BeZero())
 		},
+		"a snapshot that is deleted before the Job has its volume ends the restore": snapshotIsDeleted,
 		"a failure is final after the clean-up, which is retried": func(w *world) {
 			w.start()
 			w.finish(w.restore.Status.JobName, refused)
@@ -252,6 +253,27 @@ func TestReconciler(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { test(newWorld(t, server)) })
 	}
+}
+
+func snapshotIsDeleted(w *world) {
+	w.InstallSnapshots(w.t)
+	ctx, namespace := w.t.Context(), w.restore.Namespace
+	s := &snapshotv1.VolumeSnapshot{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "s1"}, Status: &snapshotv1.VolumeSnapshotStatus{ReadyToUse: new(true)},
+	}
+	w.Create(w.t, s)
+	w.start()
+	w.finish(w.restore.Status.JobName, protocol.JobResult{Failure: &protocol.Failure{Cause: protocol.CauseSnapshotNeeded, Snapshot: "s1"}})
+	pod := w.RunJob(w.t, namespace, w.restore.Status.JobName)
+	pod.Status = corev1.PodStatus{Phase: corev1.PodPending}
+	w.Expect(w.Client.Status().Update(ctx, pod)).To(Succeed())
+	w.Expect(w.settle()).To(Equal(api.ReasonBackupJobPending))
+
+	w.Expect(w.Client.Delete(ctx, s)).To(Succeed())
+	w.Expect(w.settle()).To(Equal(string(protocol.CauseSnapshotMissing)))
+	w.Expect(w.Client.Get(ctx, client.ObjectKeyFromObject(pod), pod)).To(Satisfy(apierrors.IsNotFound))
+	w.finish(w.cleanUpJob(), discarded)
+	w.expectReleased(api.RestoreFailed)
 }
 
 func TestARestoreWaitsForAWritablePrimaryAndOneSeries(t *testing.T) {
