@@ -58,7 +58,8 @@ func writeDelay(before, after *api.ClusterStatus, sinceWrite time.Duration) time
 	if !equality.Semantic.DeepEqual(withoutRoutine(before), withoutRoutine(after)) {
 		return 0
 	}
-	if before.PendingTransition() != nil || before.PrimaryFailingSince != nil {
+	// A bootstrap is pending for as long as a recovery or an import fails, and no client waits for it.
+	if t := before.PendingTransition(); t != nil && t.Kind != api.TransitionBootstrap || before.PrimaryFailingSince != nil {
 		return statusInterval
 	}
 	return max(0, statusInterval-sinceWrite)

@@ -109,6 +109,18 @@ func TestOnlyRoutineChangesAreDelayed(t *testing.T) {
 	}
 }
 
+func TestANewErrorOfAnImportIsWrittenBeforeThereIsAPrimary(t *testing.T) {
+	before := &api.ClusterStatus{
+		PrimaryTransition: &api.PrimaryTransition{Kind: api.TransitionBootstrap, Generation: 1},
+		Conditions:        []metav1.Condition{{Type: api.ConditionImported, Message: "first"}},
+	}
+	after := before.DeepCopy()
+	after.Conditions[0].Message = "second"
+	if wait := writeDelay(before, after, statusInterval); wait != 0 {
+		t.Errorf("it waits %s", wait)
+	}
+}
+
 func TestWindowsShowOnlyValidTargets(t *testing.T) {
 	g, f := NewWithT(t), healthy()
 	at := func(millis int) time.Time { return noon.Add(time.Duration(millis) * time.Millisecond) }
