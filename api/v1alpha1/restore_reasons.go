@@ -18,5 +18,5 @@ const (
 	ReasonRestoreCleanedUp = "CleanedUp"
 )
 
-// EventRestoreWarning: the restore completed, and its status.warning lists what needs attention.
+// EventRestoreWarning is emitted when the restore completed, and its status.warning lists what needs attention.
 const EventRestoreWarning = "RestoreWarning"

@@ -30,7 +30,7 @@ func (p *pass) abort(ctx context.Context, why state) error {
 
 func (p *pass) fail(ctx context.Context) error {
 	p.next.Phase, p.next.StoppedAt = api.RestoreFailed, new(metav1.NewTime(p.now()))
-	return p.commit(ctx, p.state(api.ConditionCompleted))
+	return p.commit(ctx, p.state())
 }
 
 // cleanUp stops the Job, and runs another that removes its leftovers, or completes the restore if it is published.
@@ -67,7 +67,7 @@ func (p *pass) showCleanUp(ctx context.Context, why state) error {
 		why.message += skipCleanUp
 	}
 	p.set(api.ConditionCleanedUp, metav1.ConditionFalse, why)
-	return p.commit(ctx, p.state(api.ConditionCompleted))
+	return p.commit(ctx, p.state())
 }
 
 // stopJob deletes the restore's Job if it has no result, and frees its scratch volume otherwise.
@@ -143,7 +143,7 @@ func (p *pass) release(ctx context.Context) (time.Duration, error) {
 			return pollWaiting, p.showCleanUp(ctx, why)
 		}
 		p.set(api.ConditionCleanedUp, cleaned, done)
-		if err := p.commit(ctx, p.state(api.ConditionCompleted)); err != nil {
+		if err := p.commit(ctx, p.state()); err != nil {
 			return 0, err
 		}
 	}

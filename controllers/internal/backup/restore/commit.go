@@ -16,9 +16,9 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 )
 
-// state returns a stored condition.
-func (p *pass) state(conditionType string) state {
-	if c := meta.FindStatusCondition(p.restore.Status.Conditions, conditionType); c != nil {
+// state returns the stored condition Completed.
+func (p *pass) state() state {
+	if c := meta.FindStatusCondition(p.restore.Status.Conditions, api.ConditionCompleted); c != nil {
 		return state{c.Reason, c.Message}
 	}
 	return state{}
@@ -47,7 +47,7 @@ func (p *pass) commit(ctx context.Context, completed state) error {
 	if equality.Semantic.DeepEqual(&p.restore.Status, p.next) {
 		return nil
 	}
-	before, reason := p.restore.DeepCopy(), p.state(api.ConditionCompleted).reason
+	before, reason := p.restore.DeepCopy(), p.state().reason
 	p.restore.Status = *p.next.DeepCopy()
 	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 	if err := p.client.Status().Patch(ctx, p.restore, patch, client.FieldOwner(Manager)); err != nil {

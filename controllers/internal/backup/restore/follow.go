@@ -32,7 +32,7 @@ func (p *pass) follow(ctx context.Context) error {
 		return p.commit(ctx, state{api.ReasonBackupStarting, "creating Job " + p.next.JobName})
 	}
 	job, err := p.jobs.Observe(ctx, p.restore.Namespace, p.next.JobName)
-	switch reason := p.state(api.ConditionCompleted).reason; {
+	switch reason := p.state().reason; {
 	case err != nil:
 		return err
 	case job.Result != nil && job.Result.Failure == nil:

@@ -66,7 +66,7 @@ type memory struct {
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	if o.Unavailable != nil {
 		mgr.GetLogger().Error(o.Unavailable, "Restores are disabled; everything else works")
-		return nil
+		return nil //nolint:nilerr // The operator runs without this kind.
 	}
 	r := &reconciler{
 		client: mgr.GetClient(), live: mgr.GetAPIReader(), instances: o.Instances, events: mgr.GetEventRecorder(Manager), now: time.Now,
