@@ -18,5 +18,8 @@ const (
 	ReasonRestoreCleanedUp = "CleanedUp"
 )
 
-// EventRestoreWarning is emitted when the restore completed, and its status.warning lists what needs attention.
-const EventRestoreWarning = "RestoreWarning"
+// Reasons of a Restore's events.
+const (
+	// EventRestoreWarning: the restore completed, and its status.warning lists what needs attention.
+	EventRestoreWarning = "RestoreWarning"
+)
