@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -97,10 +98,13 @@ func (r *Repository) indexOf(ctx context.Context, w format.Writer) (*format.Inde
 	if format.IndexKey(x.Writer) != key || x.Next < 1 {
 		return nil, damaged(key, "it is another writer's index")
 	}
-	for n := x.Next; ; n++ {
-		c, err := r.header(ctx, x.Writer, n)
-		if err == nil {
+	// An idle archive has no such chunks, and a busy one hundreds.
+	for n, batch := x.Next, 1; ; batch = min(4*batch, parallelReads) {
+		chunks, err := leadingHeaders(ctx, r, x.Writer, n, batch)
+		for _, c := range chunks {
 			x.Append(c)
+		}
+		if n += int64(len(chunks)); err == nil {
 			continue
 		}
 		if absent(err) {
@@ -111,6 +115,22 @@ func (r *Repository) indexOf(ctx context.Context, w format.Writer) (*format.Inde
 		}
 		return &x, err
 	}
+}
+
+// leadingHeaders requests count consecutive headers at once. It returns those before the first error, and that error.
+func leadingHeaders(ctx context.Context, r *Repository, w format.Writer, first int64, count int) ([]format.Chunk, error) {
+	chunks, errs := make([]format.Chunk, count), make([]error, count)
+	var reads sync.WaitGroup
+	for i := range chunks {
+		reads.Go(func() { chunks[i], errs[i] = r.header(ctx, w, first+int64(i)) })
+	}
+	reads.Wait()
+	for i, err := range errs {
+		if err != nil {
+			return chunks[:i], err
+		}
+	}
+	return chunks, nil
 }
 
 // checkEnd makes sure that an absent chunk is the end of the archive and not a lost object, which would silently cut

@@ -237,8 +237,6 @@ func TestARefusalOffersNoBackupThatNeedsTheLostOne(t *testing.T) {
 
 func TestReadingAheadHidesLatency(t *testing.T) {
 	const latency, count = 100 * time.Millisecond, 32
-	// Pooled zstd coders have channels, which must not enter or leave a bubble. Two collections empty a pool.
-	emptyPools := func() { runtime.GC(); runtime.GC() }
 	emptyPools()
 	defer emptyPools()
 	synctest.Test(t, func(t *testing.T) {
@@ -285,4 +283,26 @@ func (f *fixture) copyTo(dir string) {
 	for _, key := range f.memory.Keys() {
 		must(f.t, store.NewDirectory(dir).Put(f.t.Context(), key, f.memory.Bytes(key), store.PutOptions{}))
 	}
+}
+
+func TestChunksAfterTheIndexAreReadInParallel(t *testing.T) {
+	const latency, count = 100 * time.Millisecond, 200
+	emptyPools()
+	defer emptyPools()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.commit(count, time.Second)
+		f.memory.Before(func(context.Context, storetest.Call) error { time.Sleep(latency); return nil })
+		started := time.Now()
+		if got, took := f.catalog().Archived(), time.Since(started); !got.Equal(numbers(1, count)) || took > count/5*latency {
+			t.Errorf("read %s in %s", got, took)
+		}
+	})
+}
+
+// emptyPools drops the pooled zstd coders, whose channels must not enter or leave a synctest bubble. That takes two
+// collections.
+func emptyPools() {
+	runtime.GC()
+	runtime.GC()
 }
