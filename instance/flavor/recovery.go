@@ -16,6 +16,8 @@ type Recovery struct {
 	// Account creates the temporary account. StatementTimeout is the session variable that limits a statement's time.
 	Account          func(account, password string) string
 	StatementTimeout string
+	// AccountsMatching lists the name and the host of each account whose name matches a regular expression.
+	AccountsMatching func(pattern string) string
 	// Executed returns the transactions that the data holds, without a binary log.
 	Executed string
 	// SetExecuted records them in a copy that does not know them. It is nil if every copy does.
@@ -55,6 +57,10 @@ const (
 	temporaryLimits = " WITH MAX_USER_CONNECTIONS 100 PASSWORD EXPIRE NEVER"
 )
 
+func accountsMatching(pattern string) string {
+	return "SELECT User AS name, Host AS host FROM mysql.user WHERE User REGEXP " + Quote(pattern)
+}
+
 var mysqlRecovery = Recovery{
 	Isolate: []string{
 		"--log-replica-updates=OFF", "--replica-preserve-commit-order=OFF", "--super-read-only=OFF", "--offline-mode=OFF",
@@ -77,6 +83,7 @@ var mysqlRecovery = Recovery{
 	Account: func(account, password string) string {
 		return "CREATE USER " + account + Identified(password) + temporaryLimits
 	},
+	AccountsMatching: accountsMatching,
 	StatementTimeout: "max_execution_time",
 	Executed:         "SELECT @@global.gtid_executed",
 	ForgetSource:     "RESET REPLICA ALL",
@@ -111,6 +118,7 @@ var mariadbRecovery = Recovery{
 	Account: func(account, password string) string {
 		return "CREATE USER " + account + mariadbIdentified(password) + temporaryLimits
 	},
+	AccountsMatching: accountsMatching,
 	StatementTimeout: "max_statement_time",
 	Executed:         "SELECT @@global.gtid_slave_pos",
 	SetExecuted:      func(gtids string) string { return SetGlobal("gtid_slave_pos", Quote(gtids)) },

@@ -16,7 +16,7 @@ import (
 func disableRestoreAccounts(ctx context.Context, s *scratch.Server, d *flavor.Dialect, standby bool) error {
 	const idLength = 16
 	pattern := fmt.Sprintf("^%s[0-9a-f]{%d}$", protocol.RestoreUserPrefix, idLength)
-	rows, err := s.Rows(ctx, "SELECT User AS name, Host AS host FROM mysql.user WHERE User REGEXP "+flavor.Quote(pattern))
+	rows, err := s.Rows(ctx, d.Recovery().AccountsMatching(pattern))
 	if err != nil {
 		return fmt.Errorf("listing the accounts of Restores: %w", err)
 	}
