@@ -89,7 +89,9 @@ func TestReplicaReadAfterThePrimaryIsComparedWithItsNextReport(t *testing.T) {
 			t.Fatalf("marked %v, recheck after %s, recorded %v", d.Status.DivergedInstances, d.Recheck, d.Status.GTIDExecutedByInstance)
 		}
 		w.Apply(d).Cluster.Status.TargetPrimary = "c1-3"
-		Want(t, w.Decide(), HasEvent(api.EventSwitchoverRefused, "c1-3 cannot become the primary: it may have diverged"))
+		if s := w.Decide().Status; s.PrimaryTransition != nil || s.TargetPrimary != "c1-3" {
+			t.Errorf("the switchover does not wait for the check: transition %+v, target %s", s.PrimaryTransition, s.TargetPrimary)
+		}
 		w.Cluster.Status.TargetPrimary = "c1-1"
 		w.Now = w.Now.Add(3 * time.Second) // and is again read later than the primary
 		if !own {
