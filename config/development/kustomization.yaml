@@ -36,3 +36,6 @@ patches:
     - op: replace
       path: /webhooks/4/failurePolicy
       value: Ignore
+    - op: replace
+      path: /webhooks/5/failurePolicy
+      value: Ignore
