@@ -9,7 +9,8 @@ spec:
   instances: 3
   imageName: mariadb:11.8
   failoverPolicy:
-    fencing: acknowledgements
+    # With acknowledgements, KILL on a replaced MariaDB primary can confirm commits that are lost.
+    fencing: lease
   minSyncReplicas: 1
   mysql:
     semiSync:

@@ -127,6 +127,10 @@ func (s scaffold) replication(c *api.Cluster) error {
 		c.Spec.MinSyncReplicas = s.sync
 		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
 		c.Spec.FailoverPolicy = &api.FailoverPolicy{Fencing: api.FencingAcknowledgements}
+		if c.Spec.Flavor == api.FlavorMariaDB {
+			// KILL makes MariaDB confirm unacknowledged commits, so its replicas cannot fence it.
+			c.Spec.FailoverPolicy.Fencing = api.FencingLease
+		}
 		if s.required {
 			c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
 		}

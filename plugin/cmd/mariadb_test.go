@@ -45,6 +45,9 @@ func TestTheManifestOfAMariaDBCluster(t *testing.T) {
 	if err != nil || !strings.Contains(out, "  flavor: mariadb\n  imageName: "+api.DefaultMariaDBImageName+"\n") {
 		t.Errorf("%v:\n%s", err, out)
 	}
+	if !strings.Contains(out, "fencing: lease\n") {
+		t.Errorf("a replaced primary could confirm commits:\n%s", out)
+	}
 	for want, args := range map[string][]string{
 		"--flavor":       {"--flavor", "postgres"},
 		"spec.imageName": {"--flavor", "mariadb", "--image", "mysql:9.7"},

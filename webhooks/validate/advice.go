@@ -26,6 +26,7 @@ var advice = []func(*api.Cluster) string{
 	absentNeverPromote,
 	groupCooldown,
 	ignoredFailureTimeout,
+	weakFencing,
 	untestedSeries,
 	ignoredImageVariables,
 	sharedNode,

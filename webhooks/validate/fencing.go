@@ -44,8 +44,20 @@ func ignoredFailureTimeout(c *api.Cluster) string {
 	if c.Spec.FailoverPolicy.FailureTimeout == nil || c.Spec.FencesByAcknowledgements() || c.UsesGroup() {
 		return ""
 	}
-	return "spec.failoverPolicy.failureTimeout: has no effect while a failover waits for the lease. Set failoverPolicy.fencing to " +
-		"acknowledgements, or remove it"
+	remedy := "Set failoverPolicy.fencing to acknowledgements, or remove it"
+	if isMariaDB(c) {
+		remedy = "Remove it"
+	}
+	return "spec.failoverPolicy.failureTimeout: has no effect while a failover waits for the lease. " + remedy
+}
+
+// weakFencing warns that MariaDB can report success for a commit without its acknowledgement.
+func weakFencing(c *api.Cluster) string {
+	if !isMariaDB(c) || !c.Spec.FencesByAcknowledgements() {
+		return ""
+	}
+	return "spec.failoverPolicy.fencing: on MariaDB, KILL of a session that waits for its acknowledgement makes a replaced primary " +
+		"confirm other clients' commits, which are then lost. Use lease, unless no tool or driver kills sessions or queries"
 }
 
 // autoReinit checks that each cause is known and listed once.

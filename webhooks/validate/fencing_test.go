@@ -41,3 +41,15 @@ func TestFailureTimeoutWithTheLeaseGetsAWarning(t *testing.T) {
 	g.Expect(validate.Cluster(c)).To(BeEmpty())
 	g.Expect(validate.Advice(c)).To(ConsistOf(HavePrefix("spec.failoverPolicy.failureTimeout: ")))
 }
+
+func TestFencingByAcknowledgementsGetsAWarningOnMariaDB(t *testing.T) {
+	g := NewWithT(t)
+	c := fencedByAcknowledgements()
+	c.Spec.Flavor, c.Spec.ImageName = api.FlavorMariaDB, api.DefaultMariaDBImageName
+	warning := ContainElement(HavePrefix("spec.failoverPolicy.fencing: "))
+	g.Expect(validate.Cluster(c)).To(BeEmpty())
+	g.Expect(validate.Advice(c)).To(warning)
+
+	c.Spec.FailoverPolicy.Fencing = api.FencingLease
+	g.Expect(validate.Advice(c)).NotTo(warning)
+}
