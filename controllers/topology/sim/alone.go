@@ -28,7 +28,7 @@ func (w *World) answeredUnheld(s *server, id txn) {
 	w.led.succeeded.add(id)
 	w.answered(s, id)
 	if w.api.cluster.c.Status.CurrentPrimary == name(s.n) {
-		w.led.lastAck = w.t
+		w.committed()
 	}
 	if w.api.cluster.c.SemiSyncEnabled() {
 		w.led.alone.add(id)

@@ -39,7 +39,7 @@ func (w *World) watchContacts() {
 // later than the timeout may see a healthy primary as silent.
 func (i *instance) answersProbe(from int, timeout time.Duration) bool {
 	w := i.w
-	up := i.mgr.p.alive && !i.mgr.p.paused || i.srv.p.alive && i.srv.ready && !i.srv.p.paused
+	up := i.mgr.p.frozen && !w.nodes[i.n].paused || i.mgr.p.alive && !i.mgr.p.paused || i.srv.p.alive && i.srv.ready && !i.srv.p.paused
 	return up && w.net.both(from, i.n) && max(w.net.slow[from], w.net.tardy[from]) < timeout
 }
 

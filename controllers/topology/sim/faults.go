@@ -91,7 +91,7 @@ type Fault struct {
 }
 
 // ofTwo reports whether the kind also affects instance B.
-func (k FaultKind) ofTwo() bool { return k == CutInstances || k == CutOneWay }
+func (k FaultKind) ofTwo() bool { return k == CutInstances || k == CutOneWay || k == splitPeers }
 
 func (f Fault) String() string {
 	text := fmt.Sprintf("%s %s: %s", clock(f.At), name(f.A), f.Kind)
@@ -117,6 +117,9 @@ func (w *World) strike(f Fault) (repair func()) {
 	w.say("FAULT", "%s (%s)", f.Kind, name(f.A))
 	w.noteFlows()
 	defer w.brokenFlows()
+	if l, _ := lastingOf(f.Kind); l.strike != nil {
+		return l.strike(w, f)
+	}
 	switch f.Kind {
 	case KillServer:
 		i.serverDied()
@@ -330,7 +333,7 @@ func (w *World) member(n int) bool {
 
 // flushTables creates an errant transaction on a replica, which read-only mode does not prevent.
 func (s *server) flushTables() {
-	if !s.p.alive || !s.ready || s.p.paused || !s.readOnly || s.full || s.sourceOn || s.w.api.cluster.c.Status.CurrentPrimary == name(s.n) {
+	if !s.p.alive || !s.ready || s.p.paused || !s.readOnly || s.cannotWrite() || s.sourceOn || s.w.api.cluster.c.Status.CurrentPrimary == name(s.n) {
 		return
 	}
 	if id, ok := s.w.fresh(); ok {
@@ -451,7 +454,7 @@ func (w *World) pauseMachine(n int) func() {
 			}
 		}
 		for _, pod := range pods {
-			if pod.watchdog.alive {
+			if pod.watchdog.alive && !pod.watchdog.frozen {
 				pod.watchdogFires()
 			}
 		}

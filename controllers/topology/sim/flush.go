@@ -157,7 +157,7 @@ func (m *manager) startsUnsynced() bool {
 
 // flushAtStop is part of a clean stop.
 func (s *server) flushAtStop() {
-	if s.markedBy == s.pod.pageCache() && !s.hangs {
+	if s.markedBy == s.pod.pageCache() && !s.hangs && !s.diskStalled() {
 		s.unflushed, s.marked = 0, false
 	}
 }
@@ -171,7 +171,7 @@ func (m *manager) tuneFlush() {
 	m.tuningFlush = true
 	m.w.after(m.p, m.w.between(time.Millisecond, 2*time.Second), func() {
 		m.tuningFlush = false
-		if step := m.flushStep(); step != nil && !m.srv().p.paused && !m.srv().full {
+		if step := m.flushStep(); step != nil && !m.srv().p.paused && !m.srv().cannotWrite() {
 			step()
 		}
 		m.tuneFlush()

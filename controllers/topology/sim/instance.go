@@ -208,6 +208,13 @@ func (m *manager) bootServer() {
 // containerDied kills all processes of the Pod. The kubelet restarts them.
 func (i *instance) containerDied() {
 	boot := i.mgr.bootID()
+	if exit := func() { i.containerExited(boot) }; !i.exitsLate(exit) {
+		exit()
+	}
+}
+
+// containerExited handles the exit of the container whose manager had this boot ID.
+func (i *instance) containerExited(boot string) {
 	i.srv.crash(0)
 	i.mgr.p.kill()
 	i.watchdog.kill()
@@ -225,7 +232,7 @@ func (i *instance) containerDied() {
 }
 
 func (i *instance) startContainer() {
-	if i.mgr.p.alive || i.stopping {
+	if i.mgr.p.alive || i.stopping || i.srv.lingers && i.srv.diskStalled() {
 		return
 	}
 	i.w.say(name(i.n), "the container starts")
@@ -385,6 +392,9 @@ func (i *instance) ended() {
 		i.containerDied()
 		return
 	}
+	if i.exitsLate(i.ended) {
+		return
+	}
 	if i.srv.p.alive {
 		i.srv.crash(0)
 	}
@@ -421,11 +431,11 @@ func (m *manager) shutdown() {
 		wait = min(wait, pace.Unannounced)
 	}
 	m.until(m.now()+wait, func() bool {
-		return m.srv().full || m.cluster != nil && (m.cluster.c.Hibernated() || m.cluster.c.RestartsInPlace(m.me()) || failoverWaits(m.cluster.c)) || !m.mayWrite() && !m.leaseHolder.state.Mine()
+		return m.srv().noRoom() || m.cluster != nil && (m.cluster.c.Hibernated() || m.cluster.c.RestartsInPlace(m.me()) || failoverWaits(m.cluster.c)) || !m.mayWrite() && !m.leaseHolder.state.Mine()
 	}, func() {
 		m.stepDownDue = true
 		m.wake()
-		m.until(m.now()+min(pace.CloseBound(m.srv().full), (end-m.now())/2), func() bool { return !m.mayWrite() && (!m.leaseHolder.state.Mine() || !m.srv().p.alive) }, func() {
+		m.until(m.now()+min(pace.CloseBound(m.srv().noRoom()), (end-m.now())/2), func() bool { return !m.mayWrite() && (!m.leaseHolder.state.Mine() || !m.srv().p.alive) }, func() {
 			m.pod.stopServer()
 		})
 	})

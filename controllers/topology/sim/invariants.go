@@ -11,7 +11,7 @@ import (
 
 // Violation is a violated invariant, and the time of the violation.
 type Violation struct {
-	// Invariant is the name: I1 to I7, A1 for the archive, F1 and F2 for fencing, N1 to N4 for neverPromote,
+	// Invariant is the name: I1 to I7, A1 for the archive, F1 and F2 for fencing, L1 for lasting faults, N1 to N4 for neverPromote,
 	// S1 to S6 for replica clusters, R1 to R4 for rollouts, W1 and W2 for rewinds, X1 for execs, or C1 to C5 for a contract.
 	Invariant string
 	At        time.Duration
@@ -103,7 +103,7 @@ func (w *World) acknowledged(s *server, id txn) {
 	st := &w.api.cluster.c.Status
 	primary := ordinal(st.CurrentPrimary)
 	if primary == s.n {
-		w.led.lastAck = w.t
+		w.committed()
 	}
 	if !w.api.cluster.c.SemiSyncEnabled() {
 		if w.cfg.Lossless {

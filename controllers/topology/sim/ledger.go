@@ -12,6 +12,8 @@ type ledger struct {
 	// acked are the acknowledged commits, and lastAck is the time of the latest.
 	acked   content
 	lastAck time.Duration
+	// longestPause is the longest time between two commits that succeeded.
+	longestPause time.Duration
 	// alone are the commits that returned success without a replica's acknowledgement, and told has their times. Such a
 	// commit joins acked once the status should record it. watched is the time since which the operator has been able
 	// to read the primary and write the status without interruption.

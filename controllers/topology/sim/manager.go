@@ -239,9 +239,9 @@ func (m *manager) moment(facts *protocol.MySQL) moment {
 	}
 	f.ServerHeld, f.ServerStarting = m.held, s.p.alive && !s.ready
 	f.ServerKilled = lasts(&m.killedAt, s.lingers, now) >= m.w.rules.Times.Killed()
-	f.NoRoom, f.TransitionKnown = s.full, m.known(mo.intent.Transition)
+	f.NoRoom, f.TransitionKnown = s.noRoom(), m.known(mo.intent.Transition)
 	f.ServerStuck = lasts(&m.silentAt, s.p.alive && s.ready && facts == nil, now) >= pace.HangBound ||
-		lasts(&m.unclosedAt, role.Unclosed(f, mo.intent), now) >= pace.CloseBound(s.full)
+		lasts(&m.unclosedAt, role.Unclosed(f, mo.intent), now) >= pace.CloseBound(s.noRoom())
 	f.HandoverOverdue = lasts(&m.steppedAt, role.HandingOver(f, mo.intent), now) >= pace.HandoffBound
 	f.LeavingOverdue = lasts(&m.leavingAt, mo.intent.Leaving, now) >= pace.LeaveBound
 	f.AcksOverdue = m.acksOverdue(facts, mo.intent.AckTimeoutMillis, now)

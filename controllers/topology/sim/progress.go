@@ -24,19 +24,14 @@ func (w *World) lacksAlone() string {
 	st := &w.api.cluster.c.Status
 	n := ordinal(st.CurrentPrimary)
 	s := w.inst[n].srv
-	pod := w.api.pods[n]
 	switch {
 	case !s.accepting():
 		return name(n) + " is the current primary and not writable"
-	case pod == nil || pod.role != api.RolePrimary || !pod.routable:
-		return name(n) + " is writable and its Pod lacks the primary label"
-	case w.net.podOnly[n] > 0 && !w.net.both(n, (n+1)%len(w.inst)):
-		return name(n) + " is writable and isolated"
-	case !pod.ready:
-		return name(n) + " is writable and its Pod is not Ready, so it is not routed"
+	case w.unrouted(n) != "":
+		return name(n) + " is writable and " + w.unrouted(n)
 	case st.PrimaryTransition != nil && st.PrimaryTransition.Generation == st.CurrentPrimaryGeneration+1:
 		return "a transition is pending: " + transition(st)
-	case w.led.lastAck < w.healedAt && w.clean(n) >= w.needed():
+	case w.led.lastAck < w.healedAt && w.clean(n) >= w.needed(n) && !w.dead(n), w.mustResume():
 		return "no transaction was acknowledged although enough replicas could"
 	case w.indebted(n) != "":
 		return w.indebted(n) + " still reports that it may have lost its relay log"
@@ -53,12 +48,26 @@ func (w *World) lacksAlone() string {
 	return ""
 }
 
-// needed returns how many replicas must be available for commits to complete.
-func (w *World) needed() int {
+// unrouted returns why clients do not reach an instance through -rw, or "".
+func (w *World) unrouted(n int) string {
+	reached := func(i *instance) bool { return i.n != n && w.net.both(n, i.n) }
+	switch pod := w.api.pods[n]; {
+	case pod == nil || pod.role != api.RolePrimary || !pod.routable:
+		return "its Pod lacks the primary label"
+	case w.net.podOnly[n] > 0 && w.cutFromAPI(n) && !slices.ContainsFunc(w.inst, reached):
+		return "isolated"
+	case !pod.ready:
+		return "its Pod is not Ready, so it is not routed"
+	}
+	return ""
+}
+
+// needed returns how many replicas must be available for a primary's commits to complete.
+func (w *World) needed(primary int) int {
 	switch {
 	case ackTimeout(w.api.cluster.c) < progressTimeout/2:
 		return 0
-	case w.cfg.Preferred && w.net.both(w.net.operator, w.primaryNow()):
+	case w.cfg.Preferred && w.net.both(w.net.operator, primary):
 		return min(w.cfg.SemiSync, 1)
 	}
 	return w.cfg.SemiSync
@@ -82,7 +91,7 @@ func (w *World) undrained(primary int) bool {
 func (w *World) lost() int {
 	n := 0
 	for i := range w.inst {
-		if (w.nodes[i].lost || w.unreadable(i) || w.inst[i].srv.relayLogLost() || w.ruined(i)) && w.member(i) && !w.api.cluster.c.Status.Excluded(name(i)) {
+		if (w.dead(i) || w.unreadable(i) || w.inst[i].srv.relayLogLost() || w.ruined(i)) && w.member(i) && !w.api.cluster.c.Status.Excluded(name(i)) {
 			n++
 		}
 	}
@@ -93,14 +102,17 @@ func (w *World) lost() int {
 func (w *World) clean(primary int) int {
 	n := 0
 	for i := range w.inst {
-		if i != primary && w.isClean(i) && !w.listed(i) {
+		if i != primary && w.isClean(i) && !w.listed(i) && w.net.both(i, primary) {
 			n++
 		}
 	}
 	return n
 }
 
-func (w *World) isClean(i int) bool {
+func (w *World) isClean(i int) bool { return w.worksAsItIs(i) && !w.nodes[i].unplugged }
+
+// intact reports whether an instance needs no re-clone.
+func (w *World) intact(i int) bool {
 	if w.replays != nil && slices.Contains(w.api.cluster.c.Status.DivergedInstances, name(i)) {
 		// It got the replayed transactions from a replica while they waited for acknowledgements on the primary. The
 		// operator cannot know that for another server's GTIDs, so the instance must be re-cloned.
@@ -111,7 +123,7 @@ func (w *World) isClean(i int) bool {
 	}
 	held := w.inst[i].srv.contents()
 	errant := held.minus(&w.led.lineage)
-	return errant.empty() && !w.nodes[i].lost && !w.nodes[i].unplugged && !w.cutFromAPI(i) && w.member(i) && !w.ruined(i)
+	return errant.empty() && !w.ruined(i)
 }
 
 // removable reports whether there are more instances than the spec asks for, and enough of the others are healthy. No
@@ -121,7 +133,7 @@ func (w *World) removable(primary int) bool {
 		return false
 	}
 	for n := range w.inst {
-		if w.member(n) && w.cutOff(n) {
+		if w.member(n) && (w.cutOff(n) || !w.net.both(n, primary)) {
 			return false
 		}
 	}
@@ -157,12 +169,12 @@ func (w *World) excused() bool {
 	if w.cfg.Source != NoSource {
 		return w.lacksWithSource(true) == ""
 	}
-	return w.excusedAlone()
+	return !w.mustResume() && w.excusedAlone()
 }
 
 // excusedAlone is excused for one Cluster.
 func (w *World) excusedAlone() bool {
-	if n := w.primaryNow(); (w.nodes[n].lost || w.unreadable(n) || w.ruined(n)) && w.cfg.SemiSync > 0 && !w.cfg.Preferred && w.lost() > max(w.api.cluster.c.Status.Acknowledgements(), 1) {
+	if w.tooFewAckersKnown() {
 		return true
 	}
 	kept := w.keptBack()
@@ -188,7 +200,7 @@ func (w *World) excusedAlone() bool {
 
 // cannotServe reports whether an instance cannot be the primary, whatever it holds.
 func (w *World) cannotServe(n int) bool {
-	return w.nodes[n].lost || w.cutOff(n) || w.refuses(n) || !w.member(n) || w.inst[n].srv.blank || w.ruined(n) || w.listed(n) && n != w.primaryNow()
+	return w.dead(n) || w.cutOff(n) || w.refuses(n) || !w.member(n) || w.inst[n].srv.blank || w.ruined(n) || w.listed(n) && n != w.primaryNow()
 }
 
 // wouldReuse reports whether a diverged MariaDB instance holds a transaction of this one beyond the end of its log.

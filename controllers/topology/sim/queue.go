@@ -10,6 +10,8 @@ type proc struct {
 	boot   int
 	alive  bool
 	paused bool
+	// frozen is true if it is paused with its whole Pod. The end of another pause does not resume it.
+	frozen bool
 	// unauthorized is true if the API server rejects its requests.
 	unauthorized bool
 	// resumed is when it last resumed from a pause.
@@ -68,13 +70,20 @@ func (w *World) step(until time.Duration) bool {
 }
 
 // start starts or restarts a process.
-func (p *proc) start() { p.boot, p.alive, p.paused, p.held = p.boot+1, true, false, nil }
+func (p *proc) start() {
+	p.boot, p.alive, p.paused, p.frozen, p.held = p.boot+1, true, false, false, nil
+}
 
 // kill kills the process.
-func (p *proc) kill() { p.boot, p.alive, p.paused, p.held = p.boot+1, false, false, nil }
+func (p *proc) kill() {
+	p.boot, p.alive, p.paused, p.frozen, p.held = p.boot+1, false, false, false, nil
+}
 
 // resume resumes a paused process, and runs the events that became due meanwhile, in order.
 func (w *World) resume(p *proc) {
+	if p.frozen {
+		return
+	}
 	p.paused, p.resumed = false, w.t
 	held := p.held
 	p.held = nil

@@ -190,7 +190,7 @@ func (w *World) unrepaired(mayRefuse bool) string {
 	for n, i := range w.inst {
 		held := i.srv.contents()
 		errant := held.minus(&w.led.lineage)
-		if !w.member(n) || w.nodes[n].lost || name(n) == st.CurrentPrimary || errant.empty() && !w.ruined(n) {
+		if !w.member(n) || w.dead(n) || name(n) == st.CurrentPrimary || errant.empty() && !w.ruined(n) {
 			continue
 		}
 		if r := st.Repair(name(n)); r == nil || r.State != api.RepairGaveUp && (r.State != api.RepairRefused || !mayRefuse && w.pvcs[n].compared) {

@@ -34,7 +34,7 @@ func (i *instance) unwatched() bool {
 // exposed reports whether only the manager prevents a second writer. The product does not tolerate a stall of the
 // manager at such a time.
 func (i *instance) exposed() bool {
-	return i.watchdog.paused || !i.watchdog.alive && (i.w.now(i.watchdog)-i.alone < closed || i.srv.full || i.srv.p.paused)
+	return i.watchdog.paused || !i.watchdog.alive && (i.w.now(i.watchdog)-i.alone < closed || i.srv.cannotWrite() || i.srv.p.paused)
 }
 
 // loseWatchdog kills an instance's watchdog, and prevents the start of a new one.
@@ -74,7 +74,7 @@ func (w *World) losePlugins(n int) func() {
 // happens if the lease holder is lost for good, and its last report predates the instance.
 func (w *World) refuses(n int) bool {
 	holder, known := ordinal(api.HolderInstance(w.api.lease.holder)), w.api.cluster.c.Status.PrimaryKnows
-	if holder >= 0 && w.nodes[holder].lost && len(known) > 0 && !slices.Contains(known, name(n)) {
+	if holder >= 0 && w.dead(holder) && len(known) > 0 && !slices.Contains(known, name(n)) {
 		return true
 	}
 	return w.nodes[n].unguarded || w.nodes[n].unplugged && w.api.cluster.c.SemiSyncEnabled()

@@ -116,7 +116,7 @@ func (s *server) receive() {
 		late = w.between(0, s.lateReceive)
 	}
 	w.after(s.p, late, func() {
-		if s.connected != connection || !s.receives() || s.full {
+		if s.connected != connection || !s.receives() || s.cannotWrite() {
 			return
 		}
 		source := s.upstream
@@ -160,7 +160,7 @@ func (s *server) acknowledge(source *server) {
 // apply executes the relay log after a short delay. A server that is still a semi-sync source cannot, because it would
 // wait for acknowledgements itself.
 func (s *server) apply() {
-	if !s.p.alive || s.applying || !s.sql || s.sourceOn || s.full || len(s.relay) == 0 {
+	if !s.p.alive || s.applying || !s.sql || s.sourceOn || s.cannotWrite() || len(s.relay) == 0 {
 		return
 	}
 	s.applying = true
@@ -170,7 +170,7 @@ func (s *server) apply() {
 	}
 	s.w.after(s.p, late, func() {
 		s.applying = false
-		if !s.sql || s.sourceOn || s.full {
+		if !s.sql || s.sourceOn || s.cannotWrite() {
 			return
 		}
 		if s.w.cfg.MariaDB {

@@ -47,6 +47,7 @@ type configOutline struct {
 var (
 	spacious = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 1 << 29}}
 	full     = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, Full: true}}
+	hanging  = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 1 << 29, Hangs: true}}
 )
 
 // revokes are the capabilities of a manager in a world without rollouts. They are never modified.
@@ -91,6 +92,8 @@ func (m *manager) draft() protocol.Report {
 	r.Stopping, r.Rewind = m.stopping, s.rewind
 	if s.full {
 		r.Volumes = full
+	} else if s.noRoom() {
+		r.Volumes = hanging
 	}
 	if m.cluster != nil {
 		r.Role.Generation = m.cluster.c.Status.CurrentPrimaryGeneration

@@ -169,7 +169,7 @@ func (w *World) finishRewind(p Plan) {
 
 // mayRewind reports whether an instance is about to decide on a rewind.
 func (w *World) mayRewind(i *instance) bool {
-	return !i.srv.p.alive && i.srv.unclean && w.member(i.n) && !w.nodes[i.n].lost && !w.cutFromAPI(i.n)
+	return !i.srv.p.alive && i.srv.unclean && w.member(i.n) && !w.dead(i.n) && !w.cutFromAPI(i.n)
 }
 
 // rejoined reports whether the first primary is in service, or a promotion was not lossless.

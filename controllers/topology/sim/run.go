@@ -63,12 +63,15 @@ type Result struct {
 	Excused bool
 	// Recovery is the time from the repair of all faults until clients could write.
 	Recovery time.Duration
+	// pause is the longest time without a successful commit. excuse is why writes did not resume under a lasting fault.
+	pause  time.Duration
+	excuse excuse
 }
 
 // Run runs a plan. tell receives each line of the story, and may be nil.
 func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Result {
 	w := newWorld(p.Config, rand.New(rand.NewPCG(p.Seed, 1)), sets, tell) // #nosec G404 -- runs must be repeatable
-	w.onlyExecs = p.onlyExecs()
+	w.onlyExecs, w.lasting = p.onlyExecs(), p.lasting() != "" && p.Config.Source == NoSource
 	repairs := map[int]func(){}
 	end := time.Duration(0)
 	for n, f := range p.Faults {
@@ -98,7 +101,11 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 	for w.violation == nil && w.step(end) {
 	}
 	recovered := w.recover(end)
-	recovery := w.t - end
+	recovery, pause := w.t-end, max(w.led.longestPause, w.t-w.led.lastAck)
+	var why excuse
+	if w.lasting && w.violation == nil && w.stalled() {
+		why = w.stallExcuse()
+	}
 	if recovered && p.Config.Rollouts {
 		w.finishRollout(p)
 	}
@@ -109,7 +116,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 		w.finishRepairs(p)
 	}
 	r := Result{
-		Rewinds: w.rewinds, Execs: w.execs,
+		Rewinds: w.rewinds, Execs: w.execs, pause: pause, excuse: why,
 		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo, Flush: w.flush,
 		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered, Reclones: w.reclones,
 	}
@@ -145,7 +152,11 @@ func (w *World) recover(end time.Duration) bool {
 	if w.violation != nil || w.excused() {
 		return false
 	}
-	w.violate("I7", "%s after everything was repaired: %s; status: %s: %s", limit, w.lacks(), w.api.cluster.c.Status.Phase, w.api.cluster.c.Status.PhaseReason)
+	invariant := "I7"
+	if w.mustResume() {
+		invariant = "L1"
+	}
+	w.violate(invariant, "%s after everything was repaired: %s; status: %s: %s", limit, w.lacks(), w.api.cluster.c.Status.Phase, w.api.cluster.c.Status.PhaseReason)
 	return false
 }
 

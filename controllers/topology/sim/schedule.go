@@ -199,7 +199,7 @@ func readFault(line string, instances int) (f Fault, err error) {
 			return f, fmt.Errorf("reading for how long: %w", err)
 		}
 	}
-	if !slices.Contains(slices.Concat(Kinds, RolloutKinds, ReplicaKinds, execKinds, []FaultKind{ListNeverPromote, TearDisk, DamageRelayLog, ChangeFlush, LosePower, DamageFiles}), f.Kind) {
+	if _, lasting := lastingOf(f.Kind); !lasting && !slices.Contains(slices.Concat(Kinds, RolloutKinds, ReplicaKinds, execKinds, []FaultKind{ListNeverPromote, TearDisk, DamageRelayLog, ChangeFlush, LosePower, DamageFiles}), f.Kind) {
 		return f, fmt.Errorf("there is no fault %q", what)
 	}
 	if min(f.A, f.B) < 0 || max(f.A, f.B) >= instances || two != f.Kind.ofTwo() {

@@ -102,6 +102,8 @@ type server struct {
 	applying bool
 	// stuck is true while a commit waits for disk space, which keeps the server from becoming read-only.
 	stuck bool
+	// deadlocked is true if this process answers reads, but never writes again.
+	deadlocked bool
 	// lateApply and lateReceive are the maximum delays of a slow applier and a slow receiver.
 	lateApply, lateReceive time.Duration
 	// On MariaDB: replaying is set while the applier runs alone on the relay log, and wrote counts this run's commits.
@@ -177,7 +179,7 @@ func (s *server) append(e entry) {
 
 // write runs a client's transaction.
 func (s *server) write() {
-	if s.full {
+	if s.cannotWrite() {
 		s.stuck = true
 		return
 	}
@@ -208,8 +210,9 @@ func (s *server) fill() {
 }
 
 func (s *server) empty() {
-	s.full, s.stuck, s.hangs = false, false, false
-	if s.lingers {
+	s.full, s.hangs = false, false
+	s.stuck = s.stuck && s.cannotWrite()
+	if s.lingers && !s.diskStalled() {
 		s.lingers = false
 		s.pod.serverEnded()
 	}
@@ -224,7 +227,7 @@ func (s *server) empty() {
 func (s *server) kill(lost int) {
 	if s.p.alive {
 		s.crash(lost)
-		s.lingers = s.hangs
+		s.lingers = s.hangs || s.diskStalled()
 	}
 }
 
@@ -241,7 +244,7 @@ func (s *server) crash(lost int) {
 		s.leavePrepared()
 	}
 	s.p.kill()
-	s.ready, s.closing, s.applying, s.stuck = false, false, false, false
+	s.ready, s.closing, s.applying, s.stuck, s.deadlocked = false, false, false, false, false
 	s.waiting, s.clients, s.connected, s.handoverLock = 0, 0, 0, false
 	s.channel.stop()
 	s.log = s.log[:len(s.log)-min(lost, len(s.log))]
@@ -265,9 +268,11 @@ func (s *server) boot(ready func()) {
 	s.ioErrno, s.heard = 0, -1
 	s.acked, s.external, s.outside = [MaxInstances]int{}, false, 0
 	s.w.after(s.p, s.w.between(500*time.Millisecond, 2*time.Second), func() {
-		s.ready, s.readySince = true, s.w.date(s.p)
-		s.w.say(name(s.n), "mysqld accepts connections, read-only")
-		ready()
+		s.onceDiskAnswers(s.p, func() {
+			s.ready, s.readySince = true, s.w.date(s.p)
+			s.w.say(name(s.n), "mysqld accepts connections, read-only")
+			ready()
+		})
 	})
 }
 

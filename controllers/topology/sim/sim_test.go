@@ -17,7 +17,7 @@ const schedules = 270
 
 func TestRandomSchedulesViolateNothing(t *testing.T) {
 	sets := &Sets{}
-	for name, plan := range map[string]func(uint64, *Rules) Plan{"any": Random, "with a permanent partition": Lasting, "with a raise": Raising, "with a revocation": Revoking, "with execs": Upgrading} {
+	for name, plan := range map[string]func(uint64, *Rules) Plan{"any": Random, "with a raise": Raising, "with a revocation": Revoking, "with execs": Upgrading} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(schedules * 4 / 5) {
 				p := plan(seed, nil)

@@ -30,6 +30,7 @@ type Totals struct {
 	// Slowest is the longest time from the repair of all faults until clients could write, and Seed is that schedule's.
 	Slowest time.Duration
 	Seed    uint64
+	lasting lastingTotals
 }
 
 // Add adds the result of one run.
@@ -38,6 +39,7 @@ func (t *Totals) Add(p Plan, r Result) {
 		t.Faults, t.Violations = map[FaultKind]int{}, map[string]int{}
 	}
 	t.Schedules++
+	t.lasting.add(p, r)
 	t.Events += r.Events
 	t.Passes += r.Passes
 	t.Turns += r.Turns
@@ -99,6 +101,7 @@ func (t *Totals) String() string {
 		fmt.Fprintf(&b, "  %8d  fell back to the lease: %s\n", t.Revocations.Fallbacks[cause], cause)
 	}
 	fmt.Fprintf(&b, "automatic re-clones %d, execs %d\n%s\n", t.Reclones, t.Execs, &t.Replica)
+	b.WriteString(t.lasting.String())
 	fmt.Fprintf(&b, "longest from the last repair to a writable primary: %s (seed %d); schedules that left no eligible instance: %d", t.Slowest.Round(time.Millisecond), t.Seed, t.Excused)
 	var names []string
 	for n := range t.Violations {

@@ -110,6 +110,8 @@ type World struct {
 	// execs counts the managers' execs. onlyExecs is true if nothing else disturbs the primary.
 	execs     int
 	onlyExecs bool
+	// lasting is true if the plan has a lasting fault.
+	lasting bool
 	// base is the index in uuid of the first instance.
 	base uint8
 	// peer is the other Cluster, and external the source that is no Cluster. At most one is set.
@@ -150,6 +152,8 @@ type node struct {
 	unguarded, unplugged bool
 	// paused is true while the machine is paused. Its clock keeps running.
 	paused bool
+	// stalledAt is when its disk stalled; 0 while it works.
+	stalledAt time.Duration
 }
 
 // local is the uptime of a machine by its own clock.

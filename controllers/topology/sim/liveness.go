@@ -1,0 +1,106 @@
+package sim
+
+import "slices"
+
+// L1: if the instances that reach each other and the API server hold every acknowledged commit, and are enough to
+// commit, then writes resume while a fault lasts, and without the user.
+//
+// The oracle in this file reads the state of the world and the spec. It does not read what the rules have concluded
+// about an instance's health.
+
+// excuse is why writes need not resume: an impossibility, or a choice of the user. It is empty if they must.
+type excuse string
+
+const (
+	tooFew       excuse = "too few working instances reach each other and the API server"
+	needsReclone excuse = "the instances that are needed have diverged or have no data"
+	noOperator   excuse = "the operator reaches no instance that could take over"
+	commitLost   excuse = "no instance that could take over holds every commit that may have been acknowledged"
+	ackersHidden excuse = "dataDurability is required, and too many potential ackers cannot be read"
+)
+
+// stalled reports whether no commit has succeeded through -rw since the last repair.
+func (w *World) stalled() bool {
+	n := w.primaryNow()
+	return w.led.lastAck < w.healedAt || !w.inst[n].srv.accepting() || w.unrouted(n) != ""
+}
+
+// mustResume reports whether writes are stalled although L1 applies.
+func (w *World) mustResume() bool { return w.lasting && w.stalled() && w.stallExcuse() == "" }
+
+// stallExcuse narrows down the instances that could be the primary, and returns the condition that leaves none.
+func (w *World) stallExcuse() excuse {
+	current := w.primaryNow()
+	candidates := slices.Clone(w.inst)
+	for _, c := range []struct {
+		otherwise excuse
+		holds     func(n int) bool
+	}{
+		{tooFew, func(n int) bool { return w.couldCommit(n, w.works) }},
+		{needsReclone, func(n int) bool { return !w.inst[n].srv.blank && !w.wouldReuse(n) && w.couldCommit(n, w.worksAsItIs) }},
+		{noOperator, func(n int) bool { return !w.cutOff(n) }},
+		{commitLost, w.holdsAcknowledged},
+		{ackersHidden, func(n int) bool { return n == current || !w.tooFewAckersKnown() }},
+	} {
+		if candidates = slices.DeleteFunc(candidates, func(i *instance) bool { return !c.holds(i.n) }); len(candidates) == 0 {
+			return c.otherwise
+		}
+	}
+	return ""
+}
+
+// dead reports whether no server can run on an instance's node. A hung server or a frozen Pod is not dead, because a
+// restart repairs it.
+func (w *World) dead(n int) bool {
+	return w.nodes[n].lost || w.nodes[n].paused || w.inst[n].srv.diskStalled()
+}
+
+// works reports whether an instance can run a server and learn its role.
+func (w *World) works(n int) bool { return w.member(n) && !w.dead(n) && !w.cutFromAPI(n) }
+
+// worksAsItIs reports whether it also needs no re-clone.
+func (w *World) worksAsItIs(n int) bool { return w.works(n) && w.intact(n) }
+
+// couldCommit reports whether an instance, as the primary, would get enough acknowledgements from the usable ones.
+func (w *World) couldCommit(primary int, usable func(int) bool) bool {
+	if !usable(primary) || w.refuses(primary) || w.listed(primary) && primary != w.primaryNow() {
+		return false
+	}
+	ackers := 0
+	for n := range w.inst {
+		ackers += oneIf(n != primary && usable(n) && !w.listed(n) && !w.nodes[n].unplugged && w.net.both(n, primary))
+	}
+	return ackers >= w.needed(primary)
+}
+
+// holdsAcknowledged reports whether an instance holds every commit that a client may have seen succeed. Once the
+// primary is gone, that includes all that an acker has received: no one can tell whether its acknowledgement arrived.
+func (w *World) holdsAcknowledged(n int) bool {
+	s := w.inst[n].srv
+	held, must := s.contents(), w.led.acked
+	if w.cfg.Preferred {
+		must = must.minus(&w.led.forgotten)
+	}
+	for other, i := range w.inst {
+		if other != w.primaryNow() && w.member(other) && !w.nodes[other].lost && !w.nodes[other].paused && !w.disregarded(other) {
+			theirs := i.srv.contents()
+			errant := theirs.minus(&w.led.lineage)
+			must = must.plus(theirs.minus(&errant))
+		}
+	}
+	missing := must.minus(&held)
+	return missing.empty() && !w.lacksLapse(s)
+}
+
+// tooFewAckersKnown reports whether dataDurability: required forbids every election: as many replicas as acknowledge a
+// commit cannot be read, and neither can the primary.
+func (w *World) tooFewAckersKnown() bool {
+	n := w.primaryNow()
+	return (w.dead(n) || w.unreadable(n) || w.ruined(n)) && w.cfg.SemiSync > 0 && !w.cfg.Preferred &&
+		w.lost() > max(w.api.cluster.c.Status.Acknowledgements(), 1)
+}
+
+// committed records that a commit on the current primary has succeeded.
+func (w *World) committed() {
+	w.led.longestPause, w.led.lastAck = max(w.led.longestPause, w.t-w.led.lastAck), w.t
+}
