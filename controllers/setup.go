@@ -176,10 +176,14 @@ func guard(mgr manager.Manager, o Options) (manager.Manager, error) {
 
 func newObserver(mgr manager.Manager) *observer.Observer {
 	o := observer.Options{Log: mgr.GetLogger().WithName("observer")}
-	if gate := leader.GateOf(mgr); gate != nil {
-		o.BeforeWrite = gate.Confirm
+	gate := leader.GateOf(mgr)
+	if gate == nil {
+		return observer.New(o)
 	}
-	return observer.New(o)
+	o.BeforeWrite = gate.Confirm
+	instances := observer.New(o)
+	gate.YieldWhen(instances.Partitioned)
+	return instances
 }
 
 func setupManagers(ctx context.Context, mgr manager.Manager, o Options, instances *observer.Observer) error {

@@ -184,7 +184,7 @@ func (r *Reconciler) follow(ctx context.Context, c *api.Cluster, pods map[string
 		if pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded {
 			continue
 		}
-		t := observer.Target{Instance: name, PodUID: string(pod.UID), PodIP: pod.Status.PodIP}
+		t := observer.Target{Instance: name, PodUID: string(pod.UID), PodIP: pod.Status.PodIP, Node: pod.Spec.NodeName}
 		if name == c.Status.CurrentPrimary && c.Spec.FencesByAcknowledgements() {
 			t.Primary = observer.Primary{Generation: c.Status.CurrentPrimaryGeneration, FailureTimeout: c.Spec.FailureTimeout()}
 		}

@@ -253,6 +253,8 @@ func (l *Loop) idle(m *moment, d role.Decision) time.Duration {
 	switch {
 	case d.Again > 0:
 		return d.Again
+	case m.facts.Lease.Mine && l.o.Instance.State().Killed:
+		return closeWait // no event marks the time from which its lease may be released
 	case clientsWait(m, l.o.Name) && waited < closeFor:
 		return closeWait
 	case clientsWait(m, l.o.Name) && !m.facts.MySQL.Unapplied().IsEmpty():

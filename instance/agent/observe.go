@@ -27,9 +27,11 @@ func (l *Loop) observe(ctx context.Context) moment {
 	f.ServerKilled = l.killed.Track(st.Killed, l.o.Clock.Now()) >= lease.DefaultTimes().Killed()
 	runs := !f.ServerGone && l.o.Instance.Running()
 	if runs {
-		readCtx, cancel := context.WithTimeout(ctx, pace.ReadTimeout)
+		serving, end := l.o.Instance.Serving(ctx)
+		readCtx, cancel := context.WithTimeout(serving, pace.ReadTimeout)
 		facts, source, err := l.readServer(readCtx, m.intent.Replica)
 		cancel()
+		end()
 		if err == nil {
 			l.retried.mark(facts)
 			f.ServerRunning, f.Source, m.reported = true, source, facts

@@ -35,6 +35,7 @@ type async struct {
 	watchdog  *watchdog.Guard // nil if disabled
 	heartbeat lagMeter
 	contact   *contact.Probe
+	partition *contact.PartitionProbe
 	acks      *ackrequest.Requester
 	reconnect *ackrequest.Reconnector
 	waker     *ackrequest.Waker
@@ -53,7 +54,8 @@ func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog
 	o.Heartbeat = func() *protocol.Heartbeat { return a.heartbeat.State() }
 	o.Reasserts = func() int64 { return a.Reasserts() }
 	a.contact = contact.New(m.contactOptions())
-	o.PrimaryContact = a.contact.Report
+	a.partition = contact.NewPartitionProbe(m.contactOptions(), func() protocol.Report { return m.reporter.Report() })
+	o.PrimaryContact, o.Partition = a.contact.Report, a.partition.Report
 	o.Rewind = m.rewindReport
 	m.reporter = report.New(o)
 	a.heartbeat = m.newLagMeter(others)
@@ -111,7 +113,7 @@ func (m *manager) newHolder(client kube.LeaseAPI, others holder.Voters, guard *w
 // Run implements mode.
 func (a *async) Run(ctx context.Context) error {
 	return runAll(ctx, a.watch, a.holder.Run, a.Loop.Run, a.m.runRelayLog, a.tracked.history.Run, a.heartbeat.Run, a.acks.Run, a.reconnect.Run,
-		a.waker.Run, a.contact.Run, a.follower.Run)
+		a.waker.Run, a.contact.Run, a.partition.Run, a.follower.Run)
 }
 
 // Shutdown implements mode.

@@ -18,7 +18,7 @@ func (m *manager) contactOptions() contact.Options {
 	return contact.Options{
 		Instance: m.Instance, Cluster: m.watcher.Cluster,
 		Resolve: func(ctx context.Context, instance string) ([]netip.Addr, error) {
-			return net.DefaultResolver.LookupNetIP(ctx, "ip", api.InstanceHost(m.Namespace, instance))
+			return m.resolver.Resolve(ctx, api.InstanceHost(m.Namespace, instance))
 		},
 		Manager: contact.Manager{Port: api.PortControl, Handshake: handshake},
 		Server:  contact.Server{Port: m.port, Source: m.data.source},

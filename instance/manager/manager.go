@@ -40,6 +40,7 @@ import (
 	"cnmsql.co/operator/instance/internal/control/sourceaccess"
 	"cnmsql.co/operator/instance/internal/customqueries"
 	"cnmsql.co/operator/instance/internal/errant"
+	"cnmsql.co/operator/instance/internal/hangwatch"
 	"cnmsql.co/operator/instance/internal/scheduler"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
@@ -78,6 +79,7 @@ type manager struct {
 	eventSwitch  *scheduler.Switch
 	eventHeir    *scheduler.Heir
 	reporter     *report.Reporter
+	hangs        *hangwatch.Watcher
 	// read reads the server as the replication mode requires.
 	read      func(context.Context) (*protocol.MySQL, error)
 	archiving *supervisor.Source
@@ -199,6 +201,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		m.succession.async = newAsync(m, client, others, guard)
 		m.mode = m.succession.async
 	}
+	m.hangs = newHangWatcher(m)
 	m.assembleArchiving(client, others)
 	m.eventHeir = m.newEventHeir()
 	m.events = scheduler.New(m.eventHeir.KeepEvents, m.reporter.Report, log.WithName("events"))
@@ -226,6 +229,7 @@ func (m *manager) reportOptions(reader report.Reader) report.Options {
 		LoginRefused: m.server.RefusesLogin, Backup: m.backupReport, Accounts: m.accounts.Report, Settings: m.settingsReport,
 		Queries: m.queries.Report, Upgrade: m.upgradeReport, Passwords: m.data.keyring.Report, StoreAccess: m.access.Report,
 		AwaitBinaryLog: func(ctx context.Context) error { return mysql.AwaitBinaryLog(ctx, m.server) },
+		Hang:           func() (protocol.Hang, bool) { return m.hangs.State() },
 		Executable:     m.succession.report,
 		ErrantCopy:     m.errant.Report,
 		SourceAccess:   m.sourceAccess.Version,
@@ -292,7 +296,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 		return servePort(ctx, m, api.PortControl, m.control(ctx).Serve)
 	})
 	parts.Go(func() error {
-		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.events.Run, m.eventSwitch.Run, m.eventHeir.Run, m.certificates.Run,
+		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.hangs.Run, m.events.Run, m.eventSwitch.Run, m.eventHeir.Run, m.certificates.Run,
 			m.archiver.Run, m.archiveFeed.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
 			m.runRotation, m.configurer.Reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run, m.errant.Run, m.resolver.Run,
 			m.runPurgedHeartbeats, m.runQueryLogs)

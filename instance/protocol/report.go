@@ -109,6 +109,8 @@ type Report struct {
 	Membership *Membership `json:"membership,omitempty"`
 	// PrimaryContact is present on a replica that probes the primary.
 	PrimaryContact *PrimaryContact `json:"primaryContact,omitempty"`
+	// Partition is present on a semi-sync replica that cannot connect to the primary.
+	Partition *Partition `json:"partition,omitempty"`
 	// Rewind is present if this volume's binary log has been rewound.
 	Rewind *Rewind `json:"rewind,omitempty"`
 	// ErrantCopy is present once this manager has tried to save another instance's errant transactions.
@@ -223,6 +225,10 @@ type Server struct {
 	// LoginRefused is true if a starting server responds but rejects the manager's login, because the password in the
 	// Secret is not the account's.
 	LoginRefused bool `json:"loginRefused,omitempty"`
+	// Hang is set while the process makes no progress. Busy is true while it works, but Report.MySQL cannot be read. Older
+	// managers report neither.
+	Hang Hang `json:"hang,omitempty"`
+	Busy bool `json:"busy,omitempty"`
 	// StartDelay is what a crashed primary waits for before it starts mysqld. State is ServerStarting meanwhile.
 	StartDelay string `json:"startDelay,omitempty"`
 	// ConfigHash is the hash of the my.cnf in effect in the running server. WantedConfigHash is the hash of the my.cnf
@@ -253,6 +259,9 @@ func (r *Report) NoRoom() string {
 		if why := v.Trouble(); why != "" {
 			return why
 		}
+	}
+	if r.Server.Hang == HangDisk {
+		return HangDisk.Describe()
 	}
 	return ""
 }

@@ -33,7 +33,7 @@ type Probes struct {
 	// MaxLag returns the highest lag at which a replica is ready. 0 means no limit.
 	MaxLag func() time.Duration
 
-	started atomic.Bool
+	started, wasReady atomic.Bool
 }
 
 // Handler serves /livez, /startupz and /readyz.
@@ -49,6 +49,15 @@ func (p *Probes) Handler() http.Handler {
 
 func (p *Probes) ready() string {
 	r := p.Present.Report()
+	if r.Server.Busy && r.Lease.Held && p.wasReady.Load() {
+		return "" // no other instance could take the clients of a busy primary
+	}
+	why := p.judge(r)
+	p.wasReady.Store(why == "")
+	return why
+}
+
+func (p *Probes) judge(r protocol.Report) string {
 	if p.Readiness != nil {
 		return p.Readiness(r)
 	}

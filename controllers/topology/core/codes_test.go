@@ -15,7 +15,7 @@ import (
 // Users search logs for these codes, so none may be renamed.
 func TestRuleCodesAreStable(t *testing.T) {
 	want := strings.Fields(`StatusLost NoPrimary Bootstrapping LossAccepted SwitchoverRunning FailoverRunning Hibernated
-		PrimaryUpdating PrimaryFailed PrimaryUnreachable PrimaryFenced PrimaryOpening PrimaryStopping SwitchoverRequested PrimaryUnroutable
+		PrimaryUpdating PrimaryStalled PrimaryFailed PrimaryUnreachable PrimaryFenced PrimaryOpening PrimaryStopping SwitchoverRequested PrimaryUnroutable
 		PrimaryStorageFailed SwitchoverWaiting PrimaryCordoned PrimaryRestart Failback PrimaryHealthy
 
 		NoSuchInstance BeingRemoved IsPrimary IsTargetPrimary Fenced ForeignVolume OnlyDisconnected PrimaryChanging

@@ -31,6 +31,8 @@ type election struct {
 	lock resourcelock.Interface
 	gate *Gate
 	log  logr.Logger
+	// yielded is when this operator last gave up the lease in the present partition.
+	yielded time.Time
 }
 
 // Start campaigns until ctx ends, and then releases the Lease.
@@ -66,6 +68,8 @@ func (e *election) campaign(ctx context.Context) error {
 		return fmt.Errorf("configuring leader election: %w", err)
 	}
 	go elector.Run(running)
+	yields := make(chan bool, 1)
+	go func() { yields <- e.watchPartition(running, depose) }()
 	select {
 	case <-ended:
 	case term := <-elected:
@@ -74,6 +78,9 @@ func (e *election) campaign(ctx context.Context) error {
 		if ctx.Err() == nil {
 			e.log.Info("lost the leader lease; continuing as the standby")
 		}
+	}
+	if depose(); <-yields {
+		e.yield(ctx)
 	}
 	return nil
 }

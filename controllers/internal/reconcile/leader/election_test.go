@@ -30,12 +30,12 @@ type operator struct {
 	name  string
 	lease *storedLease
 	seen  int
-	// away makes its requests fail.
-	away     atomic.Bool
-	gate     *Gate
-	stop     func()
-	terms    atomic.Int32
-	resigned atomic.Int32
+	// away makes its requests fail. partitioned means that it reaches no instance.
+	away, partitioned atomic.Bool
+	gate              *Gate
+	stop              func()
+	terms             atomic.Int32
+	resigned          atomic.Int32
 }
 
 var errAway = errors.New("connection refused")
@@ -83,6 +83,7 @@ func start(t *testing.T, lease *storedLease, name string) *operator {
 	t.Helper()
 	o := &operator{name: name, lease: lease, gate: NewGate()}
 	o.gate.OnResign(func() { o.resigned.Add(1) })
+	o.gate.YieldWhen(o.partitioned.Load)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { o.gate.EachTerm(ctx, func(context.Context) { o.terms.Add(1) }) })

@@ -22,6 +22,8 @@ type Gate struct {
 	changed chan struct{}
 	resign  []func()
 	work    sync.WaitGroup
+	// partitioned is nil unless YieldWhen was called.
+	partitioned func() bool
 }
 
 // NewGate returns the Gate of a standby.

@@ -138,7 +138,7 @@ func (w *watcher) markFailed(reached time.Time) {
 		return
 	}
 	w.fail()
-	w.asked, w.report = true, nil
+	w.asked, w.report, w.noResponse = true, nil, true
 	if w.silence == "" {
 		w.silence = ask.Cause(errFailed)
 	}

@@ -32,6 +32,8 @@ type Target struct {
 	PodUID   string
 	// PodIP is empty while the Pod has none. The observer then does not connect.
 	PodIP string
+	// Node is the name of the Pod's node.
+	Node string
 	// Primary is zero unless this is the current primary and replicas report their contact with it.
 	Primary Primary
 }

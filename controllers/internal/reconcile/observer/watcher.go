@@ -44,6 +44,8 @@ type watcher struct {
 	last *protocol.Report
 	// silence is why the last attempt failed; empty while there is a report.
 	silence string
+	// noResponse is true if that attempt got no packet back.
+	noResponse bool
 	// read is when a report last included mysqld's state, or when the watcher started.
 	read  time.Time
 	shape shape
@@ -183,7 +185,7 @@ func (w *watcher) markUnreachable(err error) {
 	cause := ask.Cause(err)
 	w.mu.Lock()
 	before, known, changed := w.report, w.asked, w.silence != cause
-	w.asked, w.report, w.silence = true, nil, cause
+	w.asked, w.report, w.silence, w.noResponse = true, nil, cause, noResponse(err)
 	w.mu.Unlock()
 	if changed {
 		w.log().Info("instance is unreachable", "error", err.Error())

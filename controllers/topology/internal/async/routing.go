@@ -43,7 +43,7 @@ func routePrimary(p *plan.Plan, i *snapshot.Instance) (role string, routable boo
 		return "", false
 	case p.Pending() != nil:
 		return "", staysRoutable(p, i, &p.Pending().StartedAt)
-	case i.Report == nil:
+	case i.Report == nil, health.Busy(p.View):
 		// Unreachability alone proves nothing. If it is gone, its readiness keeps clients away.
 		return i.Pod.Role, i.Pod.Routable
 	case i.Pod.Role != api.RolePrimary && awaitsFirstReplicas(p, i):

@@ -83,7 +83,7 @@ func Elect(view *plan.View) Result {
 	known = known.Union(confirmedOnExcluded(view))
 	for n := range view.Snapshot.Instances {
 		i := &view.Snapshot.Instances[n]
-		if !view.IsMember(i.Name) || i.Name == view.Status.CurrentPrimary && !(i.Running() && i.Joined()) {
+		if !view.IsMember(i.Name) || i.Name == view.Status.CurrentPrimary && !primaryCounts(view, i) {
 			continue
 		}
 		c := consider(view, i, known)
@@ -121,6 +121,12 @@ func Elect(view *plan.View) Result {
 	}
 	pickWinner(view, &e, best)
 	return e
+}
+
+// primaryCounts reports whether the election compares the candidates with the old primary. An isolated one counts as
+// unreachable: no replica can get its last transactions, and none of them was acknowledged.
+func primaryCounts(view *plan.View, i *snapshot.Instance) bool {
+	return i.Running() && i.Joined() && !health.Isolated(view)
 }
 
 // measure counts the transactions of a set that each candidate lacks. A candidate that exceeds the loss limits keeps

@@ -64,7 +64,7 @@ var PrimarySigns = []Sign{
 	{"its manager", "It is fenced.", "`status.fencedInstances`", "Its server is about to stop. It has failed once the shutdown starts, or after 15 s plus `failoverDelay`.", true, reportsFenced},
 	{"its manager", "Its server is down, starting or stopping.", "`report.server.state`", "It has failed.", true, reportsDown},
 	{"its manager", "It refuses to become writable, or has stepped down because its Pod is stopping.", "`report.role.resumeRefused`; `pod.terminating`, `report.stopping`", "It has failed.", true, reportsRefusal},
-	{"its manager", "Its server is running but read-only, or hangs.", "`report.mysql.readOnly`, or no `report.mysql`", "It is not writable yet. It has failed once that lasts 15 s plus `failoverDelay`. Each server start resets the timer.", true, reportsReadOnly},
+	{"its manager", "Its server is running but read-only, or does not respond.", "`report.mysql.readOnly`, or no `report.mysql`; `report.server.busy`", "It is not writable yet. It has failed once that lasts 15 s plus `failoverDelay`, or 10 minutes while it is only busy. Each server start resets the timer.", true, reportsReadOnly},
 	{"the operator", "Its manager has not been queried, because the operator or the Pod has just started.", "no `report`, and `asked` is false", "It has failed if its Pod is not running. Otherwise the operator queries it.", false, notQueried},
 	{"the operator and the replicas", "With `fencing: acknowledgements`: none of them has reached it for `failureTimeout`, and no [fallback](failover.md#fencing-by-acknowledgements) applies.", "`unread`, `lastReport`; of the replicas `report.primaryContact`", "It has failed.", false, revocable},
 	{"a replica", "Its manager is unreachable, but the replica is connected and has received from it within 6 s.", "no `report`, and `asked` is true; of the replica `report.mysql.replication`: `connected`, `heartbeatAgeMillis`", "It is alive but unreachable.", false, reachedByReplica},
@@ -210,7 +210,20 @@ func FailureTimeout(view *plan.View) time.Duration {
 	if r, i := view.Status.Replica, view.Primary(); r != nil && r.State == api.ReplicaDemoting && i.Running() && !i.Report.MySQL.Writable() && !i.Report.MySQL.Closed() {
 		return max(timeout, ReadOnlyTimeout)
 	}
+	if Busy(view) {
+		return max(timeout, busyTimeout)
+	}
 	return timeout
+}
+
+// busyTimeout is how long a primary that works may leave its manager's queries unanswered.
+const busyTimeout = 10 * time.Minute
+
+// Busy reports whether the primary was serving clients, and now works but does not answer its manager in time.
+func Busy(view *plan.View) bool {
+	i := view.Primary()
+	return i != nil && i.Report != nil && i.Report.Server.Busy && i.Report.Lease.Held && i.StorageProblem() == "" &&
+		i.Pod != nil && i.Pod.Role == api.RolePrimary && view.Pending() == nil && !view.Fenced(i.Name)
 }
 
 // ReadOnlyTimeout is how long a primary may take to become read-only. It has to wait for killed statements to finish.

@@ -38,7 +38,7 @@ func restartsLeft(p *plan.Plan) []string {
 	turn := func(name string) int {
 		message, _ := health.Problem(p.Instance(name))
 		switch r := p.Standing(name).Replica(); {
-		case r.Outside || needsDiskSpace(p, name):
+		case r.Outside || needsDiskSpace(p, name) || servesNoWrites(p, name):
 			return 0
 		case name == p.Status.CurrentPrimary:
 			return 2
@@ -87,7 +87,7 @@ func handsOver(p *plan.Plan, i *snapshot.Instance) bool {
 	if i.Name != p.Status.CurrentPrimary || len(p.Status.InstanceNames) == 1 {
 		return false
 	}
-	if p.Standing(i.Name).Replica().Outside || p.Judge.Primary().Resigns {
+	if p.Standing(i.Name).Replica().Outside || p.Judge.Primary().Resigns || servesNoWrites(p, i.Name) {
 		return false
 	}
 	if UpdatesPrimary(p) {
@@ -102,6 +102,8 @@ func restartBlocker(p *plan.Plan, name string) string {
 	if t := p.Pending(); p.Standing(name).Replica().Outside && (t == nil || t.To != name) {
 		// The restart may be what the group is waiting for.
 		checks = []func(*plan.Plan, string) string{cannotRecreate, validatingConfig, oneAtATime}
+	} else if servesNoWrites(p, name) {
+		checks = []func(*plan.Plan, string) string{primaryChanges, cannotRecreate, validatingConfig, oneAtATime}
 	} else if needsDiskSpace(p, name) {
 		checks = []func(*plan.Plan, string) string{primaryChanges, cannotRecreate, validatingConfig, oneAtATime, cannotStayStopped, neededForMajority}
 	}
@@ -111,6 +113,16 @@ func restartBlocker(p *plan.Plan, name string) string {
 		}
 	}
 	return ""
+}
+
+// servesNoWrites reports whether the user wants to restart an instance that hangs, or an only instance that is unhealthy.
+// Waiting for a healthy primary could take forever then.
+func servesNoWrites(p *plan.Plan, name string) bool {
+	i := p.Instance(name)
+	if !restartRequested(p, i) || p.Fenced(name) {
+		return false
+	}
+	return i.Report.Hung() || len(p.Status.InstanceNames) == 1 && name == p.Status.CurrentPrimary && i.Joined() && !i.Running()
 }
 
 // anotherIsNotReady prevents two instances from being down at once, and the primary from losing its acknowledgements.

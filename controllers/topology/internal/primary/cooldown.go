@@ -85,7 +85,7 @@ func settledAt(p *plan.Plan, window time.Duration) time.Time {
 // trackHealthyPeriod records since when the primary has been healthy. Only an observed failure ends the period; a gap
 // in the operator's observations does not.
 func trackHealthyPeriod(p *plan.Plan) {
-	if p.Pending() != nil || Evidence(p, p.Primary()).State != health.Healthy {
+	if p.Pending() != nil || Evidence(p, p.Primary()).State != health.Healthy || stall(p.View) != "" {
 		return
 	}
 	if since := p.Status.PrimaryFailingSince; since != nil {

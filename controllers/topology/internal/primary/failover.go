@@ -30,16 +30,11 @@ func primaryFailed(p *plan.Plan) bool {
 		soleInstanceFailed(p, v.Why)
 		return true
 	}
-	// A requested promotion waits only for the safety checks.
-	asked := p.RequestedPrimary() != ""
-	delay := time.Duration(p.Cluster.Spec.FailoverDelay) * time.Second
-	if left := delay - max(p.Snapshot.Now.Sub(p.Status.PrimaryFailingSince.Time), 0); left > 0 && !asked {
-		p.SetOutcome(api.PhaseFailingOver, api.ReasonPrimaryFailed, "the primary %s has failed (%s); another instance is promoted after failoverDelay (%d s)", p.Status.CurrentPrimary, v.Why, p.Cluster.Spec.FailoverDelay)
-		p.Recheck(left)
+	if awaitsDelay(p, v.Why) {
 		return true
 	}
 	// Fencing the primary is also a request to replace it.
-	if !asked && !p.Fenced(p.Status.CurrentPrimary) && blockedByCooldown(p, v.Why) {
+	if p.RequestedPrimary() == "" && !p.Fenced(p.Status.CurrentPrimary) && blockedByCooldown(p, v.Why) {
 		stopPrimaryPod(p, v.Why)
 		return true
 	}

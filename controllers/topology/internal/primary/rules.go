@@ -110,6 +110,14 @@ var Rules = []Rule{
 		Does:   "Promotes no instance; waits up to 10 minutes for the primary's new Pod, unless that fails.",
 		Phases: []api.Phase{api.PhaseUpgrading},
 	},
+	// The primary renews its lease, but its server hangs, or no semi-sync replica can connect to it while they reach each
+	// other. If a trial election has a winner, and after failoverDelay and the cooldown: writes a failover transition
+	// without a target. The primary's manager then steps down or kills the server, and releases the lease.
+	{
+		Code: "PrimaryStalled", Name: "the primary hangs or is partitioned from its replicas", apply: primaryStalled,
+		Does:   "Stops the primary if a replica can take over, after failoverDelay and the cooldown.",
+		Phases: []api.Phase{api.PhaseFailingOver, api.PhaseBlocked, api.PhaseDegraded},
+	},
 	// Waits for failoverDelay, for failoverPolicy.minTimeBetweenFailovers (unless the primary is fenced or the user
 	// requests another) and for the lease to be free (the operator releases it if the primary's container has exited).
 	// Then queries every instance again, elects, and writes a failover transition. Unless the primary is fenced, its

@@ -131,6 +131,11 @@ func primaryNotWritable(p *plan.Plan) bool {
 		return false
 	}
 	MarkFailing(p)
+	if health.Busy(p.View) {
+		p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "the primary %s: %s", p.Status.CurrentPrimary, v.Why)
+		p.Recheck(v.Again)
+		return true
+	}
 	phase := api.PhaseFailingOver
 	switch {
 	case p.Status.EstablishedAt == nil:

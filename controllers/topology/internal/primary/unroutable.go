@@ -126,12 +126,12 @@ func awaitStop(p *plan.Plan, why string) {
 }
 
 // stopRunning waits until the primary has stopped, and then elects its successor. If it renews its lease again
-// meanwhile, it stays the primary; a switchover can follow if it is still unroutable.
+// and is not stalled, it stays the primary; a switchover can follow if it is still unroutable.
 func stopRunning(p *plan.Plan, t *api.PrimaryTransition) {
 	switch {
 	case p.Snapshot.Lease.HeldBy(t.From) && t.Revocation != nil:
 		revocationRunning(p, t)
-	case p.Snapshot.Lease.HeldBy(t.From):
+	case p.Snapshot.Lease.HeldBy(t.From) && !stopsForStall(p):
 		p.Status.PrimaryTransition = nil
 		p.Event(api.EventPrimaryRecovered, "%s renews its lease again and stays the primary", t.From)
 		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s renews its lease again and stays the primary", t.From)

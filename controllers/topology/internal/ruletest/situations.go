@@ -19,6 +19,7 @@ var Situations = []struct {
 	{"the status was wiped", "StatusLost", Wiped, api.PhaseBlocked},
 	{"the primary is fenced and its server still runs", "PrimaryFenced", func() *World { return Healthy().Fence(1) }, api.PhaseFailingOver},
 	{"the primary's volume is full", "PrimaryStorageFailed", func() *World { return Healthy().DiskSpace(0, 1) }, api.PhaseDegraded},
+	{"the primary is partitioned from its replicas", "PrimaryStalled", Isolated, api.PhaseFailingOver},
 	{"the primary's server is down", "PrimaryFailed", FailedPrimary, api.PhaseFailingOver},
 	{"the primary's Pod is gone", "PrimaryFailed", func() *World { return Healthy().LosePod(1).ExpireLease() }, api.PhaseFailingOver},
 	{"the primary failed a moment ago", "PrimaryFailed", func() *World { return Healthy().LosePod(1) }, api.PhaseFailingOver},

@@ -33,7 +33,7 @@ type Session interface {
 	Close() error
 }
 
-// errRejected marks a login to a running mysqld that would fail again if it were repeated.
+// errRejected marks a login to a running process that would fail again if it were repeated.
 var errRejected = errors.New("the login was rejected")
 
 func dialTCP(ctx context.Context, address netip.Addr, port uint16) (net.Conn, error) {
@@ -54,7 +54,11 @@ func (m Manager) Dial(ctx context.Context, _ string, address netip.Addr) (net.Co
 
 // Open implements Endpoint.
 func (m Manager) Open(ctx context.Context, instance string, conn net.Conn) (Session, error) {
-	secured, err := m.Handshake(ctx, instance, conn)
+	watched := &watchedConn{Conn: conn}
+	secured, err := m.Handshake(ctx, instance, watched)
+	if err != nil && watched.received.Load() {
+		return nil, fmt.Errorf("%w: %w", errRejected, err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -25,6 +25,10 @@ const (
 	// without any contact with the manager.
 	connectFromRound = 2
 	serverFromRound  = 3
+	// While neither process responds, mysqld is tried after serverAfter. A connection that only the kernel has accepted
+	// counts as contact until frozenAfter.
+	serverAfter = 2 * retryPause
+	frozenAfter = 4 * time.Second
 )
 
 // link holds the connections to one primary, and measures its silence.
@@ -43,7 +47,11 @@ type link struct {
 	unanswered, unreached int
 	// inLogin is true while a login to mysqld runs, and during the pause after a rejected one.
 	inLogin bool
-	silent  time.Duration
+	// rejected is true during that pause.
+	rejected bool
+	// managerMute is how long the manager has not responded, and mute how long neither process has.
+	managerMute, mute time.Duration
+	silent            time.Duration
 }
 
 func newLink(o Options, instance string) *link {
@@ -72,10 +80,20 @@ func (l *link) silence() (silence time.Duration, known bool) {
 func (l *link) count(round time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.resolved) > 0 && !l.inLogin {
+	if len(l.resolved) == 0 {
+		return
+	}
+	l.managerMute += round
+	if !l.rejected {
+		l.mute += round
+	}
+	if !l.inLogin || l.frozen() {
 		l.silent += round
 	}
 }
+
+// frozen needs the lock.
+func (l *link) frozen() bool { return l.mute > frozenAfter }
 
 // probe starts a round.
 func (l *link) probe(ctx context.Context, running *sync.WaitGroup) {
@@ -149,6 +167,9 @@ func (l *link) pingManagerAt(ctx context.Context, address netip.Addr) error {
 	}
 	l.reachedManager(false)
 	session, err := l.open(ctx, l.o.Manager, conn, address)
+	if errors.Is(err, errRejected) {
+		l.managerResponded()
+	}
 	if err != nil {
 		return err
 	}
@@ -157,6 +178,7 @@ func (l *link) pingManagerAt(ctx context.Context, address netip.Addr) error {
 		if err := ping(ctx, session); err != nil {
 			return err
 		}
+		l.managerResponded()
 		l.reachedManager(true)
 		if !await(ctx, l.pingManager) {
 			return nil
@@ -186,10 +208,14 @@ func (l *link) pingServerAt(ctx context.Context, address netip.Addr) error {
 	l.reachedServer(true)
 	session, err := l.open(ctx, l.o.Server, conn, address)
 	if errors.Is(err, errRejected) {
+		l.mu.Lock()
+		l.rejected, l.mute = true, 0
+		l.endSilence()
+		l.mu.Unlock()
 		clock.Sleep(ctx, rejectedPause)
 	}
 	l.mu.Lock()
-	l.inLogin = false
+	l.inLogin, l.rejected = false, false
 	l.mu.Unlock()
 	if err != nil {
 		return err
@@ -208,7 +234,14 @@ func (l *link) pingServerAt(ctx context.Context, address netip.Addr) error {
 func (l *link) needsServer() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.unreached >= serverFromRound
+	return l.unreached >= serverFromRound || l.managerMute > serverAfter
+}
+
+// managerResponded records that the manager's process runs.
+func (l *link) managerResponded() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.managerMute, l.mute = 0, 0
 }
 
 // reachedManager records contact with the manager's port, or its response to a ping.
@@ -226,12 +259,18 @@ func (l *link) reachedManager(answered bool) {
 func (l *link) reachedServer(inLogin bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if !inLogin {
+		l.mute = 0
+	}
 	l.endSilence()
 	l.inLogin = inLogin
 }
 
 // endSilence needs the lock.
 func (l *link) endSilence() {
+	if l.frozen() {
+		return
+	}
 	if l.silent > maxInterval {
 		l.resumed.Set()
 	}

@@ -256,8 +256,7 @@ func TestEitherPortIsContact(t *testing.T) {
 	}{
 		"mysqld hangs":                           {working, hanging, 0},
 		"mysqld is down":                         {working, refusing, 0},
-		"the manager hangs":                      {hanging, working, 0},
-		"both are starved":                       {hanging, hanging, 0},
+		"the manager hangs":                      {hanging, working, 1},
 		"a certificate is not trusted":           {rejecting, rejecting, 0},
 		"the control port is blocked":            {dropping, working, 1},
 		"the control port is closed":             {refusing, working, 1},
@@ -275,6 +274,19 @@ func TestEitherPortIsContact(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestFrozenPodIsSilentLaterThanALostOne(t *testing.T) {
+	inWorld(t, nil, func(t *testing.T, w *world) {
+		w.set(hanging, hanging)
+		if reports := w.pass(frozenAfter); len(reports) != 0 {
+			t.Fatalf("reported %+v", reports[0].contact)
+		}
+		w.wantTimeout(t, api.DefaultFailureTimeout)
+		w.set(working, working)
+		w.pass(exchangeTimeout + retryPause)
+		w.wantContact(t)
+	})
 }
 
 func TestServerSessionEndsWhenTheManagerReturns(t *testing.T) {

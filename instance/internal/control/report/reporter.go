@@ -76,6 +76,10 @@ type Options struct {
 	Heartbeat func() *protocol.Heartbeat
 	// PrimaryContact returns Report.PrimaryContact; nil for none.
 	PrimaryContact func() *protocol.PrimaryContact
+	// Partition returns Report.Partition; nil for none.
+	Partition func() *protocol.Partition
+	// Hang returns how the server hangs, and otherwise whether it works; nil for neither.
+	Hang func() (_ protocol.Hang, working bool)
 	// Certificates returns Report.Certificates; nil for none.
 	Certificates func() *protocol.Certificates
 	// Backup returns Report.Archive and Report.Recovered; nil for neither.
@@ -346,6 +350,7 @@ func (r *Reporter) Report() protocol.Report {
 	if r.o.Group {
 		r.member.addTo(&out)
 	}
+	r.addHang(&out)
 	return out
 }
 
@@ -360,6 +365,9 @@ func (r *Reporter) addParts(out *protocol.Report) {
 	}
 	if r.o.PrimaryContact != nil {
 		out.PrimaryContact = r.o.PrimaryContact()
+	}
+	if r.o.Partition != nil {
+		out.Partition = r.o.Partition()
 	}
 	if r.o.Certificates != nil {
 		out.Certificates = r.o.Certificates()

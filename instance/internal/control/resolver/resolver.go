@@ -124,8 +124,8 @@ func (r *Resolver) lookUp(ctx context.Context, host string) ([]netip.Addr, error
 	return addresses, nil
 }
 
-// resolve prefers a new answer to the remembered one. A slow lookup continues, so that the next call has its answer.
-func (r *Resolver) resolve(ctx context.Context, host string) ([]netip.Addr, error) {
+// Resolve prefers a new answer to the remembered one. A slow lookup continues, so that the next call has its answer.
+func (r *Resolver) Resolve(ctx context.Context, host string) ([]netip.Addr, error) {
 	r.mu.Lock()
 	remembered := r.known[host].addresses
 	r.mu.Unlock()
@@ -177,7 +177,7 @@ func (r *Resolver) DialTLS(ctx context.Context, network, address string) (net.Co
 func (r *Resolver) dial(ctx context.Context, network, host, port string) (net.Conn, netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	addresses, err := r.resolve(ctx, host)
+	addresses, err := r.Resolve(ctx, host)
 	if err != nil {
 		return nil, netip.Addr{}, err
 	}

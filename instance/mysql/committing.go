@@ -1,0 +1,29 @@
+package mysql
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"cnmsql.co/operator/instance/mysql/internal/processlist"
+)
+
+// Committing returns the ids of the client sessions that are in a commit. It returns none while any commit waits for a
+// lock or a semi-sync acknowledgement, because the others queue behind that one.
+func Committing(ctx context.Context, s *Server) ([]uint64, error) {
+	list, err := s.sessions.Read(ctx)
+	if err != nil || slices.ContainsFunc(list, delaysCommits) {
+		return nil, err
+	}
+	var ids []uint64
+	for _, c := range list {
+		if s.sessions.IsClient(c) && (c.State == "waiting for handler commit" || c.State == "Commit") {
+			ids = append(ids, c.ID)
+		}
+	}
+	return ids, nil
+}
+
+func delaysCommits(c processlist.Session) bool {
+	return strings.Contains(c.State, "semi-sync") || c.State == "Waiting for commit lock" || c.State == "Waiting for backup lock"
+}
