@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/instance/mysql/internal/processlist"
 )
 
-// Committing returns the ids of the client sessions that are in a commit. It returns none while any commit waits for a
+// Committing returns the ids of the clients and appliers that are in a commit. It returns none while any commit waits for a
 // lock or a semi-sync acknowledgement, because the others queue behind that one.
 func Committing(ctx context.Context, s *Server) ([]uint64, error) {
 	list, err := s.sessions.Read(ctx)
@@ -17,7 +17,7 @@ func Committing(ctx context.Context, s *Server) ([]uint64, error) {
 	}
 	var ids []uint64
 	for _, c := range list {
-		if s.sessions.IsClient(c) && (c.State == "waiting for handler commit" || c.State == "Commit") {
+		if (s.sessions.IsClient(c) || c.User == s.d.Sessions.ApplierUser) && (c.State == "waiting for handler commit" || c.State == "Commit") {
 			ids = append(ids, c.ID)
 		}
 	}

@@ -29,8 +29,7 @@ type answer struct {
 	committing   []uint64
 }
 
-// probe queries the server until ctx is done. It sends nothing to a replica that answers the manager, or to a primary
-// that also writes.
+// probe queries the server until ctx is done. It sends nothing to one that answers the manager and writes.
 func (w *Watcher) probe(ctx context.Context) {
 	for clock.Sleep(ctx, probeEvery) {
 		a := w.ask(ctx)
@@ -67,12 +66,14 @@ func shouldCommit(r *protocol.Report) bool {
 	case r.NoRoom() != "":
 		return false
 	case r.Membership != nil:
-		// A transaction gets its GTID after the group has agreed on it.
-		return m.Writable() && m.Group.Serves() && !m.Committing.IsEmpty()
+		// A client's transaction gets its GTID after the group has agreed on it. A secondary may wait for the others.
+		return r.Group().Serves() && m.Group.Primary() == r.Instance && (m.Closed() || !m.Committing.IsEmpty())
 	case m == nil:
 		return true
+	case m.Closed():
+		return !m.Unapplied().IsEmpty()
 	default:
-		return !m.Closed() && m.SemiSync.Waiting == 0 && m.SemiSync.CanAcknowledge()
+		return m.SemiSync.Waiting == 0 && m.SemiSync.CanAcknowledge()
 	}
 }
 
