@@ -238,9 +238,9 @@ chaos: build image bin/kubectl ## Inject random faults while clients write (SEED
 
 comma := ,
 group-bench := -sides ours-gr,gr -ways switchover,delete,kill,node
-bench-failover: build image bin/kubectl ## Measure write downtime (RUNS= TARGETS=1 BENCH="-ways kill")
+bench-failover: build image bin/kubectl ## Measure write downtime (RUNS= TARGETS=1 STALLS=1 BENCH=)
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
-	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(if $(mariadb),-sides ours$(comma)mariadb) $(if $(group),$(group-bench)) $(if $(TARGETS),-targets) $(BENCH)
+	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(if $(mariadb),-sides ours$(comma)mariadb) $(if $(group),$(group-bench)) $(if $(TARGETS),-targets) $(if $(STALLS),-stalls) $(BENCH)
 
 .PHONY: bench-load
 bench-load: build image bin/kubectl ## Measure throughput and lag; needs sysbench and gcc

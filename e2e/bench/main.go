@@ -24,6 +24,7 @@ type options struct {
 	trace   bool
 	keep    bool
 	targets bool
+	stalls  bool
 	ways    []string
 	sides   []string
 	results string
@@ -57,13 +58,22 @@ func startFailover(ctx context.Context) error {
 	flag.IntVar(&o.runs, "runs", 10, "how many runs of each way the results must have")
 	flag.BoolVar(&o.trace, "trace", false, "print the stages of each run, and the timeline of the run of each way with the longest write downtime")
 	flag.BoolVar(&o.keep, "keep", false, "use what an earlier run with -keep left (with the operator of that time), and leave it")
-	chosenWays := flag.String("ways", strings.Join(ways, ","), "which `ways` to measure")
-	chosenSides := flag.String("sides", strings.Join(sides, ","), "which `sides` to measure")
+	waysOfStalls, sidesOfStalls := stallNames()
+	chosenWays := flag.String("ways", "", "which `ways` to measure (default all): "+strings.Join(ways, ",")+"; with -stalls: "+strings.Join(waysOfStalls, ","))
+	chosenSides := flag.String("sides", "", "which `sides` to measure (default all): "+strings.Join(sides, ","))
 	flag.StringVar(&o.results, "results", "", "the `file` to which every result is added at once; only the runs that it lacks are measured (default: a new one in dist/bench-failover)")
 	flag.BoolVar(&o.targets, "targets", false, "measure only what the targets of fencing by acknowledgements need")
+	flag.BoolVar(&o.stalls, "stalls", false, "measure hangs, partial partitions and switchovers after slow statements, on four Clusters at once")
 	flag.Parse()
-	o.ways, o.sides = strings.Split(*chosenWays, ","), strings.Split(*chosenSides, ",")
-	if err := errors.Join(allOf("way", o.ways, ways), allOf("side", o.sides, sides)); err != nil {
+	knownWays, knownSides := ways, sides
+	if o.stalls {
+		if o.trace || o.targets || o.nodes != instances {
+			return errors.New("-stalls needs three nodes, and works with neither -trace nor -targets")
+		}
+		knownWays, knownSides = waysOfStalls, sidesOfStalls
+	}
+	o.ways, o.sides = listOr(*chosenWays, knownWays), listOr(*chosenSides, knownSides)
+	if err := errors.Join(allOf("way", o.ways, knownWays), allOf("side", o.sides, knownSides)); err != nil {
 		return err
 	}
 	if o.results == "" {
@@ -80,6 +90,13 @@ func (o *options) missingWays(t *table, side string) []string {
 	return slices.DeleteFunc(slices.Clone(o.ways), func(way string) bool {
 		return o.targets && !slices.Contains(targetWays[side], way) || len(t.of(way, side)) >= o.runs
 	})
+}
+
+func listOr(list string, all []string) []string {
+	if list == "" {
+		return all
+	}
+	return strings.Split(list, ",")
 }
 
 // allOf rejects unknown names, because a misspelt name would measure nothing.
@@ -105,6 +122,9 @@ func start(ctx context.Context, o options) error {
 			return err
 		}
 		b := &bench{options: o, e: e, archive: filepath.Join(root, o.archive), out: os.Stdout, progress: os.Stderr}
+		if o.stalls {
+			return b.runStalls(ctx)
+		}
 		return b.run(ctx)
 	}, "--restart-delay", "10s") // otherwise repeated kills back off for minutes
 }

@@ -55,6 +55,11 @@ func (b *bench) operated(ctx context.Context, name string, f framework.Flavor, c
 	if err := b.e.AwaitReady(ctx, key, 2*readyWithin, func(now string) { b.say("    %s", now) }); err != nil {
 		return nil, err
 	}
+	return b.sideOf(ctx, name, key)
+}
+
+// sideOf waits until a Cluster is healthy, and describes it.
+func (b *bench) sideOf(ctx context.Context, name string, key client.ObjectKey) (*side, error) {
 	if err := b.settleCluster(ctx, key); err != nil {
 		return nil, err
 	}

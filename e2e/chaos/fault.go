@@ -25,7 +25,7 @@ func (s *scene) make(f plan.Fault) fault {
 	name := s.instance(f.Target)
 	node := s.nodes[name]
 	lab := s.r.e.Lab
-	c := framework.Container{Node: node, Namespace: s.r.key.Namespace, Name: "mysql", Pod: name}
+	c := s.container(name)
 	switch f.Kind {
 	case plan.KillServer:
 		return kill{lab, c, framework.Server}
@@ -57,8 +57,6 @@ func (s *scene) make(f plan.Fault) fault {
 		return killNode{lab, node}
 	case plan.CordonNode:
 		return cordon{s.r.e, node}
-	case plan.DiskFull:
-		return fillDisk{lab, node, s.r.limitedDisks}
 	case plan.APIHangs:
 		return hangAPI{lab}
 	case plan.APIAway:
@@ -68,7 +66,31 @@ func (s *scene) make(f plan.Fault) fault {
 	case plan.HangOperator:
 		return hangOperator{s.r.e, s.allNodes, f.Seed}
 	default:
-		return s.ask(f.Kind, name)
+		return s.stall(f.Kind, name)
+	}
+}
+
+func (s *scene) container(instance string) framework.Container {
+	return framework.Container{Node: s.nodes[instance], Namespace: s.r.key.Namespace, Name: "mysql", Pod: instance}
+}
+
+// stall builds a fault of a volume, or a hang that is not repaired.
+func (s *scene) stall(kind plan.Kind, instance string) fault {
+	lab := s.r.e.Lab
+	switch kind {
+	case plan.WedgeServer:
+		return wedge{s, []string{instance}}
+	case plan.WedgeReplicas:
+		return wedge{s, s.replicas}
+	case plan.FreezeVolume:
+		return &disturbVolume{lab: lab, volume: s.volumes[instance], fault: framework.Frozen}
+	case plan.DiskFull:
+		if s.r.onCSI() {
+			return &disturbVolume{lab: lab, volume: s.volumes[instance], fault: framework.Full}
+		}
+		return fillDisk{lab, s.nodes[instance], s.r.limitedDisks}
+	default:
+		return s.ask(kind, instance)
 	}
 }
 
@@ -83,8 +105,7 @@ func (s *scene) killServers(kind plan.Kind, target string) (f killTogether) {
 	default: // all of them
 	}
 	for _, name := range names {
-		c := framework.Container{Node: s.nodes[name], Namespace: s.r.key.Namespace, Name: "mysql", Pod: name}
-		f = append(f, kill{s.r.e.Lab, c, framework.Server})
+		f = append(f, kill{s.r.e.Lab, s.container(name), framework.Server})
 	}
 	return f
 }
@@ -96,6 +117,10 @@ func (s *scene) ask(kind plan.Kind, instance string) fault {
 		return switchover{r: s.r, to: instance}
 	case plan.SwitchoverWithdraw:
 		return switchover{r: s.r, to: instance, back: s.instance(plan.Primary)}
+	case plan.SlowSwitchover:
+		return slowSwitchover{switchover{r: s.r, to: instance}}
+	case plan.FlushStatus:
+		return flushStatus{s}
 	case plan.FenceInstance:
 		return fenceInstance{s.r, instance}
 	default:

@@ -39,6 +39,7 @@ type options struct {
 	fencing   api.FencingMethod
 	// autoReinit leaves every repair to the operator.
 	autoReinit bool
+	stalls     bool
 }
 
 func main() {
@@ -57,6 +58,7 @@ func main() {
 	flag.StringVar((*string)(&o.flush), "relay-log-flush", string(api.FlushBackground), "semiSync.relayLogFlush: background or everyEvent")
 	flag.StringVar((*string)(&o.fencing), "fencing", string(api.FencingLease), "failoverPolicy.fencing: lease or acknowledgements")
 	flag.BoolVar(&o.autoReinit, "auto-reinit", false, "set failoverPolicy.autoReinit, repair nothing by hand, and fail if that would be needed")
+	flag.BoolVar(&o.stalls, "stalls", true, "begin with single faults that last until writes resume; not with -kinds, -async or a group")
 	flavor := flag.String("flavor", "mysql", "the kind of server: mysql or mariadb")
 	series := flag.String("mariadb-version", framework.NewestMariaDB, "the `series` of MariaDB")
 	mysqlSeries := flag.String("mysql-version", "", "an older `series` of MySQL: 8.0 or 8.4")
@@ -172,7 +174,7 @@ func start(ctx context.Context, o options) error {
 
 // print shows the rounds of a seed.
 func (o options) print(out io.Writer) error {
-	p := plan.New(o.seed, slices.Clone(o.kinds))
+	p := plan.New(o.seed, slices.Clone(o.kinds)).After(o.stallRounds())
 	for range o.dry {
 		if _, err := fmt.Fprintln(out, p.Next()); err != nil {
 			return err

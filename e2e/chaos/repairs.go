@@ -103,3 +103,39 @@ func (r *runner) awaitSelfHealed(ctx context.Context) error {
 	}
 	return fmt.Errorf("a manual step would be needed: %w", err)
 }
+
+// relief returns the replica with the fewest automatic re-clones if the primary has none left for the day, or "".
+func relief(all []repair, primary string, replicas []string) string {
+	attempts := map[string]int{}
+	for _, r := range all {
+		if r.kind == autoReinit {
+			attempts[r.instance]++
+		}
+	}
+	best := slices.MinFunc(replicas, func(a, b string) int { return attempts[a] - attempts[b] })
+	if attempts[primary] < api.MaxAutoReinits || attempts[best] >= api.MaxAutoReinits {
+		return ""
+	}
+	return best
+}
+
+// stage returns the scene of the next round. It first switches away from a primary that has reached the daily limit of
+// automatic re-clones, because a run has far more failovers than that limit is meant for.
+func (r *runner) stage(ctx context.Context) (*scene, error) {
+	s, err := r.look(ctx)
+	if err != nil {
+		return nil, err
+	}
+	to := relief(r.history.repaired(), s.primary, s.replicas)
+	if to == "" {
+		return s, nil
+	}
+	r.say("%s has no automatic re-clone left today: switching over to %s", s.primary, to)
+	if _, err := r.e.Plugin(ctx, r.key.Namespace, "promote", r.key.Name, to, "--wait"); err != nil {
+		return nil, err
+	}
+	if err := r.settle(ctx, &result{}, time.Now()); err != nil {
+		return nil, err
+	}
+	return r.look(ctx)
+}

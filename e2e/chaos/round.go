@@ -9,6 +9,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/chaos/plan"
@@ -23,7 +24,7 @@ const (
 	// writableWithin is how long after the last repair clients may have to wait for their first acknowledgement.
 	writableWithin = 150 * time.Second
 	// beginWithin bounds the injection of a fault.
-	beginWithin = 30 * time.Second
+	beginWithin = time.Minute
 	// calm is for how long writes must have been acknowledged, with no pause above calmPause, before a round is over.
 	calm       = 3 * time.Second
 	calmPause  = time.Second
@@ -38,6 +39,7 @@ type scene struct {
 	primary    string
 	replicas   []string
 	nodes      map[string]string
+	volumes    map[string]framework.Volume
 	allNodes   []string
 	generation int64
 	began      time.Time
@@ -67,7 +69,13 @@ func (r *runner) look(ctx context.Context) (*scene, error) {
 		return nil, err
 	}
 	s := &scene{r: r, primary: c.Status.CurrentPrimary, generation: c.Status.CurrentPrimaryGeneration, nodes: map[string]string{}, began: time.Now()}
+	s.volumes = map[string]framework.Volume{}
 	for _, p := range pods {
+		if r.onCSI() {
+			if s.volumes[p.Name], err = r.e.DataVolume(ctx, client.ObjectKeyFromObject(&p)); err != nil {
+				return nil, err
+			}
+		}
 		s.nodes[p.Name] = p.Spec.NodeName
 		if p.Name != s.primary {
 			s.replicas = append(s.replicas, p.Name)
@@ -95,6 +103,8 @@ type outcome struct {
 	said     []string
 	// impossible is why it could not be injected; repair is why it could not be repaired.
 	impossible, repair error
+	// stalled is set if writes had to resume before the repair, and did not.
+	stalled error
 	// still is the longest time without an acknowledged write that this fault was part of.
 	still time.Duration
 }
@@ -125,7 +135,7 @@ func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 	var s *scene
 	err := r.resumeLoad(ctx)
 	if err == nil {
-		s, err = r.look(ctx)
+		s, err = r.stage(ctx)
 	}
 	if err != nil {
 		res.broken = err
@@ -156,8 +166,12 @@ func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 	if c, readErr := r.e.Cluster(ctx, r.key); readErr == nil {
 		res.to, res.promotions = c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration-s.generation
 	}
-	res.repairs, res.broken = r.history.repaired()[earlier:], err
-	return res, err
+	res.repairs = r.history.repaired()[earlier:]
+	if err == nil {
+		err = res.judgeStall()
+	}
+	res.broken = errors.Join(res.outcomes[0].stalled, err)
+	return res, res.broken
 }
 
 // perform injects and repairs each fault on its own schedule, independently of the others. When ctx ends, it repairs
@@ -192,6 +206,9 @@ func (s *scene) one(ctx context.Context, f fault, o *outcome) {
 	} else {
 		s.r.history.say(time.Now(), who, "done: "+said)
 		pause(ctx, o.fault.For)
+		if o.fault.UntilWrites {
+			o.stalled = awaitResumed(ctx, s.r.clients.service)
+		}
 	}
 	repairing, cancel := context.WithTimeout(context.WithoutCancel(ctx), healWithin)
 	defer cancel()

@@ -94,7 +94,7 @@ func (r *runner) run(ctx context.Context) (err error) {
 }
 
 func (r *runner) rounds(ctx context.Context, sum *summary) error {
-	p := plan.New(r.seed, r.kinds)
+	p := plan.New(r.seed, r.kinds).After(r.stallRounds())
 	begin := time.Now()
 	for time.Since(begin) < r.duration {
 		result, err := r.round(ctx, p.Next())
@@ -123,16 +123,15 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 	if err := r.e.ScaleDNS(ctx, instances); err != nil {
 		return err
 	}
-	_, err := r.e.Lab.Exec(ctx, "n1", "grep", "-q", "^/dev/loop.* /var/lib/local-path ", "/proc/mounts")
-	r.limitedDisks = err == nil
-	if !r.limitedDisks {
-		r.say("disks are not filled: %v", errNoLimit)
-	}
 	if err := r.e.FreshNamespace(ctx, namespace, nil); err != nil {
 		return err
 	}
 	r.history.record(recording)
 	c := theCluster(r.flavor, r.key, r.async, r.flush)
+	err := r.chooseVolumes(ctx, c)
+	if err != nil {
+		return err
+	}
 	if r.group {
 		c = framework.AsGroup(c)
 	}
@@ -164,6 +163,20 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 	if err := r.prepareLoad(ctx); err != nil {
 		r.clients.stop()
 		return err
+	}
+	return nil
+}
+
+// chooseVolumes gives the Cluster CSI volumes if the run needs them.
+func (r *runner) chooseVolumes(ctx context.Context, c *api.Cluster) error {
+	if r.onCSI() {
+		framework.OnCSI(c, 2)
+		return r.e.Lab.InstallCSI(ctx)
+	}
+	_, err := r.e.Lab.Exec(ctx, "n1", "grep", "-q", "^/dev/loop.* /var/lib/local-path ", "/proc/mounts")
+	r.limitedDisks = err == nil
+	if !r.limitedDisks {
+		r.say("disks are not filled: %v", errNoLimit)
 	}
 	return nil
 }
@@ -250,6 +263,9 @@ func (r *runner) only() string {
 	}
 	if r.autoReinit {
 		text += " with -auto-reinit"
+	}
+	if !r.stalls {
+		text += " with -stalls=false"
 	}
 	if slices.Equal(r.kinds, r.defaultKinds()) {
 		return text

@@ -193,6 +193,11 @@ func (e *Environment) SQL(ctx context.Context, pod client.ObjectKey, cluster, st
 	return e.sqlAs(ctx, pod, cluster, "root", cluster+"-root", statements)
 }
 
+// ReplicaStatus returns an instance's SHOW REPLICA STATUS, with a line for each column.
+func (e *Environment) ReplicaStatus(ctx context.Context, pod client.ObjectKey, cluster string) (string, error) {
+	return e.queryAs(ctx, pod, cluster, "root", cluster+"-root", "--vertical", "-e", "SHOW REPLICA STATUS")
+}
+
 // ControlSQL runs statements as the instance manager's account. On MariaDB no other can write to a read-only server.
 func (e *Environment) ControlSQL(ctx context.Context, pod client.ObjectKey, cluster, statements string) error {
 	return e.sqlAs(ctx, pod, cluster, api.AccountControl, cluster+"-control", statements)

@@ -25,7 +25,7 @@ const saturationVariable = "CNMSQL_SATURATION"
 // then.
 const aftermath = 2 * api.PrimaryLeaseTTL
 
-// A healthy primary is not replaced, although its failure timeout is only two seconds.
+// A healthy primary is neither replaced nor restarted, although its failure timeout is only two seconds.
 func TestNoFalseFailover(t *testing.T) {
 	extended(featureFailover).require(t)
 	saturation, err := time.ParseDuration(cmp.Or(os.Getenv(saturationVariable), "2m"))
@@ -63,7 +63,7 @@ func TestNoFalseFailover(t *testing.T) {
 }
 
 // keepTheirPrimaries does something while clients write to all Clusters. No change of primary may start, so no
-// revocation either. It returns the longest write downtime.
+// revocation either, and no server may restart. It returns the longest write downtime.
 func keepTheirPrimaries(t *testing.T, e *framework.Environment, keys []client.ObjectKey, do func(unchanged func() bool)) time.Duration {
 	t.Helper()
 	if len(keys) == 0 {
@@ -79,6 +79,7 @@ func keepTheirPrimaries(t *testing.T, e *framework.Environment, keys []client.Ob
 			t.Errorf("%s began a change of primary: %+v", key.Name, *transition)
 		}
 	}()
+	servers := rolloutServerPIDs(t, e, key)
 	var others time.Duration
 	gap := whileWritingWithoutDivergence(t, e, key, func() {
 		others = keepTheirPrimaries(t, e, keys[1:], func(unchanged func() bool) {
@@ -86,6 +87,7 @@ func keepTheirPrimaries(t *testing.T, e *framework.Environment, keys []client.Ob
 		})
 	})
 	g.Expect(status(t, e, key).Status.CurrentPrimaryGeneration).To(Equal(before), "the generation of %s", key.Name)
+	g.Expect(rolloutServerPIDs(t, e, key)).To(Equal(servers), "the servers of %s", key.Name)
 	return max(gap, others)
 }
 

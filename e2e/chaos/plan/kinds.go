@@ -36,6 +36,11 @@ const (
 	Switchover         Kind = "switchover"           // a planned change of primary
 	SwitchoverWithdraw Kind = "switchover-withdrawn" // one that is cancelled soon after
 	FenceInstance      Kind = "fence-instance"       // the instance is fenced, and unfenced later
+	WedgeServer        Kind = "wedge-server"         // SIGSTOP of mysqld, and no SIGCONT
+	WedgeReplicas      Kind = "wedge-replicas"       // the same of both replicas, so that no acker is left
+	FreezeVolume       Kind = "freeze-volume"        // the file system of the instance's volume is frozen
+	FlushStatus        Kind = "flush-status"         // FLUSH STATUS as root on each replica
+	SlowSwitchover     Kind = "slow-switchover"      // a switchover right after a slow ALTER TABLE
 )
 
 // about holds the planning properties of a kind.
@@ -85,7 +90,12 @@ var Kinds = map[Kind]about{
 	CutAll:             lasting("node", 4, 50),
 	KillNode:           lasting("node", 2, 45),
 	CordonNode:         lasting("", 3, 25),
-	DiskFull:           lasting("", 5, 40),
+	DiskFull:           lasting("disk", 5, 40),
+	FreezeVolume:       lasting("disk", 2, 45),
+	WedgeServer:        lasting("processes", 0, 0),
+	WedgeReplicas:      control("", 0, 0, false),
+	FlushStatus:        control("", 0, 0, false),
+	SlowSwitchover:     {targets: replicas, weights: anyReplica, area: "switchover"},
 	FenceInstance:      lasting("fence", 3, 40),
 	APIHangs:           control("api", 3, 60, false),
 	APIAway:            control("api", 3, 60, false),
@@ -107,6 +117,8 @@ func ForMariaDB() []Kind { return allBut(KillTwo, KillAll) }
 // ForGroups are the kinds for Group Replication, which has no watchdog. KillTwo covers KillTogether.
 func ForGroups() []Kind { return allBut(HangWatchdog, KillTogether) }
 
+// allBut also leaves out the kinds that only Stalls has, so that published seeds keep their rounds.
 func allBut(kinds ...Kind) []Kind {
+	kinds = append(kinds, WedgeServer, WedgeReplicas, FreezeVolume, FlushStatus, SlowSwitchover)
 	return slices.DeleteFunc(All(), func(k Kind) bool { return slices.Contains(kinds, k) })
 }

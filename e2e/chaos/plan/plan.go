@@ -31,6 +31,8 @@ type Fault struct {
 	At time.Duration
 	// For is the time until it is repaired; 0 for an instantaneous fault.
 	For time.Duration
+	// UntilWrites delays the repair, after For, until writes have resumed.
+	UntilWrites bool
 	// Seed seeds the fault's own random choices.
 	Seed uint64
 }
@@ -42,6 +44,9 @@ func (f Fault) String() string {
 	}
 	if f.For > 0 {
 		s += fmt.Sprintf(" for %.1f s", f.For.Seconds())
+	}
+	if f.UntilWrites {
+		s += ", until writes resume"
 	}
 	return s
 }
@@ -66,6 +71,7 @@ type Plan struct {
 	kinds  []Kind
 	deck   []Kind
 	round  int
+	fixed  []Round
 }
 
 // New is the plan of a seed with these kinds, in any order.
@@ -75,9 +81,18 @@ func New(seed uint64, kinds []Kind) *Plan {
 	return &Plan{chance: rand.New(rand.NewPCG(seed, 0)), kinds: slices.Compact(sorted)}
 }
 
+// After puts fixed rounds before those of the seed, and returns the plan.
+func (p *Plan) After(fixed []Round) *Plan {
+	p.fixed = fixed
+	return p
+}
+
 // Next returns the next round. It has one to three faults, and one more if those alone would have little effect.
 func (p *Plan) Next() Round {
 	p.round++
+	if p.round <= len(p.fixed) {
+		return p.fixed[p.round-1]
+	}
 	r := Round{Number: p.round}
 	wanted := 1 + p.pick(2, 2, 1)
 	var aside []Kind

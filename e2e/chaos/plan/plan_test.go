@@ -88,7 +88,7 @@ func TestAnOperatorIsDisturbedOnlyWhileThePrimaryMayChange(t *testing.T) {
 			}
 			disturbed++
 			if !slices.ContainsFunc(r.Faults, func(f Fault) bool {
-				return f.Target == Primary || f.Kind == Switchover || f.Kind == SwitchoverWithdraw
+				return f.Target == Primary || f.Kind == Switchover || f.Kind == SlowSwitchover || f.Kind == SwitchoverWithdraw
 			}) {
 				t.Errorf("seed %d: %s", seed, r)
 			}

@@ -123,11 +123,5 @@ func whileUnchanged(path string, read func() error) error {
 		return errors.Join(errors.New("the volume is being attached or detached"), err)
 	}
 	defer device.Close()
-	return withRoot(path, device, func(root int) (err error) {
-		defer func() { err = errors.Join(err, thaw(root)) }()
-		if err := unix.IoctlSetInt(root, ioctlFreeze, 0); err != nil {
-			return fmt.Errorf("freeze: %w", err)
-		}
-		return read()
-	})
+	return withRoot(path, device, func(root int) error { return whileFrozen(root, read) })
 }

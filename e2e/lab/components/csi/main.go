@@ -11,6 +11,7 @@
 //	driver controller DIR SOCKET
 //	driver node DIR SOCKET NODE REGISTRATION-SOCKET
 //	driver release DIR
+//	driver freeze|fill DIR VOLUME
 package main
 
 import (
@@ -62,8 +63,12 @@ func run(ctx context.Context, args []string) error {
 		return serve(ctx, server, args[2], args[4])
 	case len(args) == 2 && args[0] == "release":
 		return release(ctx, store(args[1]))
+	case len(args) == 3 && args[0] == "freeze":
+		return inject(ctx, store(args[1]).volume(args[2]), whileFrozen)
+	case len(args) == 3 && args[0] == "fill":
+		return inject(ctx, store(args[1]).volume(args[2]), whileFull)
 	}
-	return errors.New("usage: driver controller DIR SOCKET | node DIR SOCKET NODE REGISTRATION-SOCKET | release DIR")
+	return errors.New("usage: driver controller DIR SOCKET | node DIR SOCKET NODE REGISTRATION-SOCKET | release DIR | freeze DIR VOLUME | fill DIR VOLUME")
 }
 
 // serve answers on unix sockets until ctx ends. It lets calls finish, so that a snapshot thaws its volume.
