@@ -124,7 +124,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 			})
 		},
 		func() error {
-			return credentials.SetupWithManager(ctx, mgr, credentials.Options{Secrets: secrets, MaxConcurrentReconciles: n})
+			return credentials.SetupWithManager(ctx, mgr, credentials.Options{Secrets: secrets, Record: passwords.RecordReader{Live: mgr.GetAPIReader()}, MaxConcurrentReconciles: n})
 		},
 		func() error { return setupSecrets(ctx, mgr, n, instances, secrets) },
 		func() error {

@@ -15,7 +15,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
-	"cnmsql.co/operator/controllers/objects"
 )
 
 // generate returns 32 characters that need no quoting anywhere.
@@ -54,15 +53,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, seen []found, p pl
 // pass then sees that write.
 func (r *Reconciler) step(ctx context.Context, c *api.Cluster, now *corev1.Secret, s step) error {
 	if s.create {
-		made := &corev1.Secret{Type: corev1.SecretTypeBasicAuth}
-		made.Namespace, made.Name = c.Namespace, s.secret
-		made.Labels, made.Annotations = objects.Labels(c, ""), objects.Annotations(c)
-		objects.SetRetention(c, made)
-		made.Data = secretData(c, s.account, s.username, r.Password())
-		if err := r.Client.Create(ctx, made, client.FieldOwner(Manager)); err != nil {
-			return fmt.Errorf("creating Secret %s: %w", s.secret, err)
-		}
-		return nil
+		return r.create(ctx, c, s.account)
 	}
 	filled := now.DeepCopy()
 	if filled.Data == nil {

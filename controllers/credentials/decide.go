@@ -9,7 +9,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
-	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/flavor"
 )
 
@@ -28,8 +27,8 @@ type account struct {
 	fixed bool
 	// anonymous accounts need no user name in their Secret.
 	anonymous bool
-	// kept is true if running Pods still have the Secret's files after it is deleted, because no Pod starts without it.
-	kept bool
+	// internal is true if only the operator's own programs log in. No Pod starts without the Secret, so it is recreated.
+	internal bool
 	// optional is true if the Cluster has the account only if its Secret exists.
 	optional bool
 	// maxPassword is in bytes of UTF-8; 0 means no limit.
@@ -47,8 +46,8 @@ func accounts(c *api.Cluster) []account {
 		list = append(list, app)
 	}
 	return append(list,
-		account{name: "replication", secret: c.ReplicationSecretName(), username: api.AccountReplication, kept: true, maxPassword: flavor.MaxReplicationPassword},
-		account{name: "control", secret: c.ControlSecretName(), username: api.AccountControl, kept: true, fixed: true},
+		account{name: "replication", secret: c.ReplicationSecretName(), username: api.AccountReplication, internal: true, maxPassword: flavor.MaxReplicationPassword},
+		account{name: "control", secret: c.ControlSecretName(), username: api.AccountControl, internal: true, fixed: true},
 	)
 }
 
@@ -109,7 +108,7 @@ func (p *plan) account(a account, f found, established bool) {
 		if a.optional {
 			return
 		}
-		if established || a.field != "" {
+		if established && !a.internal || a.field != "" {
 			p.missing = append(p.missing, missing(a, established))
 			return
 		}
@@ -140,10 +139,7 @@ func missing(a account, established bool) string {
 		where = fmt.Sprintf(", named in %s,", a.field)
 	}
 	text := fmt.Sprintf("Secret %s%s does not exist: create it with %s", a.secret, where, keys(a))
-	switch {
-	case established && a.kept:
-		text += fmt.Sprintf("; every running instance still has the values in %s/%s. A new password is not generated", objects.PathCredentials, a.name)
-	case established:
+	if established {
 		text += ", using the password that the servers know. A new password is not generated, because it would lock out clients"
 	}
 	return text

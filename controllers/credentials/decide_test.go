@@ -85,9 +85,9 @@ func TestDecide(t *testing.T) {
 			nil, api.ReasonSecretMissing, []string{"c1-root", "create it", "that the servers know", "not generated"},
 		},
 		{
-			"a deleted Secret whose files running Pods keep",
+			"a deleted internal Secret",
 			func(c *api.Cluster, f []found) { c.Status.CurrentPrimary = "c1-1"; f[control] = found{} },
-			nil, api.ReasonSecretMissing, []string{"c1-control", "create it", "/etc/cnmsql/credentials/control."},
+			[]string{"c1-control: create username password"}, api.ReasonReconciled, nil,
 		},
 		{
 			"an emptied password of an established Cluster",

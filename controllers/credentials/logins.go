@@ -18,6 +18,8 @@ type Login struct {
 	User, Password, ResourceVersion string
 	// Generated reports whether the operator created the Secret for this Cluster, not for an earlier one of its name.
 	Generated bool
+	// Regenerated reports whether the Secret replaces a deleted one whose password was not known.
+	Regenerated bool
 	// Pending is true if the Secret is not usable yet, and the operator is about to create or complete it.
 	Pending bool
 }
@@ -43,7 +45,8 @@ func Logins(ctx context.Context, live client.Reader, c *api.Cluster) ([]Login, e
 		logins = append(logins, Login{
 			Account: a.name, Secret: a.secret, Usable: true,
 			User: a.user(f), Password: f.value(api.SecretKeyPassword), ResourceVersion: f.secret.ResourceVersion,
-			Generated: a.field == "" && objects.BelongsTo(f.secret, c) && !f.secret.CreationTimestamp.Before(&c.CreationTimestamp),
+			Generated:   a.field == "" && objects.BelongsTo(f.secret, c) && !f.secret.CreationTimestamp.Before(&c.CreationTimestamp),
+			Regenerated: f.secret.Annotations[annotationRegenerated] != "",
 		})
 	}
 	return logins, nil

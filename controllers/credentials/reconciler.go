@@ -20,6 +20,8 @@ const Manager = "cnmsql-credentials"
 type Options struct {
 	// Secrets is the cache of Secrets' metadata, from scope.Secrets.
 	Secrets cache.Cache
+	// Record is that of the Reconciler.
+	Record Record
 	// MaxConcurrentReconciles is how many Clusters are reconciled at once; 0 means one.
 	MaxConcurrentReconciles int
 }
@@ -32,13 +34,15 @@ type Reconciler struct {
 	Events events.EventRecorder
 	// Password generates a password of at most 32 characters.
 	Password func() string
+	// Record supplies the values of a deleted internal Secret. Without it, that Secret gets a new password.
+	Record Record
 }
 
 // SetupWithManager registers the reconciler.
 func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	r := &Reconciler{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(),
-		Events: mgr.GetEventRecorder(Manager), Password: generate,
+		Events: mgr.GetEventRecorder(Manager), Password: generate, Record: o.Record,
 	}
 	return register.Controller(mgr, "credentials", o.MaxConcurrentReconciles).
 		For(&api.Cluster{}, scope.Changed(established)).

@@ -202,7 +202,7 @@ func TestMissingSecretsEventFitsTheSizeLimit(t *testing.T) {
 	c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: strings.Repeat("r", 253)}
 	c.Spec.Bootstrap.InitDB.Secret = &corev1.LocalObjectReference{Name: strings.Repeat("a", 253)}
 	c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration = "c1-1", 1
-	b := newBench(t, c)
+	b := newBench(t, c, stored("c1-control", nil), stored("c1-replication", nil))
 	b.reconcile(t)
 	_, note, _ := strings.Cut(<-b.events.Events, api.EventCredentialsIncomplete+" ")
 	if len(note) < 1000 || len(note) > 1024 {

@@ -17,7 +17,7 @@ func secretNames(o client.Object) []string {
 	return []string{c.RootSecretName(), c.AppSecretName(), c.ReplicationSecretName(), c.ControlSecretName()}
 }
 
-// established is the part of the status that this reconciler reads. Nothing is generated for an established Cluster,
+// established is the part of the status that this reconciler reads. An established Cluster gets no new root password,
 // and a recovered one needs no application Secret.
 func established(s *api.ClusterStatus) any {
 	return [2]bool{(&api.Cluster{Status: *s}).Established(), s.Recovery != nil}

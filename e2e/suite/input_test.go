@@ -188,31 +188,27 @@ func correctedStepByStep(t *testing.T) {
 		w.fix(t, e, key)
 	}
 	ready(t, e, key)
-	t.Run("without the operator's own password", func(t *testing.T) { deletedSecretIsRecreatedFromPod(t, e, key) })
+	t.Run("without the operator's own password", func(t *testing.T) { deletedSecretIsRecreated(t, e, key) })
 	t.Run("deleted", func(t *testing.T) { deletedClusterLeavesNothing(t, e, key) })
 }
 
-// A deleted generated password is still in the Pods. The commands in troubleshooting.md recreate the Secret, and give
-// root a new password.
-func deletedSecretIsRecreatedFromPod(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+// The operator recreates a deleted internal Secret. The commands in troubleshooting.md give root a new password.
+func deletedSecretIsRecreated(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	lost, again := &corev1.Secret{}, &corev1.Secret{}
 	secret := named(key, key.Name+"-control")
 	must(t, e.Client.Get(t.Context(), secret, lost))
 	must(t, e.Client.Delete(t.Context(), lost.DeepCopy()))
-	wrong{condition: api.ConditionCredentialsReady, event: api.EventCredentialsIncomplete, words: []string{secret.Name, "/etc/cnmsql/credentials/control"}}.awaitReported(t, e, key)
 	shell, err := e.Shell(t.Context(), key.Namespace, t.TempDir())
 	must(t, err)
 	lines := strings.Split(strings.ReplaceAll(strings.Join(commands(t, "docs/troubleshooting.md"), "\n"), "demo", key.Name), "\n")
-	run(t, shell, lines[0]+"\n"+lines[1])
-	must(t, e.Client.Get(t.Context(), secret, again))
-	t.Cleanup(func() { _ = e.Client.Delete(context.Background(), again) }) // it has no owner
+	g.Eventually(func() error { return e.Client.Get(t.Context(), secret, again) }, readyWithin, "500ms").Should(Succeed())
 	g.Expect(again.Data).To(And(HaveKeyWithValue("username", lost.Data["username"]), HaveKeyWithValue("password", lost.Data["password"])))
 	g.Eventually(func() string { return conditionMessage(status(t, e, key), api.ConditionCredentialsReady) }, readyWithin, "500ms").Should(BeEmpty())
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	login := strings.Replace(lines[2], " mysql -S ", " "+tested.Client+" -S ", 1)
-	out, err := shell.Typed(ctx, login, framework.Answer{Asked: tested.Prompt, Type: strings.TrimPrefix(lines[3], "mysql> ")}, framework.Answer{Asked: "Query OK", Type: "exit"})
+	login := strings.Replace(lines[0], " mysql -S ", " "+tested.Client+" -S ", 1)
+	out, err := shell.Typed(ctx, login, framework.Answer{Asked: tested.Prompt, Type: strings.TrimPrefix(lines[1], "mysql> ")}, framework.Answer{Asked: "Query OK", Type: "exit"})
 	if err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -22,6 +22,8 @@ func (m *manager) newAccountKeeper() *builtin.Keeper {
 			r := m.reporter.Report()
 			return r.Role.Name == role.Primary && r.MySQL.Writable()
 		},
+		ReplicationPasswords: func() []string { return m.data.keyring.Candidates(api.BuiltinReplication) },
+
 		Outside: m.outsideGroup(),
 		Restart: func(within time.Duration) { m.supervisor.Restart(within) },
 		Changed: func() { m.reporter.Wake() },

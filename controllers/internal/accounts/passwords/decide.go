@@ -63,7 +63,7 @@ func (f facts) nextEntry(s credentials.Login) (e entry, known bool) {
 	switch {
 	case !known && !s.Usable:
 		return e, false
-	case s.Usable && f.adopts(s):
+	case s.Usable && f.adopts(s), !known && s.Regenerated:
 		return entry{User: s.User, Current: s.Password, Phase: protocol.PhaseAdd}, true
 	case s.Usable && (!known || e.User != s.User):
 		return entry{User: s.User, Current: s.Password}, true

@@ -10,8 +10,8 @@
 //
 // Invariants:
 //
-//   - The first usable value of a Secret is only recorded, unless the Cluster has adopted volumes. A missing or unusable
-//     value changes nothing.
+//   - The first usable value of a Secret is only recorded, unless the Cluster has adopted volumes or the Secret was
+//     regenerated. A missing or unusable value changes nothing.
 //   - Root and the owner become Applied only after the primary has compared them with their passwords.
 //   - The previous password of an internal account is discarded only after every instance has stopped using it.
 //   - A change stays open until every instance has confirmed it, so a new primary repeats what a failover has lost.

@@ -154,3 +154,12 @@ func InUse(ctx context.Context, live client.Reader, c *api.Cluster, account, use
 	}
 	return "", err
 }
+
+// RecordReader implements credentials.Record.
+type RecordReader struct{ Live client.Reader }
+
+// Applied returns the login of a built-in account. During a change that is the new one, so the change continues.
+func (r RecordReader) Applied(ctx context.Context, c *api.Cluster, account string) (user, password string, err error) {
+	s, err := load(ctx, r.Live, c)
+	return s.Accounts[account].User, s.Accounts[account].Current, err
+}

@@ -28,6 +28,8 @@ type Options struct {
 	// Awaiting reports whether better passwords than those of Accounts are about to arrive, so that a denied login at
 	// start is not repaired yet; nil for never.
 	Awaiting func() bool
+	// ReplicationPasswords returns every password that a replica may try; nil if they are not to be checked at start.
+	ReplicationPasswords func() []string
 	// RootPassword returns root's password, as its Secret has it now.
 	RootPassword func() (string, error)
 	// Running reports whether the server answers and its data is complete, Primary whether it is the writable primary.

@@ -35,21 +35,37 @@ func (k *Keeper) AwaitLogin(ctx context.Context, answered func()) error {
 			return login
 		}
 		answered()
-		awaiting := login != nil && k.o.Awaiting != nil && k.o.Awaiting()
-		if !awaiting && k.needsRepair(ctx, login) {
+		locksOut := login == nil && k.rejectsReplicas(ctx)
+		awaiting := (login != nil || locksOut) && k.o.Awaiting != nil && k.o.Awaiting()
+		if !awaiting && k.needsRepair(ctx, login, locksOut) {
 			k.o.Restart(stopTime)
 			<-ctx.Done()
 			return ctx.Err()
 		}
 		// A Secret may yet be corrected.
-		if login == nil || !clock.Sleep(ctx, k.o.Interval) {
-			return login
+		if login == nil && !awaiting {
+			return nil
+		}
+		if !clock.Sleep(ctx, k.o.Interval) {
+			return cmp.Or(login, ctx.Err())
 		}
 	}
 }
 
+// rejectsReplicas reports whether the replication account is known to have none of the passwords that replicas try, as
+// after its Secret was regenerated. A logged change cannot fix that: it would wait for a replica's acknowledgement.
+func (k *Keeper) rejectsReplicas(ctx context.Context) bool {
+	all, err := k.wanted()
+	if err != nil || k.o.ReplicationPasswords == nil || k.o.Server.Dialect().Accounts.LocalRepair {
+		return false
+	}
+	row, err := k.o.Server.Account(ctx, all[1].User, all[1].host())
+	return err == nil && row["plugin"] == k.o.Server.Dialect().Accounts.Plugin &&
+		!slices.ContainsFunc(k.o.ReplicationPasswords(), func(password string) bool { return accepts(row, password) })
+}
+
 // needsRepair inspects a server that has just started, and schedules an offline repair if that may help.
-func (k *Keeper) needsRepair(ctx context.Context, login error) bool {
+func (k *Keeper) needsRepair(ctx context.Context, login error, locksOut bool) bool {
 	all, err := k.wanted()
 	if err != nil {
 		if login != nil {
@@ -65,6 +81,9 @@ func (k *Keeper) needsRepair(ctx context.Context, login error) bool {
 		return false
 	}
 	now := problems(findings)
+	if locksOut {
+		now = append(now, all[1].User+" has another password than its Secret")
+	}
 	k.found(now)
 	return len(now) > 0 && k.schedule(all)
 }
