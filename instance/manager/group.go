@@ -48,7 +48,7 @@ func newGroup(m *manager, client kube.API, others peers.Asker) *group {
 	})}
 	m.watcher, m.read = m.newWatcher(client, nil), sql.Read
 	o := m.reportOptions(sql)
-	o.Group = true
+	o.Group, o.Reasserts = true, func() int64 { return g.Reasserts() }
 	m.reporter = report.New(o)
 	g.Loop = grouploop.New(grouploop.Options{
 		Name: m.Instance, Instance: m.instance, Server: sql, Watcher: m.watcher, Peers: others, Stopping: &m.stopping,
@@ -69,7 +69,7 @@ func (g *group) probes() *server.Probes {
 
 func (*group) addRoutes(*server.Control) {}
 
-// mayOpen always refuses. Only the group makes a member writable.
+// mayOpen always refuses. Only the group chooses the writable member.
 func (g *group) mayOpen() error {
 	return fmt.Errorf("only the group makes %s writable", g.m.Instance)
 }

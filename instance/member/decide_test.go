@@ -59,7 +59,7 @@ func TestServing(t *testing.T) {
 	writable := func(w *world) { w.server.ReadOnly, w.server.SuperReadOnly = false, false }
 	target := func(v string) func(*world) { return func(w *world) { w.intent.ProtocolTarget = v } }
 	locked := func(w *world) { w.facts.ApplierLocked = true }
-	elected := func(w *world) { primary(w); w.server.ReadOnly, w.server.SuperReadOnly = true, true }
+	elected := func(w *world) { primary(w); readOnly(w); w.server.Group.Received = upTo("11") }
 	next := func(w *world) { w.intent.Switchover = &api.PrimaryTransition{Attempt: "s", From: second, To: me} }
 	check(t, map[string]situation{
 		"a lock on a secondary is the client's business": {given: given{locked}, within: time.Minute},

@@ -98,6 +98,8 @@ type Intent struct {
 	NoSwitchover bool
 	// ProtocolTarget is the server version that the communication protocol should be raised to.
 	ProtocolTarget string
+	// Cooldown is failoverPolicy.minTimeBetweenFailovers; 0 if it is not set.
+	Cooldown time.Duration
 }
 
 // IntentOf extracts the Intent from a Cluster with its defaults. c is nil before the first read.
@@ -118,6 +120,9 @@ func IntentOf(c *api.Cluster, instance string) Intent {
 		Fenced:         slices.Contains(s.FencedInstances, instance),
 		FenceAsked:     slices.Contains(api.ParseFencing(c.Annotations[api.AnnotationFencing]), instance),
 		NoSwitchover:   c.DeletionTimestamp != nil || c.Hibernated() || c.RestartsInPlace(instance) || smart != nil && *smart == 0,
+	}
+	if p := c.Spec.FailoverPolicy; p != nil && p.MinTimeBetweenFailovers != nil {
+		i.Cooldown = max(p.MinTimeBetweenFailovers.Duration, 0)
 	}
 	peers := append([]string{s.CurrentPrimary}, s.InstanceNames...)
 	if g := s.GroupReplication; g != nil {

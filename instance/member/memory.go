@@ -24,6 +24,8 @@ type Memory struct {
 
 	// departing runs while the instance must leave the group, and moving during that or a switchover.
 	departing, moving stopwatch
+	// reasserted runs from the last successful MakeWritable.
+	reasserted stopwatch
 	// known reports whether an earlier decision has seen the Cluster.
 	known bool
 	// wasPrimary and wasNamed are whether the group and the Cluster last had this instance as the primary. Clients of the
@@ -73,6 +75,8 @@ type serverMemory struct {
 	unreadable, silent, writableSecondary, fullSecondary, online, stalled stopwatch
 	// promoted runs while the server is to become the writable primary.
 	promoted stopwatch
+	// readOnlyPrimary runs while madeReadOnly.
+	readOnlyPrimary stopwatch
 	// executed is what the server had executed when stalled began.
 	executed gtid.Set
 }
@@ -161,6 +165,8 @@ func (m *Memory) succeeded(run running, r Result, now time.Duration) {
 	switch run.Kind {
 	case Leave:
 		m.server.stopped.track(true, now)
+	case MakeWritable:
+		m.reasserted = stopwatch{on: true, since: now}
 	case ApplyBacklog:
 		m.server.applied = m.server.stopped.on
 	case Confirm:
@@ -273,6 +279,7 @@ func (m *Memory) observeIntent(f Facts, i Intent) {
 	if i.ProtocolTarget != "" && i.ProtocolTarget != m.protocol.target {
 		m.protocol = protocolMemory{target: i.ProtocolTarget, changed: m.protocol.target != ""}
 	}
+	m.server.readOnlyPrimary.track(m.madeReadOnly(f, i), f.Now)
 	m.departing.track(f.Stopping || i.Fenced || i.Leaving && f.hasSuccessor(), f.Now)
 
 	primary, named := m.wasPrimary, i.CurrentPrimary == f.Instance

@@ -60,6 +60,8 @@ const (
 	lockBound = 2 * time.Second
 	// writableBound is how long a secondary may be writable. A former primary is for a moment.
 	writableBound = 2 * time.Second
+	// readOnlyBound is how long a primary without a backlog may be read-only. A new or former one is for a moment.
+	readOnlyBound = 2 * time.Second
 )
 
 // doubled returns first, doubled once for each try after the first, and at most limit.

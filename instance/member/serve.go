@@ -30,10 +30,12 @@ func (p *pass) stay() {
 		p.catchUp()
 	case p.handOver():
 	case p.m.server.writableSecondary.reached(writableBound, p.f.Now) && p.i.Switchover == nil && p.f.allOnline():
-		// Only while no election is near: nothing would make a new primary writable again.
+		// Only while no election is near: a new primary must stay writable.
 		p.do(Step{Kind: MakeReadOnly, Why: "setting super_read_only because the server is a secondary"})
 	case p.f.StaleLogin:
 		p.do(Step{Kind: Login, Why: "giving the recovery channel the new password"})
+	case p.m.server.readOnlyPrimary.reached(readOnlyBound, p.f.Now):
+		p.reassert()
 	case p.protocolDue():
 		p.do(Step{Kind: RaiseProtocol, Version: p.i.ProtocolTarget, Why: "raising the communication protocol to " + p.i.ProtocolTarget})
 	case p.f.primary() && p.f.MySQL.Writable():

@@ -15,6 +15,8 @@ type StepKind string
 const (
 	// MakeReadOnly sets super_read_only.
 	MakeReadOnly StepKind = "make read-only"
+	// MakeWritable clears read_only. It fails unless the server is the primary and the group is not changing that.
+	MakeWritable StepKind = "make writable"
 	// Leave stops Group Replication, including an auto-rejoin. It succeeds at once if that is stopped already.
 	Leave StepKind = "leave"
 	// ApplyBacklog applies what a stopped member has received.

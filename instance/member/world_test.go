@@ -164,6 +164,8 @@ func (w *world) effect(s member.Step) (r member.Result) {
 	switch s.Kind {
 	case member.MakeReadOnly:
 		w.server.ReadOnly, w.server.SuperReadOnly = true, true
+	case member.MakeWritable:
+		w.server.ReadOnly, w.server.SuperReadOnly = false, false
 	case member.Leave:
 		g := stopped()
 		g.Received = w.server.Group.Received

@@ -78,7 +78,7 @@ func primaryNotWritable(p *plan.Plan) bool {
 	p.SetOutcome(phase, api.ReasonNoPrimary, "%s is about to be writable", name)
 	if since := p.Status.PrimaryFailingSince; since != nil && elapsed(p, since.Time, failureTimeout) {
 		p.SetOutcome(api.PhaseDegraded, api.ReasonNoPrimary, "the primary %s is not writable: %s; a new primary applies its backlog first; "+
-			"if it was made read-only by hand, switch over (kubectl cnmsql promote %s INSTANCE) or delete its Pod", name, v.Why, p.Cluster.Name)
+			"if it was made read-only by hand and stays so, switch over (kubectl cnmsql promote %s INSTANCE) or delete its Pod", name, v.Why, p.Cluster.Name)
 	}
 	return true
 }

@@ -77,6 +77,12 @@ func (m *manager) onServer(s *step, srv *server) {
 	switch s.Kind {
 	case member.MakeReadOnly:
 		set(&srv.writable, false)
+	case member.MakeWritable:
+		if seat := srv.seat; seat != nil && seat.g.view.primary == seat && seat.opened == seat.known.election {
+			set(&srv.writable, true)
+		} else {
+			done(false)
+		}
 	case member.RefuseClients:
 		set(&srv.offline, true)
 	case member.AdmitClients:

@@ -258,6 +258,10 @@ func (p *pod) MakeReadOnly(ctx context.Context) error {
 	return p.call(ctx, "read-only", func() { p.server.ReadOnly, p.server.SuperReadOnly = true, true })
 }
 
+func (p *pod) MakeWritable(ctx context.Context) error {
+	return p.call(ctx, "writable", func() { p.server.ReadOnly, p.server.SuperReadOnly = false, false })
+}
+
 func (p *pod) RefuseClients(ctx context.Context) error {
 	return p.call(ctx, "refuse", func() { p.server.Offline = true })
 }

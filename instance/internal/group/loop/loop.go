@@ -30,6 +30,8 @@ type Loop struct {
 	hurried atomic.Bool
 	mayExit clock.Signal
 
+	reasserts atomic.Int64
+
 	mu       sync.Mutex
 	finished []finished
 

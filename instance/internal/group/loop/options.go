@@ -85,6 +85,7 @@ type Group interface {
 	ApplyBacklog(ctx context.Context) error
 	Login(ctx context.Context) error
 	SetPrimary(ctx context.Context, serverUUID string, grace time.Duration) error
+	MakeWritable(ctx context.Context) error
 	RaiseProtocol(ctx context.Context, version string) error
 }
 

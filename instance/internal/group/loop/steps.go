@@ -57,6 +57,8 @@ func (l *Loop) execute(ctx context.Context, s member.Step) error {
 	switch s.Kind {
 	case member.MakeReadOnly:
 		return server.MakeReadOnly(ctx)
+	case member.MakeWritable:
+		return l.reassert(ctx)
 	case member.Leave:
 		return server.Leave(ctx)
 	case member.ApplyBacklog:
@@ -85,6 +87,18 @@ func (l *Loop) execute(ctx context.Context, s member.Step) error {
 		return fmt.Errorf("unknown step %q", s.Kind)
 	}
 }
+
+func (l *Loop) reassert(ctx context.Context) error {
+	err := l.o.Server.MakeWritable(ctx)
+	if err == nil {
+		l.reasserts.Add(1)
+		l.o.Log.Info(api.LogReassert, "site", l.o.Name)
+	}
+	return err
+}
+
+// Reasserts returns how often this manager has made the server writable again after an external change.
+func (l *Loop) Reasserts() int64 { return l.reasserts.Load() }
 
 // offServer runs a step that needs no running mysqld.
 func (l *Loop) offServer(ctx context.Context, s member.Step, f member.Facts) (r member.Result) {

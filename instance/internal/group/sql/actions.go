@@ -24,3 +24,18 @@ func (s *Server) RaiseProtocol(ctx context.Context, version string) error {
 	return s.run(ctx, mysql.StepTimeout, "raising the communication protocol",
 		"SELECT group_replication_set_communication_protocol("+flavor.Quote(version)+")")
 }
+
+// makeWritable checks and changes in one statement; the server rejects NULL. Clearing read_only also clears
+// super_read_only. A primary keeps its role in the view while it hands over, so only the threads show that.
+const makeWritable = `SET GLOBAL read_only = IF(
+ EXISTS (SELECT 1 FROM performance_schema.replication_group_members
+  WHERE MEMBER_ID = @@global.server_uuid AND MEMBER_STATE = 'ONLINE' AND MEMBER_ROLE = 'PRIMARY')
+ AND NOT EXISTS (SELECT 1 FROM performance_schema.threads
+  WHERE NAME LIKE 'thread/group_rpl/THD_primary_election%' OR NAME LIKE 'thread/group_rpl/THD_group_action%'),
+ 'OFF', NULL)`
+
+// MakeWritable reverses a client's change to read-only. It fails unless the server is the primary, and while the group
+// changes its primary.
+func (s *Server) MakeWritable(ctx context.Context) error {
+	return s.run(ctx, mysql.DefaultTimeout, "clearing read_only, which needs a primary whose election has finished", makeWritable)
+}

@@ -24,7 +24,7 @@ func (s *Server) AdmitClients(ctx context.Context) error { return s.o.SQL.AdmitC
 func (s *Server) DisconnectClients(ctx context.Context) error { return s.o.SQL.KillClients(ctx) }
 
 // MakeReadOnly sets super_read_only. It refuses and disconnects clients, so that their locks cannot delay it. It leaves a
-// server alone that is the group's primary by now, since nothing would make that writable again.
+// server alone that is the group's primary by now.
 func (s *Server) MakeReadOnly(ctx context.Context) error {
 	m, err := s.Read(ctx)
 	if err != nil {

@@ -18,6 +18,7 @@ func TestAGroupOfThree(t *testing.T) {
 	story(t, newGroup(t),
 		part{"a new server is offline, and leaving it changes nothing", newServer},
 		part{"members that refuse clients agree on a view", agreeOnAView},
+		part{"only the primary is made writable again", makeWritable},
 		part{"the primary changes despite an open transaction", changePrimary},
 		part{"a member leaves despite a client's lock and applies its backlog", leaveWithBacklog},
 		part{"it rejoins after a new password and new certificates", rejoinWithNewCredentials},
