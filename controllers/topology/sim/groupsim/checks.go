@@ -39,6 +39,8 @@ const (
 	checkReclone = "G11"
 	// checkExec: execs of good binaries alone move no primary and stop no write.
 	checkExec = "G12"
+	// checkResumes: writes resume while a fault lasts, if enough instances are left.
+	checkResumes = "G13"
 )
 
 // Violation is a check that failed.
@@ -82,6 +84,8 @@ type ledger struct {
 	falseRequest string
 	// reinits are the instances that the user asked to re-clone.
 	reinits []*instance
+	// madeReadOnly counts the clients that made a server read-only.
+	madeReadOnly int
 	// lastWrite is the latest change that the operator or a manager made, and wroteAt its time.
 	lastWrite string
 	wroteAt   time.Duration

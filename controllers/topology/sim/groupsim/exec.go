@@ -49,8 +49,8 @@ func (i *instance) offer(b binary) (withdraw func()) {
 	return func() { over = true }
 }
 
-// responds reports whether there is a manager whose binary has started.
-func (m *manager) responds() bool { return m != nil && !m.starting }
+// responds reports whether there is a manager whose binary has started, and that is not frozen.
+func (m *manager) responds() bool { return m != nil && !m.starting && m.p.paused == 0 }
 
 // exec replaces the manager's memory, timers and streams. mysqld keeps running, and stays in its group.
 func (m *manager) exec(b binary) {

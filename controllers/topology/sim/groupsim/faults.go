@@ -55,6 +55,8 @@ type Fault struct {
 	A, B int
 	// During delays it until a manager begins such a step. That instance then takes the primary's place.
 	During Moment
+	// Lasts replaces For: the fault stays until all others are repaired and writes have resumed.
+	Lasts bool
 }
 
 // Moment is a kind of step during which a fault can strike.
@@ -70,6 +72,9 @@ const (
 
 func (f Fault) String() string {
 	text := fmt.Sprintf("%8.3fs  %s (%d, %d), for %s", f.At.Seconds(), f.Kind, f.A, f.B, f.For)
+	if f.Lasts {
+		text += ", lasting"
+	}
 	if f.During != "" {
 		text += ", during the next " + string(f.During)
 	}
@@ -248,6 +253,9 @@ func (w *world) strike(f Fault, first *instance) func() {
 	t.a, t.b = t.all[0], t.all[(1+f.B%max(size-1, 1))%size]
 	w.say("FAULT", "%s: %s (other: %s)", t.a.name, f.Kind, t.b.name)
 	if inject, ok := faults[f.Kind]; ok {
+		return inject(t)
+	}
+	if inject, ok := stalls[f.Kind]; ok {
 		return inject(t)
 	}
 	if b, ok := binaries[f.Kind]; ok {

@@ -175,19 +175,24 @@ func (g *group) alive() bool {
 func (g *group) reachedFrom(from *node) bool {
 	n := 0
 	for _, s := range g.view.seats {
-		if !s.gone && g.w.connected(from, &s.srv.i.node) {
+		if !s.silent() && g.w.connected(from, &s.srv.i.node) {
 			n++
 		}
 	}
 	return 2*n > len(g.view.seats)
 }
 
+// silent reports whether the member sends no messages.
+func (s *seat) silent() bool { return s.gone || s.srv.p.paused > 0 }
+
 func (s *seat) reaches(other *seat) bool {
-	return !other.gone && s.g.w.connected(&s.srv.i.node, &other.srv.i.node)
+	return !other.silent() && s.g.w.connected(&s.srv.i.node, &other.srv.i.node)
 }
 
 // quorate reports whether the member can really get something decided, whatever it believes.
-func (s *seat) quorate() bool { return !s.gone && s.g.view.has(s) && s.g.reachedFrom(&s.srv.i.node) }
+func (s *seat) quorate() bool {
+	return !s.silent() && s.g.view.has(s) && s.g.reachedFrom(&s.srv.i.node)
+}
 
 // informed reports whether the member learns what the group decides.
 func (s *seat) informed() bool {
@@ -213,7 +218,7 @@ func (s *seat) catchUp() {
 		return
 	}
 	s.install()
-	if s.online() {
+	if s.online() && s.srv.i.stalledDisk == 0 {
 		s.receive()
 	}
 	s.srv.apply()
@@ -300,7 +305,7 @@ func (s *seat) recover() {
 		return
 	}
 	donor := slices.ContainsFunc(g.view.seats, func(t *seat) bool { return g.view.online&t.bit != 0 && s.reaches(t) })
-	if g.w.now < s.recoveredAt || !donor || !s.quorate() {
+	if g.w.now < s.recoveredAt || !donor || !s.srv.writes() || !s.quorate() {
 		return
 	}
 	s.receive()

@@ -40,6 +40,8 @@ type instance struct {
 
 	// lagging and stalled count the faults that delay the group's messages, and that stop the applier.
 	lagging, stalled int
+	// stalledDisk counts the faults that block all writes to the volume.
+	stalledDisk int
 	// failBootstrap makes the next bootstrap fail.
 	failBootstrap bool
 }
@@ -56,7 +58,7 @@ func (i *instance) tick() {
 		return
 	}
 	i.kubelet()
-	if s := i.server; s != nil && s.seat != nil {
+	if s := i.server; s != nil && s.seat != nil && s.p.paused == 0 {
 		s.seat.tick()
 		s.apply()
 	}
@@ -143,7 +145,7 @@ func (i *instance) startServer() {
 	w := i.w
 	s := &server{w: w, i: i, p: &process{node: &i.node}, pid: w.next(), volume: i.volume, offline: true}
 	i.server = s
-	w.after(s.p, w.between(500*time.Millisecond, 4*time.Second), func() {
+	s.afterWriting(w.between(500*time.Millisecond, 4*time.Second), func() {
 		s.ready = true
 		s.say("is up with %s", s.volume.held())
 		s.changed()
@@ -161,8 +163,10 @@ func (i *instance) stopServer(then func()) {
 		return
 	}
 	s.stopping = true
-	s.depart()
-	i.w.after(s.p, i.w.between(100*time.Millisecond, 3*time.Second), func() {
+	if s.writes() {
+		s.depart()
+	}
+	s.afterWriting(i.w.between(100*time.Millisecond, 3*time.Second), func() {
 		i.killServer()
 		then()
 	})

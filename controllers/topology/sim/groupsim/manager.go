@@ -42,6 +42,11 @@ type manager struct {
 	// seeking is set while provisioning looks for a donor.
 	seeking bool
 
+	// probedAt is when the volume last took a write, and volumeHangs whether that is too long ago.
+	probedAt    time.Duration
+	volumeHangs bool
+	hangKills   int
+
 	sequence uint64
 	// shape is that of the last report, and shapes counts its changes.
 	shape  shape
@@ -74,6 +79,8 @@ func (m *manager) tick() {
 	if m.i.node.slow == 0 || w.chance(10) {
 		m.watch()
 	}
+	m.probeVolume()
+	m.watchHang()
 	switch {
 	case m.stopping, m.held, m.i.server != nil, w.now < m.startAt:
 	case m.provisioning != nil:
@@ -157,7 +164,8 @@ func (m *manager) decide() {
 	if s := i.server; s != nil {
 		f.Process = s.pid
 	}
-	if i.server.running() {
+	f.NoRoom, f.Silent = m.volumeHangs, i.server.running() && !i.server.answers()
+	if i.server.answers() {
 		f.MySQL, f.History, f.NoHistory = i.server.read(), i.volume.history, i.volume.history == nil
 	}
 	d := w.rules.Member(&m.memory, f, m.intent)

@@ -14,6 +14,8 @@ import (
 type Rules struct {
 	Core   func(snapshot.Snapshot) core.Decision
 	Member func(*member.Memory, member.Facts, member.Intent) member.Decision
+	// sparesHung turns off the kill of a hung mysqld.
+	sparesHung bool
 }
 
 // Shipped returns the rules of the product.

@@ -48,7 +48,7 @@ func (m *manager) clone(from *server) {
 	w := m.w
 	m.provisioning = cloning
 	w.after(m.p, w.between(500*time.Millisecond, 3*time.Second), func() {
-		if !from.running() || !w.connected(&m.i.node, &from.i.node) {
+		if !from.answers() || m.i.stalledDisk > 0 || !w.connected(&m.i.node, &from.i.node) {
 			m.provisioning = waiting
 			return
 		}

@@ -12,6 +12,7 @@ type shape struct {
 	changes               int
 	provisioning          *protocol.Provision
 	stopping, errant      bool
+	volumeHangs           bool
 	role, doing, attempt  string
 	generation            int64
 	answered              string
@@ -26,7 +27,7 @@ func (m *manager) updateShape() {
 	s := shape{
 		state: m.serverState(), server: m.i.server, provisioning: m.provisioning, stopping: m.stopping, errant: !d.Errant.IsEmpty(),
 		role: d.Role, doing: d.Why, majorityAt: d.Membership.MajorityAt, handedOff: d.Membership.FailedHandover, problem: d.Membership.JoinProblem,
-		history: d.Membership.History,
+		history: d.Membership.History, volumeHangs: m.volumeHangs,
 	}
 	if s.server != nil {
 		s.changes = s.server.changes
@@ -59,7 +60,13 @@ func (m *manager) report() *protocol.Report {
 	if m.cluster == nil {
 		r.Role.IntentAgeMillis = -1
 	}
-	if s := m.i.server; s.running() {
+	if s := m.i.server; s != nil {
+		r.Server.Hang = s.hang
+	}
+	if m.volumeHangs {
+		r.Volumes = hungVolume
+	}
+	if s := m.i.server; s.answers() {
 		r.MySQL, r.Server.Version = s.read(), serverVersion
 	}
 	g := r.Group()
@@ -92,7 +99,7 @@ func (m *manager) send() {
 // ready answers the readiness probe.
 func (m *manager) ready() bool {
 	s := m.i.server
-	if !s.running() {
+	if !s.answers() {
 		return false
 	}
 	if s.probed != s.changes {

@@ -42,6 +42,10 @@ type Result struct {
 	Helped int
 	// Took is the time from the last repair until the Cluster had converged.
 	Took time.Duration
+	// Resumed is 1 if writes resumed under lasting faults, and Stall how long that took. Blocked is 1 if enough instances
+	// were left, but the group had lost its majority and waited for the user.
+	Resumed, Blocked int
+	Stall            time.Duration
 }
 
 // Run runs a plan.
@@ -81,13 +85,18 @@ func (w *world) inject(list []Fault) {
 			do()
 		}
 	}
+	pass := func(n int) {
+		if !list[n].Lasts {
+			repair(n)
+		}
+	}
 	began, end, closed := w.now, w.now, false
 	for n, f := range list {
 		strike := func(first *instance) {
 			if !closed {
 				repairs[n] = w.strike(f, first)
 				end = max(end, w.now+f.For)
-				w.after(nil, f.For, func() { repair(n) })
+				w.after(nil, f.For, func() { pass(n) })
 			}
 		}
 		if f.During == "" {
@@ -102,6 +111,12 @@ func (w *world) inject(list []Fault) {
 		continue
 	}
 	closed = true
+	for n := range list {
+		pass(n)
+	}
+	if slices.ContainsFunc(list, func(f Fault) bool { return f.Lasts }) {
+		w.awaitWrites(len(list) == 1)
+	}
 	for n := range list {
 		repair(n)
 	}
@@ -214,6 +229,9 @@ func (t *Totals) Add(p Plan, r Result) {
 	t.Sum.Bootstraps += r.Bootstraps
 	t.Sum.Recoveries += r.Recoveries
 	t.Sum.GivenUp += r.GivenUp
+	t.Sum.Resumed += r.Resumed
+	t.Sum.Blocked += r.Blocked
+	t.Sum.Stall = max(t.Sum.Stall, r.Stall)
 	t.Sum.Execs += r.Execs
 	t.Sum.Reclones += r.Reclones
 	switch {
@@ -229,10 +247,14 @@ func (t *Totals) Add(p Plan, r Result) {
 }
 
 func (t *Totals) String() string {
+	lasting := ""
+	if s := t.Sum; s.Resumed+s.Blocked > 0 {
+		lasting = fmt.Sprintf("\nunder lasting faults: writes resumed %d (within %s), blocked after a lost majority %d", s.Resumed, s.Stall, s.Blocked)
+	}
 	return fmt.Sprintf("schedules %d, faults %d, violations %d\n"+
 		"bootstraps %d, accepted recoveries %d, promotions %d, decisions of the operator %d, of managers %d\n"+
 		"execs %d, automatic re-clones %d, writes given up %d; schedules that needed the user %d, that ended early (no data left, or a false confirmation) %d\n"+
 		"longest from the last repair to Ready without the user: %s (seed %d)",
 		t.Schedules, t.Faults, t.Violations, t.Sum.Bootstraps, t.Sum.Recoveries, t.Sum.Promotions, t.Sum.Passes, t.Sum.Turns,
-		t.Sum.Execs, t.Sum.Reclones, t.Sum.GivenUp, t.Helped, t.Excused, t.Slowest.Round(time.Second), t.Seed)
+		t.Sum.Execs, t.Sum.Reclones, t.Sum.GivenUp, t.Helped, t.Excused, t.Slowest.Round(time.Second), t.Seed) + lasting
 }

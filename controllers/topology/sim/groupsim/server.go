@@ -6,6 +6,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/hang"
 )
 
 const (
@@ -25,6 +26,11 @@ type server struct {
 	// ready is set once it accepts connections, and stopping once it shuts down.
 	ready, stopping   bool
 	writable, offline bool
+	// hungCommits counts the faults that block its commits.
+	hungCommits int
+	// judge and hang are its manager's hang detection.
+	judge hang.Judge
+	hang  protocol.Hang
 	// seat is nil outside a group. failed is then set in the state ERROR.
 	seat   *seat
 	failed bool
@@ -97,7 +103,7 @@ func (s *seat) stateOf(t *seat) api.GroupMemberState {
 // apply executes the relay log of a member. A new primary becomes writable once that is done.
 func (s *server) apply() {
 	seat := s.seat
-	if seat == nil {
+	if seat == nil || !s.writes() {
 		return
 	}
 	v := s.volume
@@ -113,7 +119,7 @@ func (s *server) apply() {
 
 // canCommit reports whether a client's transaction would commit now. On a primary without a majority it hangs.
 func (s *server) canCommit() bool {
-	return s.running() && s.writable && !s.offline && s.seat != nil && s.seat.g.view.primary == s.seat && s.seat.quorate()
+	return s.running() && s.writes() && s.writable && !s.offline && s.seat != nil && s.seat.g.view.primary == s.seat && s.seat.quorate()
 }
 
 // commit orders a transaction in the group. The client is answered once it is on this server's disk.

@@ -44,7 +44,7 @@ func (s *server) stopGroup(done func(bool)) {
 				finish(true)
 			})
 		}
-		w.after(s.p, pause, leave)
+		s.afterWriting(pause, leave)
 	})
 }
 
@@ -68,7 +68,7 @@ func (s *server) bootstrapGroup(attempt string, done func(bool)) {
 	}
 	s.exclusive(done, func(finish func(bool)) {
 		w := s.w
-		w.after(s.p, w.between(200*time.Millisecond, 2*time.Second), func() {
+		s.afterWriting(w.between(200*time.Millisecond, 2*time.Second), func() {
 			if s.i.failBootstrap {
 				s.i.failBootstrap = false
 				s.say("fails to bootstrap")
@@ -88,7 +88,7 @@ func (s *server) bootstrapGroup(attempt string, done func(bool)) {
 
 // applyBacklog executes the relay log outside a group.
 func (s *server) applyBacklog(done func(bool)) {
-	s.w.after(s.p, s.w.between(10*time.Millisecond, time.Second), func() {
+	s.afterWriting(s.w.between(10*time.Millisecond, time.Second), func() {
 		ok := s.seat == nil && s.i.stalled == 0
 		if ok {
 			s.volume.applied = len(s.volume.log)
@@ -122,6 +122,10 @@ func (s *server) setPrimary(target string, done func(bool)) {
 			return
 		}
 		if old := g.view.primary; old != next {
+			if !old.gone && !old.srv.writes() {
+				s.setPrimary(target, done) // it waits for the running commits
+				return
+			}
 			old.srv.writable = false
 			old.srv.changed()
 			g.decide(func(v *view) { v.primary = next })

@@ -39,8 +39,10 @@ func (m *manager) start(s *step) {
 		case s.finished:
 		case !s.Kind.UsesServer():
 			m.offServer(s)
-		case m.i.server.running():
+		case m.i.server.answers():
 			m.onServer(s, m.i.server)
+		case m.i.server.running():
+			w.after(m.p, pace.ReadTimeout, func() { m.finish(s, member.Result{Err: errStep}) })
 		default:
 			m.finish(s, member.Result{Err: errStep})
 		}

@@ -67,6 +67,9 @@ type node struct {
 type process struct {
 	node *node
 	dead bool
+	// paused counts the faults that keep it from running, and held are the events that became due meanwhile.
+	paused int
+	held   []event
 }
 
 type event struct {
@@ -115,6 +118,8 @@ func (w *world) runFor(d time.Duration) bool {
 		case e.p != nil && e.p.dead:
 		case e.p != nil && e.p.node.frozen > 0:
 			e.p.node.held = append(e.p.node.held, e)
+		case e.p != nil && e.p.paused > 0:
+			e.p.held = append(e.p.held, e)
 		default:
 			e.do()
 			if w.undisturbed != nil {

@@ -25,7 +25,10 @@ func walkGroups(w *walk, mode, mutant string, replay bool, workers int) int {
 	if mutant != "" {
 		w.again += fmt.Sprintf(" MUTANT=%q", mutant)
 	}
-	if upgrading() {
+	if chosen("lasting") {
+		w.again += " LASTING=1"
+	}
+	if chosen("upgrading") {
 		w.again += " UPGRADING=1"
 	}
 	total := &groupsim.Totals{}
@@ -40,8 +43,8 @@ func walkGroups(w *walk, mode, mutant string, replay bool, workers int) int {
 	return w.run(os.Stdout, workers, total, func() schedule { return run })
 }
 
-// upgrading reports whether the only generator that both modes have was chosen.
-func upgrading() bool { return flag.Lookup("upgrading").Value.String() == "true" }
+// chosen reports whether a generator that both modes have was chosen.
+func chosen(generator string) bool { return flag.Lookup(generator).Value.String() == "true" }
 
 // groupPlans checks the flags, and returns the plan of each seed.
 func groupPlans(mode, mutant string) (plan func(uint64) groupsim.Plan, err error) {
@@ -49,11 +52,14 @@ func groupPlans(mode, mutant string) (plan func(uint64) groupsim.Plan, err error
 		return nil, fmt.Errorf("unknown mode %q: use %s or %s", mode, api.ReplicationAsync, api.ReplicationGroup)
 	}
 	flag.Visit(func(f *flag.Flag) {
-		if slices.Contains([]string{"pairs", "lasting", "raising", "rolling", "file", "flavor"}, f.Name) && f.Value.String() != f.DefValue {
+		if slices.Contains([]string{"pairs", "raising", "rolling", "file", "flavor"}, f.Name) && f.Value.String() != f.DefValue {
 			err = fmt.Errorf("-%s=%s works only in the mode %s", f.Name, f.Value, api.ReplicationAsync)
 		}
 	})
-	if mutant == "" && upgrading() {
+	if mutant == "" && chosen("lasting") {
+		return groupsim.Lasting, err
+	}
+	if mutant == "" && chosen("upgrading") {
 		return groupsim.Upgrading, err
 	}
 	if err != nil || mutant == "" {

@@ -1,0 +1,44 @@
+package groupsim
+
+import (
+	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/hang"
+)
+
+var hungVolume = []protocol.Volume{{Name: "data", Hangs: true}}
+
+// probeVolume is the manager's periodic write to its volume.
+func (m *manager) probeVolume() {
+	if m.i.stalledDisk == 0 || m.probedAt == 0 {
+		m.probedAt = m.w.now
+	}
+	m.volumeHangs = m.w.now-m.probedAt >= pace.HangBound
+}
+
+// watchHang samples mysqld for the shipped hang detection, and kills it when that is due.
+func (m *manager) watchHang() {
+	s := m.i.server
+	if s == nil {
+		return
+	}
+	if s.writes() {
+		s.judge, s.hang = hang.Judge{}, ""
+		return
+	}
+	sample := hang.Sample{At: m.w.now, Stopped: s.p.paused > 0, Disks: []hang.Disk{{Stalled: m.i.stalledDisk > 0}}}
+	// Only a primary's commits are watched: those of its clients, or before that of its applier.
+	if s.answers() && s.seat != nil && s.seat.known.primary == s.seat && s.read().Group.Serves() {
+		sample.Committing = []uint64{1}
+	}
+	v := s.judge.Observe(sample)
+	if v.Hang != s.hang {
+		s.hang = v.Hang
+		s.changed()
+	}
+	if !m.w.rules.sparesHung && hang.KillDue(v, m.cluster, m.i.name, m.hangKills) {
+		m.say("kills the hung mysqld: %s", v.Hang)
+		m.hangKills++
+		m.i.killServer()
+	}
+}
