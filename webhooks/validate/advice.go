@@ -1,9 +1,7 @@
 package validate
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -30,7 +28,6 @@ var advice = []func(*api.Cluster) string{
 	untestedSeries,
 	ignoredImageVariables,
 	sharedNode,
-	bufferPoolOverLimit,
 	tooLittleMemory,
 	smallPackets,
 	smallVolume,
@@ -61,7 +58,7 @@ func Advice(c *api.Cluster) []string {
 			all = append(all, text)
 		}
 	}
-	return all
+	return append(all, settingAdvice(c)...)
 }
 
 // NewAdvice returns the warnings that a change introduces.
@@ -109,41 +106,16 @@ func sharedNode(c *api.Cluster) string {
 	return "spec.affinity.enablePodAntiAffinity: is false, so instances may share a node and fail together"
 }
 
-// bufferPoolOverLimit warns that a server is OOM-killed once it fills its buffer pool.
-func bufferPoolOverLimit(c *api.Cluster) string {
-	limit := c.Spec.Resources.Limits.Memory()
-	key, bytes := mycnf.Size(c.Spec.MySQL.Parameters, "innodb_buffer_pool_size")
-	if limit.IsZero() || bytes < uint64(max(limit.Value(), 0)) { // #nosec G115 -- not negative
-		return ""
-	}
-	return fmt.Sprintf("spec.mysql.parameters[%s]: %s does not fit into the memory limit of %s, so mysqld will be "+
-		"OOM-killed. Remove the parameter to size it from the limit", key, c.Spec.MySQL.Parameters[key], limit)
-}
-
 // tooLittleMemory warns that a server is OOM-killed during startup.
 func tooLittleMemory(c *api.Cluster) string {
 	limit := c.Spec.Resources.Limits.Memory()
-	smaller := func(key string) bool {
-		return strings.HasPrefix(strings.ReplaceAll(key, "-", "_"), "performance_schema")
-	}
+	smaller := func(s mycnf.UserSetting) bool { return strings.HasPrefix(s.Name, "performance_schema") }
 	least := int64(target(c).LeastMemory()) // #nosec G115 -- below 1 GiB
-	if limit.IsZero() || limit.Value() >= least || slices.ContainsFunc(slices.Collect(maps.Keys(c.Spec.MySQL.Parameters)), smaller) {
+	if limit.IsZero() || limit.Value() >= least || slices.ContainsFunc(userSettings(c), smaller) {
 		return ""
 	}
 	return fmt.Sprintf("spec.resources.limits[memory]: with %s, mysqld may be OOM-killed at startup. Set %dMi or more, "+
 		"or reduce its memory use with performance_schema_* parameters", limit, least>>20)
-}
-
-// smallPackets warns that a client may write a packet that no replica accepts. max_allowed_packet defaults to 64M.
-func smallPackets(c *api.Cluster) string {
-	_, written := mycnf.Size(c.Spec.MySQL.Parameters, "max_allowed_packet")
-	key, taken := mycnf.Size(c.Spec.MySQL.Parameters, "replica_max_allowed_packet")
-	if key == "" || taken >= cmp.Or(written, 64<<20) {
-		return ""
-	}
-	return fmt.Sprintf("spec.mysql.parameters[%s]: is less than max_allowed_packet, so replication stops at the first "+
-		"row larger than %s. Remove the parameter to use 1G",
-		key, c.Spec.MySQL.Parameters[key])
 }
 
 // smallVolume warns that a new server fills its volume before any client writes.

@@ -29,7 +29,7 @@ func TestMariaDBClustersPassWithoutWarnings(t *testing.T) {
 	g := NewWithT(t)
 	for _, spec := range []string{
 		``, `imageName: "mariadb:10.11"`, `imageName: "mariadb:lts"`, `imageName: "example.com/db:1"`, `resources: {limits: {memory: 512Mi}}`,
-		`mysql: {parameters: {innodb_log_file_size: 1G, aria_block_size: "8192"}, plugins: [server_audit], semiSync: {dataDurability: required}}`,
+		`mysql: {parameters: {innodb_log_file_size: 256M, aria_block_size: "8192"}, plugins: [server_audit], semiSync: {dataDurability: required}}`,
 		`bootstrap: {initdb: {collation: utf8mb4_0900_ai_ci}}`, recoverTo("0-1-5"),
 	} {
 		g.Expect(validate.Cluster(mariadb(t, spec))).To(BeEmpty(), spec)

@@ -89,7 +89,7 @@ func remediesWork(t *testing.T, s *apitest.Server) {
 		{`mysql: {parameters: {rpl_semi_sync_source_enabled: ON}}`, "spec.mysql.semiSync and minSyncReplicas", semiSync + `}`},
 		{`mysql: {parameters: {expire_logs_days: 7}}`, "use binlog_expire_logs_seconds", `mysql: {parameters: {binlog_expire_logs_seconds: 604800}}`},
 		{`mysql: {parameters: {skip_host_cache: ""}}`, "host_cache_size = 0", `mysql: {parameters: {host_cache_size: 0}}`},
-		{`mysql: {parameters: {innodb_log_file_size: 1G}}`, "innodb_redo_log_capacity", `mysql: {parameters: {innodb_redo_log_capacity: 1G}}`},
+		{`mysql: {parameters: {innodb_log_file_size: 1G}}`, "innodb_redo_log_capacity", `mysql: {parameters: {innodb_redo_log_capacity: 256M}}`},
 		{`mysql: {parameters: {performance_schema: OFF}}`, "performance_schema_*", `mysql: {parameters: {performance_schema_digests_size: 100}}`},
 		{`storage: {size: 1Gi, pvcTemplate: {resources: {requests: {storage: 2Gi}}}}`, "Set size", `storage: {size: 2Gi, pvcTemplate: {resources: {requests: {storage: 2Gi}}}}`},
 	} {
