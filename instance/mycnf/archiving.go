@@ -85,7 +85,6 @@ func Retention(parameters, files map[string]string, a Archiving) BinlogRetention
 	if a.Enabled {
 		return BinlogRetention{MaxSize: uint64(a.MaxBinlogSize)}
 	}
-	const defaultMaxBinlogSize = 1 << 30
 	all := settings(parameters, files)
 	number := func(name string, otherwise uint64) uint64 {
 		_, value := lookup(all, name)
@@ -94,7 +93,7 @@ func Retention(parameters, files map[string]string, a Archiving) BinlogRetention
 		}
 		return otherwise
 	}
-	return BinlogRetention{number("binlog_expire_logs_seconds", defaultBinlogExpiry), number("max_binlog_size", defaultMaxBinlogSize)}
+	return BinlogRetention{number("binlog_expire_logs_seconds", defaultBinlogExpiry), number("max_binlog_size", maxLogFile)}
 }
 
 // settings turn the server's expiry off from the start: it also purges while it starts.

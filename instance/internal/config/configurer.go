@@ -131,7 +131,11 @@ func (c *Configurer) Prepare(ctx context.Context) (mysqld.Command, error) {
 	if err != nil {
 		return command, err
 	}
-	command.Args = slices.Concat(command.Args, mycnf.StartArgs(text), args)
+	sizes, err := c.logSizeArgs()
+	if err != nil {
+		return command, err
+	}
+	command.Args = slices.Concat(command.Args, mycnf.StartArgs(text), sizes, args)
 	c.started(hash(text))
 	return command, nil
 }

@@ -89,9 +89,18 @@ type walk struct {
 // errStop ends a walk without an error.
 var errStop = errors.New("end of the walk")
 
+// indexPause is how long a missing index is waited for. At each rotation and purge, MySQL deletes it before it renames
+// the new one.
+const indexPause = 50 * time.Millisecond
+
 // files returns the names in the server's index, oldest first. The last one is active.
 func (l *Log) files() ([]string, error) {
-	index, err := os.ReadFile(filepath.Join(l.Dir, "binlog.index"))
+	name := filepath.Join(l.Dir, "binlog.index")
+	index, err := os.ReadFile(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		time.Sleep(indexPause)
+		index, err = os.ReadFile(name)
+	}
 	if err != nil {
 		return nil, protocol.Failf(protocol.CauseBinlogUnreadable, "listing the binary logs: %v", err)
 	}
@@ -102,6 +111,24 @@ func (l *Log) files() ([]string, error) {
 		}
 	}
 	return names, nil
+}
+
+// File is a binary log file. Size is in bytes.
+type File struct {
+	Name string
+	Size uint64
+}
+
+// Files returns the files that exist, oldest first. The last one is active.
+func (l *Log) Files() ([]File, error) {
+	names, err := l.files()
+	var files []File
+	for _, name := range names {
+		if info, err := os.Stat(filepath.Join(l.Dir, name)); err == nil {
+			files = append(files, File{name, uint64(info.Size())})
+		}
+	}
+	return files, err
 }
 
 // previous is what the server logged before a file. It lacks what came by a clone, which only gtid_purged has.
@@ -257,7 +284,8 @@ func (l *Log) backlog(s Server, want gtid.Set) (b backlog, err error) {
 }
 
 // closedFiles yields the files that can be purged, oldest first. A file whose successor is unreadable is joined with it.
-func (l *Log) closedFiles(names []string, s Server, yield func(closedFile) bool) {
+// If the files may be encrypted, it is instead assumed to have all transactions.
+func (l *Log) closedFiles(names []string, s Server, mayBeEncrypted bool, yield func(closedFile) bool) {
 	purged, line := s.Purged, branch.LineOf(s.Executed)
 	f := closedFile{through: purged}
 	for i := range max(len(names)-1, 0) {
@@ -265,10 +293,14 @@ func (l *Log) closedFiles(names []string, s Server, yield func(closedFile) bool)
 			f.size, f.closedAt = f.size+uint64(info.Size()), info.ModTime()
 		}
 		through, err := l.previous(names[i+1], line)
-		if err != nil {
+		switch {
+		case err == nil:
+			f.next, f.gtids, f.through = names[i+1], through.Minus(f.through), through.Union(purged)
+		case mayBeEncrypted:
+			f.next, f.gtids = names[i+1], s.Executed
+		default:
 			continue
 		}
-		f.next, f.gtids, f.through = names[i+1], through.Minus(f.through), through.Union(purged)
 		if !yield(f) {
 			return
 		}

@@ -1,7 +1,9 @@
 package archiver
 
 import (
+	"cmp"
 	"iter"
+	"slices"
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
@@ -11,29 +13,43 @@ import (
 const (
 	// EarlyPurgeAt is where covered files no longer wait for their expiry.
 	EarlyPurgeAt = 85
+	// giveUpAt is where covered files no longer wait for other instances.
+	giveUpAt = 90
 	// fullAt is where uncovered files may go.
 	fullAt      = 95
 	purgeMargin = 5
 )
 
+// reserve is the share of the volume, in percent, below which the binary logs are not what fills it. Purging them would
+// gain little, and break every replica that restarts.
+const reserve = 5
+
 // uploadGrace is how long an uncovered file is kept even on a full volume while archiving works: it is about to be covered.
 const uploadGrace = time.Minute
 
 // Usage is the space on the volume with the binary logs, in bytes.
-type Usage struct{ Used, Available uint64 }
+type Usage struct {
+	Used, Available uint64
+	// Nominal is the size of a volume whose file system does not enforce it, and otherwise 0. Used may exceed it.
+	Nominal uint64
+}
+
+// Size is the size of the volume.
+func (u Usage) Size() uint64 { return cmp.Or(u.Nominal, u.Used+u.Available) }
 
 // AtLeast reports whether the volume is at least so many percent full.
 func (u Usage) AtLeast(percent uint64) bool {
-	return u.Used > 0 && float64(u.Used)*100 >= float64(u.Used+u.Available)*float64(percent)
+	return u.Used > 0 && float64(u.Used)*100 >= float64(u.Size())*float64(percent)
 }
 
 func (u Usage) without(size uint64) Usage {
 	size = min(size, u.Used)
-	return Usage{u.Used - size, u.Available + size}
+	return Usage{u.Used - size, u.Available + size, u.Nominal}
 }
 
 // Peer is another instance that may have to replicate from this one.
 type Peer struct {
+	Name string
 	// Held is what it is known to have, without the heartbeat.
 	Held gtid.Set
 	// Current reports that it is the primary or is receiving from it, and so lacks no old heartbeat write either.
@@ -52,6 +68,12 @@ type Purge struct {
 	Expiry        time.Duration
 	DropUncovered bool
 	Peers         []Peer
+	// NoArchive reports that archiving is off, so that every file counts as covered.
+	NoArchive bool
+	// Diverged reports that the files may have the only record of this instance's errant transactions.
+	Diverged bool
+	// LogBytes is the size of all binary logs.
+	LogBytes uint64
 }
 
 // Purged is the decision.
@@ -60,6 +82,8 @@ type Purged struct {
 	Before string
 	// Uncovered are the transactions that go although the archive lacks them.
 	Uncovered gtid.Set
+	// GivenUp are the peers that are not known to have applied all that goes.
+	GivenUp []string
 }
 
 // closedFile is a binary log file that the server no longer writes.
@@ -75,39 +99,56 @@ type closedFile struct {
 // Purgeable decides which of the files to purge. The server must have been read before the call.
 func (l *Log) Purgeable(p Purge) (Purged, error) {
 	names, err := l.files()
-	return p.decide(func(yield func(closedFile) bool) { l.closedFiles(names, p.Server, yield) }), err
+	return p.decide(func(yield func(closedFile) bool) { l.closedFiles(names, p.Server, p.NoArchive, yield) }), err
 }
 
 // decide takes files from the oldest on, up to the first that must stay.
 func (p Purge) decide(files iter.Seq[closedFile]) (d Purged) {
-	usage := p.Usage
+	usage, logs := p.Usage, p.LogBytes
 	for f := range files {
 		age := p.Now.Sub(f.closedAt)
 		expired := p.Expiry > 0 && age >= p.Expiry
-		crowded := p.Usage.AtLeast(EarlyPurgeAt) && usage.AtLeast(EarlyPurgeAt-purgeMargin)
-		// The margin applies only once there is a gap anyway.
-		full := usage.AtLeast(fullAt) || !d.Uncovered.IsEmpty() && usage.AtLeast(fullAt-purgeMargin)
-		uncovered := f.gtids.Minus(p.Covered)
+		crowded := p.above(EarlyPurgeAt, usage)
+		// The margin applies only once there is a gap anyway. Writes do not stop at a nominal size.
+		full := usage.Nominal == 0 && (usage.AtLeast(fullAt) || !d.Uncovered.IsEmpty() && usage.AtLeast(fullAt-purgeMargin))
+		ample := logs*100 > usage.Size()*reserve
+		uncovered, lacking := f.gtids.Minus(p.Covered), p.lacking(f)
+		if p.NoArchive {
+			// An external replica has no archive to fall back on.
+			uncovered, crowded = gtid.Set{}, crowded && (ample || full)
+		}
 
-		archiveAgrees := uncovered.IsEmpty() || full && p.DropUncovered && (!p.Healthy || age >= uploadGrace)
-		// An instance that is further behind than the expiry has to be re-cloned, but only if the space is needed.
-		peersAgree := expired && crowded || p.heldByAll(f)
+		archiveAgrees := uncovered.IsEmpty() || full && p.dropsUncovered(age)
+		// An instance that lacks the file has to be re-cloned, but only if the space is needed.
+		peersAgree := len(lacking) == 0 || expired && crowded || ample && uncovered.IsEmpty() && !p.Diverged && p.above(giveUpAt, usage)
 		if !expired && !crowded || !archiveAgrees || !peersAgree {
 			break
 		}
-		d.Before, d.Uncovered, usage = f.next, d.Uncovered.Union(uncovered), usage.without(f.size)
+		d.Before, d.Uncovered, d.GivenUp = f.next, d.Uncovered.Union(uncovered), append(d.GivenUp, lacking...)
+		usage, logs = usage.without(f.size), logs-min(logs, f.size)
 	}
+	slices.Sort(d.GivenUp)
+	d.GivenUp = slices.Compact(d.GivenUp)
 	return d
 }
 
-// heldByAll reports whether no instance needs a file. One that is not current has the file's heartbeat writes only if
+func (p Purge) dropsUncovered(age time.Duration) bool {
+	return p.DropUncovered && (!p.Healthy || age >= uploadGrace)
+}
+
+// above reports whether the volume is at a limit, and the usage that the purge has reached is not yet a margin below it.
+func (p Purge) above(limit uint64, reached Usage) bool {
+	return p.Usage.AtLeast(limit) && reached.AtLeast(limit-purgeMargin)
+}
+
+// lacking returns the instances that may need a file. One that is not current has the file's heartbeat writes only if
 // it has a later transaction.
-func (p Purge) heldByAll(f closedFile) bool {
+func (p Purge) lacking(f closedFile) (names []string) {
 	later := p.Server.Executed.Minus(f.through)
 	for _, peer := range p.Peers {
 		if !peer.Held.Contains(f.gtids) || !peer.Current && peer.Held.Intersect(later).IsEmpty() {
-			return false
+			names = append(names, peer.Name)
 		}
 	}
-	return true
+	return names
 }

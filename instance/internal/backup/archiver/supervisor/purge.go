@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
-	"golang.org/x/sys/unix"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -27,9 +26,14 @@ const (
 	purgeCheckEvery = time.Second
 	purgeEvery      = 30 * time.Second
 	purgeTimeout    = 30 * time.Second
+	// busyCheckEvery replaces purgeCheckEvery while the usage changes quickly: a bulk load fills a small volume in seconds.
+	busyCheckEvery = 200 * time.Millisecond
+	// peersTimeout keeps a frozen instance from delaying each purge. The status then gives a lower bound of what it has.
+	peersTimeout = 500 * time.Millisecond
 )
 
-// Purger replaces the server's expiry of binary logs while archiving is enabled.
+// Purger keeps the binary logs from filling their volume. With archiving it replaces the server's expiry. Without, it
+// adds to it: the server expires files only when it rotates one, and ignores the free space.
 type Purger struct {
 	*Source
 	Execute func(ctx context.Context, statement string) error
@@ -48,6 +52,9 @@ type Purger struct {
 		retention mycnf.BinlogRetention
 	}
 	purgedAt time.Time
+	gauge    gauge
+	// rotating is the file whose rotation timed out. That statement still waits in the server, and is not repeated.
+	rotating string
 }
 
 // Run purges until ctx ends.
@@ -55,7 +62,7 @@ func (p *Purger) Run(ctx context.Context) error {
 	// Not waited for: a volume that hangs must not keep the manager from exiting.
 	go func() {
 		failing := false
-		for clock.Sleep(ctx, purgeCheckEvery) {
+		for clock.Sleep(ctx, p.pause()) {
 			err := p.round(ctx)
 			if err != nil && !failing && ctx.Err() == nil {
 				p.Log.Error(err, "managing the binary log files")
@@ -66,6 +73,13 @@ func (p *Purger) Run(ctx context.Context) error {
 	return nil
 }
 
+func (p *Purger) pause() time.Duration {
+	if p.gauge.busy {
+		return busyCheckEvery
+	}
+	return purgeCheckEvery
+}
+
 func (p *Purger) round(ctx context.Context) error {
 	c, since := p.Cluster(), p.ServerSince()
 	if c == nil || since.IsZero() {
@@ -73,15 +87,24 @@ func (p *Purger) round(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
 	defer cancel()
-	if err := p.setRetention(ctx, c, since); err != nil || !c.Archiving().Enabled {
+	if err := p.setRetention(ctx, c, since); err != nil {
 		return err
 	}
-	usage, err := VolumeUsage(p.BinlogDir())
-	if err != nil || !usage.AtLeast(archiver.EarlyPurgeAt) && time.Since(p.purgedAt) < purgeEvery {
+	usages, err := p.gauge.read(p.BinlogDir(), RequestedSize(c), time.Now())
+	if err != nil {
 		return err
 	}
-	p.purgedAt = time.Now()
-	return p.Purge(ctx, c, usage)
+	for _, usage := range usages {
+		if !usage.AtLeast(archiver.EarlyPurgeAt) && time.Since(p.purgedAt) < purgeEvery {
+			continue
+		}
+		p.purgedAt = time.Now()
+		// A purge outdates the other usage.
+		if purged, err := p.purge(ctx, c, usage); purged || err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Options is the part of my.cnf that archiving adds.
@@ -99,6 +122,9 @@ func (p *Purger) setRetention(ctx context.Context, c *api.Cluster, since time.Ti
 	options := Options(c)
 	own := c.ForInstance(p.Instance).Spec.MySQL
 	want := mycnf.Retention(own.Parameters, own.AdditionalConfigFiles, options)
+	if !options.Enabled && !mycnf.Sets(own.Parameters, own.AdditionalConfigFiles, "max_binlog_size") {
+		want.MaxSize = mycnf.LogFileSize(RequestedSize(c))
+	}
 	if p.applied.server.Equal(since) && p.applied.retention == want {
 		return nil
 	}
@@ -117,38 +143,87 @@ func (p *Purger) setRetention(ctx context.Context, c *api.Cluster, since time.Ti
 
 // Purge deletes the binary logs that may go now.
 func (p *Purger) Purge(ctx context.Context, c *api.Cluster, usage archiver.Usage) error {
-	server, _, err := p.readServer(ctx, c)
-	if err != nil {
-		return err
-	}
-	a := c.Archiving()
-	facts := archiver.Purge{
-		Now: time.Now(), Server: server, Usage: usage,
-		Expiry: time.Duration(*a.BinlogExpireSeconds) * time.Second, DropUncovered: a.OnFullVolume == api.FullVolumePurge,
-	}
-	facts.Covered, facts.Healthy = p.coverage(c, server)
-	p.recordUncovered(gtid.Set{}, facts.Covered)
-	// The peers are asked only if there is something to purge without them.
+	_, err := p.purge(ctx, c, usage)
+	return err
+}
+
+// purge reports whether it has deleted a file. If none may go, it rotates the active one where that helps.
+func (p *Purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage) (bool, error) {
 	log := archiver.Log{Dir: p.BinlogDir()}
+	files, err := log.Files()
+	if err != nil || len(files) == 0 {
+		return false, err
+	}
+	facts, allowed, err := p.gather(ctx, c, usage, files)
+	if err != nil || !allowed {
+		return false, err
+	}
+	// The peers are asked only if there is something to purge without them.
 	d, err := log.Purgeable(facts)
 	if err == nil && d.Before != "" {
-		facts.Peers = p.holdings(ctx, c, server)
+		facts.Peers = p.holdings(ctx, c, facts.Server)
 		d, err = log.Purgeable(facts)
 	}
-	if err != nil || d.Before == "" {
-		return err
+	if err != nil {
+		return false, err
+	}
+	if d.Before == "" {
+		return false, p.rotate(ctx, files[len(files)-1], usage)
 	}
 	// Recorded first: a statement that fails may have deleted some of the files.
 	p.recordUncovered(d.Uncovered, facts.Covered)
 	if err := p.Execute(ctx, p.Dialect.OrDefault().Replication.Purge(d.Before)); err != nil {
-		return fmt.Errorf("purging the binary logs before %s: %w", d.Before, err)
+		return false, fmt.Errorf("purging the binary logs before %s: %w", d.Before, err)
 	}
-	if d.Uncovered.IsEmpty() {
-		p.Log.V(1).Info("purged archived binary logs", "before", d.Before)
-	} else {
-		p.Log.Info("purged unarchived binary logs because the volume is full", "before", d.Before, "gtids", branch.Text(d.Uncovered))
+	// The statement succeeds even if the server keeps a file that a replica is reading.
+	left, err := log.Files()
+	if err != nil || len(left) == 0 || left[0].Name == files[0].Name {
+		return false, err
 	}
-	return nil
+	switch before := left[0].Name; {
+	case !d.Uncovered.IsEmpty():
+		p.Log.Info("purged unarchived binary logs because the volume is full", "before", before, "gtids", branch.Text(d.Uncovered))
+	case len(d.GivenUp) > 0:
+		p.Log.Info("purged binary logs that other instances may need, because the volume is almost full; re-clone those that cannot catch up",
+			"before", before, "instances", d.GivenUp)
+	default:
+		p.Log.V(1).Info("purged binary logs", "before", before)
+	}
+	return true, nil
+}
+
+// gather reads the facts of a purge, except the peers. allowed is false if the user keeps all binary logs.
+func (p *Purger) gather(ctx context.Context, c *api.Cluster, usage archiver.Usage, files []archiver.File) (facts archiver.Purge, allowed bool, err error) {
+	a := c.Archiving()
+	facts = archiver.Purge{Now: time.Now(), Usage: usage, NoArchive: !a.Enabled, Diverged: slices.Contains(c.Status.DivergedInstances, p.Instance)}
+	for _, f := range files {
+		facts.LogBytes += f.Size
+	}
+	if facts.NoArchive {
+		if facts.Expiry, err = p.serverExpiry(ctx, c); facts.Expiry == 0 {
+			return facts, false, err
+		}
+	}
+	if facts.Server, _, err = p.readServer(ctx, c); err != nil {
+		return facts, false, err
+	}
+	if a.Enabled {
+		facts.Expiry, facts.DropUncovered = time.Duration(*a.BinlogExpireSeconds)*time.Second, a.OnFullVolume == api.FullVolumePurge
+		facts.Covered, facts.Healthy = p.coverage(c, facts.Server)
+		p.recordUncovered(gtid.Set{}, facts.Covered)
+	}
+	return facts, true, nil
+}
+
+// serverExpiry is the age at which the server deletes binary logs; 0 if it never does.
+func (p *Purger) serverExpiry(ctx context.Context, c *api.Cluster) (time.Duration, error) {
+	const autoPurge = "binlog_expire_logs_auto_purge"
+	own := c.ForInstance(p.Instance).Spec.MySQL
+	if mycnf.Sets(own.Parameters, own.AdditionalConfigFiles, autoPurge) && !mycnf.Enabled(own.Parameters, own.AdditionalConfigFiles, autoPurge) {
+		return 0, nil
+	}
+	r, err := p.ReadRetention(ctx)
+	return time.Duration(r.ExpireSeconds) * time.Second, err
 }
 
 // recordUncovered keeps the purged transactions that the archive still lacks. Another instance may supply them later.
@@ -185,27 +260,19 @@ func withoutReused(covered gtid.Set, uploaded *metav1.Time, g *format.Group) gti
 // holdings is what each other instance has: by its own report, else by the status. A diverged one cannot replicate.
 func (p *Purger) holdings(ctx context.Context, c *api.Cluster, server archiver.Server) []archiver.Peer {
 	names := slices.DeleteFunc(p.peers(c), func(name string) bool { return slices.Contains(c.Status.DivergedInstances, name) })
+	ctx, cancel := context.WithTimeout(ctx, peersTimeout)
+	defer cancel()
 	reports := p.Peers.Ask(ctx, names)
 	peers := make([]archiver.Peer, len(names))
 	for i, name := range names {
 		at := slices.IndexFunc(reports, func(r protocol.Report) bool { return r.Instance == name && r.MySQL != nil })
 		if at < 0 {
-			peers[i].Held = server.Among(c.Status.GTIDExecutedByInstance[name])
+			peers[i] = archiver.Peer{Name: name, Held: server.Among(c.Status.GTIDExecutedByInstance[name])}
 			continue
 		}
 		// Executed, not received: a replica discards its relay log when it changes its source.
 		m := reports[at].MySQL
-		peers[i] = archiver.Peer{Held: server.Among(m.Executed.String()), Current: m.Settled()}
+		peers[i] = archiver.Peer{Name: name, Held: server.Among(m.Executed.String()), Current: m.Settled()}
 	}
 	return peers
-}
-
-// VolumeUsage returns the space on the volume of a directory.
-func VolumeUsage(dir string) (archiver.Usage, error) {
-	var s unix.Statfs_t
-	if err := unix.Statfs(dir, &s); err != nil {
-		return archiver.Usage{}, fmt.Errorf("reading the free space of %s: %w", dir, err)
-	}
-	block := uint64(max(s.Bsize, 0))
-	return archiver.Usage{Used: (s.Blocks - s.Bfree) * block, Available: s.Bavail * block}, nil
 }

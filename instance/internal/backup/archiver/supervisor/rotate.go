@@ -1,0 +1,35 @@
+package supervisor
+
+import (
+	"context"
+	"fmt"
+
+	"cnmsql.co/operator/instance/internal/backup/archiver"
+	"cnmsql.co/operator/instance/mycnf"
+)
+
+// spaceToRotate is the free space that a rotation needs, in bytes. mysqld aborts if it cannot create the next file.
+const spaceToRotate = 4 << 20
+
+// rotateLog is the same on both flavors, and takes no GTID.
+const rotateLog = "FLUSH LOCAL BINARY LOGS"
+
+// rotate closes the active binary log of a crowded volume, if max_binlog_size is too large to do that in time.
+func (p *Purger) rotate(ctx context.Context, active archiver.File, usage archiver.Usage) error {
+	if !usage.AtLeast(archiver.EarlyPurgeAt) || active.Size < 2*mycnf.LogFileSize(usage.Size()) || active.Name == p.rotating {
+		return nil
+	}
+	if actual, err := VolumeUsage(p.BinlogDir()); err != nil || actual.Available < spaceToRotate {
+		return err
+	}
+	if r, err := p.ReadRetention(ctx); err != nil || active.Size >= r.MaxSize {
+		return err // The server rotates after the commit that it is writing.
+	}
+	if err := p.Execute(ctx, rotateLog); err != nil {
+		if ctx.Err() != nil {
+			p.rotating = active.Name
+		}
+		return fmt.Errorf("rotating %s: %w", active.Name, err)
+	}
+	return nil
+}

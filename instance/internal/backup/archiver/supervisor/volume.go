@@ -1,0 +1,96 @@
+package supervisor
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/backup/archiver"
+)
+
+// pausePerFile spaces the walks through a volume, so that they take under 1% of a CPU with any number of tables.
+const pausePerFile = 500 * time.Microsecond
+
+// RequestedSize is the size that the PVCs with the binary logs request, in bytes.
+func RequestedSize(c *api.Cluster) uint64 {
+	status := cmp.Or(c.Status.GrownStorage, &api.GrownStorage{})
+	size, grown := c.Spec.Storage.Size.Value(), status.Size
+	if s := c.Spec.BinlogStorage; s != nil {
+		size, grown = s.Size.Value(), status.BinlogSize
+	}
+	if grown != nil {
+		size = max(size, grown.Value())
+	}
+	return uint64(max(size, 0))
+}
+
+// VolumeUsage returns the space on the file system of a directory.
+func VolumeUsage(dir string) (archiver.Usage, error) {
+	var s unix.Statfs_t
+	if err := unix.Statfs(dir, &s); err != nil {
+		return archiver.Usage{}, fmt.Errorf("reading the free space of %s: %w", dir, err)
+	}
+	block := uint64(max(s.Bsize, 0))
+	return archiver.Usage{Used: (s.Blocks - s.Bfree) * block, Available: s.Bavail * block}, nil
+}
+
+// gauge measures the volume with the binary logs.
+type gauge struct {
+	// used is from the last reading. busy reports that it changes quickly.
+	used     uint64
+	busy     bool
+	nextWalk time.Time
+}
+
+// read returns the usage of the file system. If that is much larger than requested, as a node's disk is with local-path,
+// the nominal usage follows when it is due. An earlier one is never repeated, because it would cause a second purge.
+func (g *gauge) read(logDir string, requested uint64, now time.Time) ([]archiver.Usage, error) {
+	actual, err := VolumeUsage(logDir)
+	if err != nil {
+		return nil, err
+	}
+	usages := []archiver.Usage{actual}
+	if requested > 0 && actual.Size()/2 > requested {
+		if now.Before(g.nextWalk) {
+			return usages, nil
+		}
+		data, logs, files := diskUsage(logDir)
+		g.nextWalk = now.Add(time.Duration(files) * pausePerFile)
+		usages = append(usages, nominalUsage(requested, data, logs))
+	}
+	u := usages[len(usages)-1]
+	g.busy, g.used = max(u.Used, g.used)-min(u.Used, g.used) > u.Size()/200, u.Used
+	return usages, nil
+}
+
+// nominalUsage is the usage of a volume whose size nothing enforces. Data that outgrows the size raises it, so that
+// enough logs remain for a replica that restarts.
+func nominalUsage(requested, data, logs uint64) archiver.Usage {
+	size, used := max(requested, data+data/2), data+logs
+	return archiver.Usage{Used: used, Available: size - min(size, used), Nominal: size}
+}
+
+// diskUsage adds up the files in logDir, and the others on the volume, which is its parent. It skips what it cannot
+// read: the server deletes files meanwhile.
+func diskUsage(logDir string) (data, logs uint64, files int) {
+	_ = filepath.WalkDir(filepath.Dir(logDir), func(path string, _ fs.DirEntry, _ error) error {
+		var s unix.Stat_t
+		if unix.Lstat(path, &s) == nil {
+			files++
+			// A sparse file has fewer blocks than its size, and a preallocated one more.
+			size := uint64(max(min(s.Size, s.Blocks*512), 0))
+			if filepath.Dir(path) == logDir {
+				logs += size
+			} else {
+				data += size
+			}
+		}
+		return nil
+	})
+	return data, logs, files
+}
