@@ -39,6 +39,8 @@ func growthUnderWrites(t *testing.T, e *framework.Environment) {
 	g, c := NewWithT(t), newCluster("fills", 2)
 	c.Spec.Storage = growthStorage(framework.CSIStorageClass, "340Mi", "480Mi")
 	c.Spec.BinlogStorage = new(growthStorage(framework.CSIStorageClass, "400Mi", "1Gi"))
+	// The replica keeps its relay log, so that its binary log volume fills too.
+	c.Spec.MySQL.AdditionalConfigFiles = map[string]string{"relay.cnf": "max_relay_log_size = 1G"}
 	key := growthCluster(t, e, c)
 	before, db := growthStarts(t, e, key), growthTable(t, e, key)
 	reason := func() string {
