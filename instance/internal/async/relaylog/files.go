@@ -45,9 +45,22 @@ func listed(index string) ([]string, error) {
 	return names, nil
 }
 
+// indexCopy is the next index. At each rotation, MySQL deletes the index and then renames this file.
+const indexCopy = indexFile + "_crash_safe"
+
+// indexedFiles reads the index, also in the middle of a rotation.
+func indexedFiles(dir string) (names []string, err error) {
+	for _, index := range []string{indexFile, indexCopy, indexFile} {
+		if names, err = listed(filepath.Join(dir, index)); err != nil || len(names) > 0 {
+			break
+		}
+	}
+	return names, err
+}
+
 // list returns the files of the relay log in dir.
 func list(dir string) ([]string, []version, error) {
-	names, err := listed(filepath.Join(dir, indexFile))
+	names, err := indexedFiles(dir)
 	if err != nil {
 		return nil, nil, fmt.Errorf("listing the relay log: %w", err)
 	}

@@ -210,3 +210,10 @@ func TestRepairFinishesAnInterruptedChangeOfTheIndex(t *testing.T) {
 	v.Expect(fs.Glob(os.DirFS(v.dir), "*")).To(Equal([]string{"relay.000002", "relay.000003", indexFile}))
 	v.Expect(listed(filepath.Join(v.dir, indexFile))).To(Equal([]string{"relay.000002", "relay.000003"}))
 }
+
+func TestRelayLogIsListedDuringARotation(t *testing.T) {
+	g, dir := NewWithT(t), t.TempDir()
+	g.Expect(os.WriteFile(filepath.Join(dir, indexCopy), []byte("./relay.000007\n"), 0o600)).To(Succeed())
+	names, _, err := list(dir)
+	g.Expect(names, err).To(Equal([]string{"relay.000007"}))
+}

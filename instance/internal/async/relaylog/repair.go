@@ -63,7 +63,7 @@ func repair(dir string) (cut string, err error) {
 // finishIndexChange removes the server's notes on an interrupted rotation or purge, and the files that were to be purged.
 // MySQL 8.4 would otherwise delete a new file that is kept, and list its name twice; its applier then never advances.
 func finishIndexChange(dir string, kept []string) error {
-	const pendingFile, indexCopy = "relay.~rec~", indexFile + "_crash_safe"
+	const pendingFile = "relay.~rec~"
 	pending, err := listed(filepath.Join(dir, pendingFile))
 	if err != nil {
 		return err
