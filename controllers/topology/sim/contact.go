@@ -35,11 +35,15 @@ func (w *World) watchContacts() {
 	}
 }
 
+// frozenAfter is how long a port counts as contact if only the kernel accepts its connections.
+const frozenAfter = 4 * time.Second
+
 // answersProbe reports whether the manager or the server of a Pod responds to a replica. A replica whose messages can be
 // later than the timeout may see a healthy primary as silent.
 func (i *instance) answersProbe(from int, timeout time.Duration) bool {
 	w := i.w
-	up := i.mgr.p.frozen && !w.nodes[i.n].paused || i.mgr.p.alive && !i.mgr.p.paused || i.srv.p.alive && i.srv.ready && !i.srv.p.paused
+	accepts := i.mgr.p.frozen && !w.nodes[i.n].paused && w.t-i.frozenAt < frozenAfter
+	up := accepts || i.mgr.p.alive && !i.mgr.p.paused || i.srv.p.alive && i.srv.ready && !i.srv.p.paused
 	return up && w.net.both(from, i.n) && max(w.net.slow[from], w.net.tardy[from]) < timeout
 }
 

@@ -4,7 +4,8 @@ import "time"
 
 // The faults after which an instance is neither healthy nor dead. Only Lasting draws them.
 const (
-	hangCommits FaultKind = "mysqld answers reads and writes nothing"
+	hangCommits FaultKind = "mysqld answers reads and commits nothing"
+	muteServer  FaultKind = "mysqld answers nothing"
 	freezePod   FaultKind = "the Pod is frozen"
 	stallDisk   FaultKind = "the disk stalls and mysqld cannot be killed"
 )
@@ -12,7 +13,7 @@ const (
 // stallNoticed is how long a manager's test write is outstanding before it reports that the volume hangs.
 const stallNoticed = 5 * time.Second
 
-// cannotWrite reports whether the server neither commits, receives nor applies, although it may answer reads.
+// cannotWrite reports whether the server neither commits nor applies, although it may answer reads.
 func (s *server) cannotWrite() bool { return s.full || s.deadlocked || s.diskStalled() }
 
 func (s *server) diskStalled() bool { return s.w.nodes[s.n].stalledAt > 0 }
@@ -22,7 +23,7 @@ func (s *server) noRoom() bool {
 	return s.full || s.diskStalled() && s.w.t-s.w.nodes[s.n].stalledAt >= stallNoticed
 }
 
-// hangCommits deadlocks a server's writes until its process exits.
+// hangCommits deadlocks a server's commits until its process exits.
 func (w *World) hangCommits(f Fault) (repair func()) {
 	s := w.inst[f.A].srv
 	if !s.p.alive || !s.ready {
@@ -33,6 +34,16 @@ func (w *World) hangCommits(f Fault) (repair func()) {
 		s.deadlocked = false
 		s.unblock()
 	}
+}
+
+// muteServer pauses a server that has started, without stopping its process.
+func (w *World) muteServer(f Fault) (repair func()) {
+	s := w.inst[f.A].srv
+	if !s.ready || s.p.paused {
+		return nil
+	}
+	s.mute = true
+	return w.pause(f.A, s.p)
 }
 
 // stallDisk blocks all I/O of a node's disk. Unlike after HangDisk, the container cannot exit either, no server starts,
@@ -103,6 +114,8 @@ func (w *World) freezePod(f Fault) (repair func()) {
 	if !i.mgr.p.alive || i.mgr.p.paused || i.exposed() {
 		return nil
 	}
+	i.frozenAt = w.t
+	w.after(nil, frozenAfter, func() {}) // the probes are updated after each event
 	processes := []*proc{i.watchdog, i.mgr.p, i.srv.p}
 	for _, p := range processes {
 		p.frozen, p.paused = p.alive, p.alive

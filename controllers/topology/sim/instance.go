@@ -34,6 +34,8 @@ type instance struct {
 	// named is the time until which the instance's name resolves to this former Pod.
 	named time.Duration
 	files podFiles
+	// frozenAt is when the Pod was last frozen.
+	frozenAt time.Duration
 	// deposed is set once its lease was taken over.
 	deposed deposal
 }
@@ -151,6 +153,9 @@ func (i *instance) serverEnded() {
 	m := i.mgr
 	i.w.after(m.p, i.w.hop(), func() {
 		m.publish(m.decision)
+		if m.interrupt != nil {
+			m.interrupt()
+		}
 		m.wake()
 		m.restartServer()
 	})

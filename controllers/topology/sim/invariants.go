@@ -44,6 +44,10 @@ func (w *World) check() {
 	writer := -1
 	for _, i := range w.all {
 		n := i.n
+		if i.mgr.p.alive {
+			i.mgr.watchHang()
+			i.mgr.watchPartition()
+		}
 		if i.srv.p.alive && i.srv.ready && !i.srv.p.paused && i.streams() {
 			w.led.readable[n] = w.t
 		}

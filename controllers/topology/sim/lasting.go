@@ -40,6 +40,7 @@ var lastingFaults = []lastingFault{
 	{kind: splitPeers, strike: (*World).splitPeers},
 	{kind: LoseWatchdog}, {kind: LosePlugins}, {kind: CordonNode}, {kind: PauseMachine},
 	{kind: PauseServer, adapt: sometimesSingle},
+	{kind: muteServer, strike: (*World).muteServer, adapt: sometimesSingle},
 	{kind: hangCommits, strike: (*World).hangCommits, adapt: sometimesSingle},
 	{kind: freezePod, strike: (*World).freezePod, adapt: sometimesSingle},
 	{kind: stallDisk, strike: (*World).stallDisk},

@@ -35,6 +35,8 @@ type manager struct {
 	backoff time.Duration
 
 	busy, again bool
+	// interrupt ends the last read of a server that did not respond. It may be nil.
+	interrupt func()
 	// step allows one step at a time. stepping is true while the role loop runs one.
 	step      gate
 	stepping  bool
@@ -96,6 +98,9 @@ type manager struct {
 	probe   probe
 	blocked bool
 
+	hang      hangWatch
+	partition partitionProbe
+
 	follower follower
 	execs    execState
 }
@@ -143,7 +148,7 @@ func (m *manager) sawCluster(c *stored) {
 	if c.waits() && (m.cluster == nil || !m.cluster.waits()) {
 		m.waitsFrom = m.w.t
 	}
-	m.cluster, m.gotAt = c, m.now()
+	m.cluster, m.gotAt, m.partition.primary = c, m.now(), ordinal(c.c.Status.CurrentPrimary)
 	m.reload()
 	m.tuneFlush()
 	m.wake()
@@ -209,7 +214,8 @@ func (m *manager) read(timeout time.Duration, then func(*protocol.MySQL)) {
 			then(facts)
 		}
 	}
-	m.w.later(m.p, timeout, func() { finish(nil) })
+	m.interrupt = func() { finish(nil) }
+	m.w.later(m.p, timeout, m.interrupt)
 	boot := m.p.boot
 	m.w.after(s.p, 0, func() {
 		if m.p.boot == boot {
@@ -373,6 +379,9 @@ func (m *manager) idle(d role.Decision) {
 	}
 	if left := m.leaseHolder.state.UntilExpiry(now); left > 0 {
 		pause = min(pause, left)
+	}
+	if m.srv().lingers && m.leaseHolder.state.Mine() {
+		pause = min(pause, 100*time.Millisecond)
 	}
 	if d.Again > 0 {
 		pause = d.Again

@@ -7,6 +7,9 @@ func (s *server) sendsFrom(source *server) bool {
 	return s.configured && s.io && s.connected > 0 && s.upstream == source
 }
 
+// timedOut reports whether the source has dropped this replica, because its node has not responded for a minute.
+func (s *server) timedOut() bool { return s.w.nodes[s.n].paused && s.w.t-s.heard > time.Minute }
+
 // reaches reports whether what a source sends arrives at this server.
 func (s *server) reaches(source *server) bool {
 	return s.w.net.both(s.n, source.n) && s.p.alive && source.p.alive && source.ready && !source.p.paused && !s.p.paused
@@ -116,7 +119,7 @@ func (s *server) receive() {
 		late = w.between(0, s.lateReceive)
 	}
 	w.after(s.p, late, func() {
-		if s.connected != connection || !s.receives() || s.cannotWrite() {
+		if s.connected != connection || !s.receives() || s.full || s.diskStalled() {
 			return
 		}
 		source := s.upstream

@@ -29,6 +29,8 @@ type outline struct {
 	nonAcker, timeoutMillis       int64
 	config                        configOutline
 	following                     followingOutline
+	hang                          protocol.Hang
+	partition                     *protocol.Partition
 	// These are set only with fencing by acknowledgements.
 	revoked                      api.RevocationID
 	specGeneration, silentMillis int64
@@ -122,12 +124,19 @@ func (m *manager) draft() protocol.Report {
 		r.Server.State, r.Server.Since = protocol.ServerRunning, s.readySince
 		if !s.p.paused {
 			r.MySQL = s.facts()
+			if waited := s.blockedFor(); waited >= time.Second {
+				r.Heartbeat = &protocol.Heartbeat{WaitingMillis: waited.Milliseconds()}
+			}
 			m.watchAcks(r.MySQL)
 			r.MySQL = m.timeouts.InForce(r.MySQL)
 			r.MySQL.SemiSync.Stalled, r.MySQL.SemiSync.Blocked = m.stalled, m.blocked
 			r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.lapseUnrecorded()
 		}
 	}
+	if s.p.alive || s.lingers {
+		r.Server.Hang = m.hang.hang
+	}
+	r.Partition, r.ReadAt = m.partition.report, m.w.date(m.p)
 	m.reportFollowing(&r)
 	m.reportConfiguration(&r)
 	s.reportDamage(&r.Server)
@@ -142,7 +151,7 @@ func outlineOf(r *protocol.Report) outline {
 		state: r.Server.State, role: r.Role.Name, generation: r.Role.Generation,
 		refusedResume: r.Role.ResumeRefused, refusedTo: r.Role.PromotionRefusedAttempt, attempt: *r.Role.Attempt, leaseHeld: r.Lease.Held, vouching: r.Lease.Vouching,
 		full: r.Volumes[0].Trouble() != "", revoked: r.Role.Revoked, specGeneration: r.Role.SpecGeneration, nonAcker: r.Role.NonAcker,
-		following: followingOutlineOf(r),
+		following: followingOutlineOf(r), hang: r.Server.Hang, partition: r.Partition,
 	}
 	if c := r.PrimaryContact; c != nil {
 		o.silentMillis = c.SilentMillis

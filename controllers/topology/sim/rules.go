@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/hang"
 )
 
 // Rules are the decision functions of a world: the shipped ones, or mutations that wrap them. Each switch removes a
@@ -69,6 +70,8 @@ type Rules struct {
 	PresentSpec bool
 	// StaleFirstRead lets a new manager start from the Cluster as it was before the last revocation.
 	StaleFirstRead bool
+	// killDue decides when a manager kills a hung server.
+	killDue func(hang.Verdict, *api.Cluster, string, int) bool
 	// actFirst runs all actions before the status is committed.
 	actFirst bool
 	// atExec changes what survives an exec.
@@ -79,7 +82,7 @@ type Rules struct {
 func Shipped() *Rules {
 	return &Rules{
 		Core: core.Decide, Acks: semisync.Decide, Role: role.Decide, Times: lease.DefaultTimes(), Vouch: true,
-		Timeline: protocol.TimelineOf, Recovery: role.DecideRecovery, Rollout: rollout.Decide,
+		Timeline: protocol.TimelineOf, Recovery: role.DecideRecovery, Rollout: rollout.Decide, killDue: hang.KillDue,
 	}
 }
 

@@ -102,8 +102,9 @@ type server struct {
 	applying bool
 	// stuck is true while a commit waits for disk space, which keeps the server from becoming read-only.
 	stuck bool
-	// deadlocked is true if this process answers reads, but never writes again.
-	deadlocked bool
+	// deadlocked is true if this process answers reads, but completes no commit. mute is true if it is paused by a
+	// deadlock, which the kernel does not show.
+	deadlocked, mute bool
 	// lateApply and lateReceive are the maximum delays of a slow applier and a slow receiver.
 	lateApply, lateReceive time.Duration
 	// On MariaDB: replaying is set while the applier runs alone on the relay log, and wrote counts this run's commits.
@@ -115,7 +116,7 @@ type server struct {
 func (s *server) established() {
 	w := s.w
 	s.p.start()
-	s.ready = true
+	s.ready, s.readySince = true, w.date(s.p).Add(-24*time.Hour)
 	s.log = append(s.log, w.led.initial...)
 	for _, e := range s.log {
 		s.ever.add(e.id)
@@ -244,7 +245,7 @@ func (s *server) crash(lost int) {
 		s.leavePrepared()
 	}
 	s.p.kill()
-	s.ready, s.closing, s.applying, s.stuck, s.deadlocked = false, false, false, false, false
+	s.ready, s.closing, s.applying, s.stuck, s.deadlocked, s.mute = false, false, false, false, false, false
 	s.waiting, s.clients, s.connected, s.handoverLock = 0, 0, 0, false
 	s.channel.stop()
 	s.log = s.log[:len(s.log)-min(lost, len(s.log))]
@@ -289,7 +290,7 @@ func (s *server) facts() *protocol.MySQL {
 		},
 	}
 	for _, i := range w.all {
-		if i.srv.sendsFrom(s) && i.srv.replicaOn {
+		if i.srv.sendsFrom(s) && i.srv.replicaOn && !i.srv.timedOut() {
 			m.SemiSync.Clients++
 		}
 	}
