@@ -31,7 +31,7 @@ func (o *operator) decide(asked *answers) core.Decision {
 		return d
 	}
 	if t := d.Status.PrimaryTransition; t != nil && t.Attempt == s.NewAttempt && t.To != "" {
-		o.w.chosen(&s, &d.Status)
+		o.w.chosen(&s, &d.Status, d.Risk)
 	}
 	o.w.routed(&s, &d)
 	o.w.keptRevocation(&s.Cluster.Status, &d.Status)
@@ -43,8 +43,9 @@ func (o *operator) decide(asked *answers) core.Decision {
 // chosen checks a transition that has just been decided.
 //
 // C1: the target is not marked as diverged. In a failover, it holds every transaction of the instances that were read,
-// except those marked as errant. For an instance that neverPromote excludes, see passedOver.
-func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus) {
+// except those marked as errant. For an instance that neverPromote excludes, see passedOver. During a partition it
+// may lack transactions that no client saw succeed.
+func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus, risk core.Risk) {
 	t := st.PrimaryTransition
 	if slices.Contains(st.DivergedInstances, t.To) {
 		w.breach("C1", "%s is chosen although it is marked as diverged", t.To)
@@ -67,10 +68,20 @@ func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus) {
 			// The spec has changed since it was read, so the API server refuses this decision.
 		case st.Excluded(i.Name):
 			w.passedOver(ordinal(i.Name), ordinal(t.To))
+		case slices.ContainsFunc(s.Instances, reportsPartition) && (risk.UnreadAckers || !w.onlyHolder(ordinal(i.Name), ordinal(t.To))):
 		default:
 			w.breach("C1", "%s is elected, and %s holds more: %s", t.To, i.Name, more)
 		}
 	}
+}
+
+func reportsPartition(i snapshot.Instance) bool { return i.Report != nil && i.Report.Partition != nil }
+
+// onlyHolder reports whether an instance holds a commit that a client saw succeed, and that the winner lacks.
+func (w *World) onlyHolder(n, winner int) bool {
+	theirs, held := w.inst[n].srv.contents(), w.inst[winner].srv.contents()
+	more := theirs.minus(&held)
+	return slices.ContainsFunc(more.list(), func(id txn) bool { return w.led.succeeded.has(id) && w.led.lineage.has(id) })
 }
 
 // routed checks the labels that a decision leaves.

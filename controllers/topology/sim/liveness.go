@@ -37,7 +37,7 @@ func (w *World) stallExcuse() excuse {
 		holds     func(n int) bool
 	}{
 		{tooFew, func(n int) bool { return w.couldCommit(n, w.works) }},
-		{needsReclone, func(n int) bool { return !w.inst[n].srv.blank && !w.wouldReuse(n) && w.couldCommit(n, w.worksAsItIs) }},
+		{needsReclone, w.couldCommitAsItIs},
 		{noOperator, func(n int) bool { return !w.cutOff(n) }},
 		{commitLost, w.holdsAcknowledged},
 		{ackersHidden, func(n int) bool { return n == current || !w.tooFewAckersKnown() }},
@@ -73,23 +73,38 @@ func (w *World) couldCommit(primary int, usable func(int) bool) bool {
 	return ackers >= w.needed(primary)
 }
 
-// holdsAcknowledged reports whether an instance holds every commit that a client may have seen succeed. Once the
-// primary is gone, that includes all that an acker has received: no one can tell whether its acknowledgement arrived.
+// couldCommitAsItIs is couldCommit without a re-clone. A new instance counts only for the primary that it is cloning.
+func (w *World) couldCommitAsItIs(primary int) bool {
+	return !w.wouldReuse(primary) && w.couldCommit(primary, func(n int) bool {
+		return w.worksAsItIs(n) && (!w.inst[n].srv.blank || primary == w.primaryNow())
+	})
+}
+
+// holdsAcknowledged reports whether an instance holds every commit that a client may have seen succeed. That includes
+// all that enough ackers have received, because no one can tell whether their acknowledgements arrived.
 func (w *World) holdsAcknowledged(n int) bool {
-	s := w.inst[n].srv
-	held, must := s.contents(), w.led.acked
+	s, must := w.inst[n].srv, w.led.acked
 	if w.cfg.Preferred {
 		must = must.minus(&w.led.forgotten)
 	}
-	for other, i := range w.inst {
-		if other != w.primaryNow() && w.member(other) && !w.nodes[other].lost && !w.nodes[other].paused && !w.disregarded(other) {
-			theirs := i.srv.contents()
-			errant := theirs.minus(&w.led.lineage)
-			must = must.plus(theirs.minus(&errant))
+	held := s.contents()
+	missing := w.led.lineage.minus(&held)
+	return !w.lacksLapse(s) && !slices.ContainsFunc(missing.list(), func(id txn) bool { return must.has(id) || w.mayBeAcknowledged(id) })
+}
+
+// mayBeAcknowledged reports whether a replica has a transaction, and too few others can show that they lack it.
+func (w *World) mayBeAcknowledged(id txn) bool {
+	holders, unknown := 0, 0
+	for n, i := range w.inst {
+		switch held := i.srv.contents(); {
+		case n == w.primaryNow() || !w.member(n) || w.disregarded(n):
+		case w.nodes[n].lost || w.nodes[n].paused:
+			unknown++
+		case held.has(id):
+			holders++
 		}
 	}
-	missing := must.minus(&held)
-	return missing.empty() && !w.lacksLapse(s)
+	return holders > 0 && holders+unknown >= w.api.cluster.c.Status.Acknowledgements()
 }
 
 // tooFewAckersKnown reports whether dataDurability: required forbids every election: as many replicas as acknowledge a

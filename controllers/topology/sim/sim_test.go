@@ -17,7 +17,7 @@ const schedules = 270
 
 func TestRandomSchedulesViolateNothing(t *testing.T) {
 	sets := &Sets{}
-	for name, plan := range map[string]func(uint64, *Rules) Plan{"any": Random, "with a raise": Raising, "with a revocation": Revoking, "with execs": Upgrading} {
+	for name, plan := range map[string]func(uint64, *Rules) Plan{"any": Random, "with a lasting fault": Lasting, "with a raise": Raising, "with a revocation": Revoking, "with execs": Upgrading} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(schedules * 4 / 5) {
 				p := plan(seed, nil)
@@ -123,7 +123,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 		return // not all mutants ran
 	}
 	// A check that never fails would let everything pass.
-	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "A1", "F1", "F2", "N1", "N2", "N3", "N4", "R1", "R2", "R3", "R4", "S1", "S2", "S3", "S4", "S5", "S6", "W1", "W2", "X1", "C1", "C2", "C3", "C4", "C5"} {
+	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "A1", "F1", "F2", "L1", "N1", "N2", "N3", "N4", "R1", "R2", "R3", "R4", "S1", "S2", "S3", "S4", "S5", "S6", "W1", "W2", "X1", "C1", "C2", "C3", "C4", "C5"} {
 		if !found[invariant] {
 			t.Errorf("no mutant violates %s", invariant)
 		}

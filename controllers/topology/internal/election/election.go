@@ -36,6 +36,8 @@ type candidate struct {
 	lag *time.Duration
 	// late reports whether its backlog would make it writable much later than the others.
 	late bool
+	// lacksAckers reports whether a partition would block its commits.
+	lacksAckers bool
 	// otherSeries reports whether it runs another server series than the primary.
 	otherSeries bool
 	// unarchived reports whether its binary log lacks transactions that the archive lacks too.
@@ -204,7 +206,7 @@ func consider(view *plan.View, i *snapshot.Instance, known gtid.Set) candidate {
 		return c
 	}
 	m := i.Report.MySQL
-	c.otherSeries = otherSeries(view, i)
+	c.otherSeries, c.lacksAckers = otherSeries(view, i), health.LacksAckers(view, i.Name)
 	c.held, c.backlog = m.Held().Minus(view.Errant(i.Name)), m.Unapplied().Count()
 	c.missing, c.unarchived = known.Minus(c.held).Count(), health.PurgedUnarchived(view, i)
 	if lag, known := health.LagAtFailure(view, i); known {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
@@ -40,6 +41,9 @@ var unreadChecks = []Bar{
 	}},
 	{"could not be queried: its server is …", "its server runs; it restarts automatically", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(!i.Running(), "could not be queried: its server is "+string(i.Report.Server.State))
+	}},
+	{"is on the primary's side of a partition", "the other replicas reach it again", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+		return when(health.WithIsolatedPrimary(view, i), "is on the primary's side of a partition")
 	}},
 }
 
@@ -155,6 +159,7 @@ var Preferences = []Preference{
 		return 1
 	}},
 	{"it did not refuse the promotion", func(a, b *candidate) int { return falseFirst(a.refused, b.refused) }},
+	{"enough ackers reach it", func(a, b *candidate) int { return falseFirst(a.lacksAckers, b.lacksAckers) }},
 	{fmt.Sprintf("it has at most %d s of relay log to apply", int(snapshot.ReturnTimeout.Seconds())), func(a, b *candidate) int {
 		if min(a.preference, b.preference) < 0 {
 			return 0 // the user requested one of them

@@ -5,34 +5,98 @@ import (
 	"slices"
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/flavor"
 )
 
 // Isolated reports whether a partition keeps the primary from committing, while enough replicas reach another one. It is
 // false if the primary may commit without them, because a failover would then lose commits that clients saw succeed.
 func Isolated(view *plan.View) bool {
-	if !view.SemiSync() || Lapsed(view) || !view.Status.AcksBegan() {
+	if !view.SemiSync() || !view.Status.AcksBegan() || !anyPartitioned(view) || mayStopWaiting(view) {
 		return false
 	}
-	successor := slices.ContainsFunc(view.Status.InstanceNames, func(name string) bool { return WouldHaveAckers(view, name) })
-	if !successor || mayStopWaiting(view) {
-		return false
-	}
-	blocked := view.InstanceOrEmpty(view.Status.CurrentPrimary).Report.AcksMissing()
+	primary := view.InstanceOrEmpty(view.Status.CurrentPrimary).Report
+	// A primary that was told to stop no longer shows that its commits waited.
+	blocked := primary.AcksMissing() || primary != nil && failingOver(view)
 	left := view.Names(func(i *snapshot.Instance) bool {
 		// One that the operator cannot reach may be on the primary's side.
 		return mayAcknowledge(view, i) && !partitioned(view, i) && (i.Running() || i.Report == nil && !blocked && !view.Status.Excluded(i.Name))
 	})
-	return len(left) < MinAckers(view.Cluster)
+	need := MinAckers(view.Cluster)
+	if primary == nil {
+		need = max(need, AckCount(view)) // the operator cannot lower its count
+	}
+	return len(left) < need && slices.ContainsFunc(view.Status.InstanceNames, func(name string) bool {
+		return WouldHaveAckers(view, name) && coversLapse(view, view.Instance(name))
+	})
 }
 
-// WouldHaveAckers reports whether enough of the replicas that cannot reach the primary can reach this instance.
+func failingOver(view *plan.View) bool {
+	t := view.Pending()
+	return t != nil && t.Kind == api.TransitionFailover
+}
+
+// coversLapse reports whether a replica holds all that the primary committed without acknowledgements, and the primary
+// waits for them again. A lapse stays recorded while it has too few ackers.
+func coversLapse(view *plan.View, i *snapshot.Instance) bool {
+	if !Lapsed(view) {
+		return true
+	}
+	lapse, held := view.Status.SemiSync.Lapse, i.Report.MySQL.Held()
+	r := view.InstanceOrEmpty(view.Status.CurrentPrimary).Report
+	if r == nil || lapse.Outsiders || !held.Contains(view.ParseOrEmpty(lapse.Executed)) {
+		return false
+	}
+	return failingOver(view) || r.AcksMissing() && held.Contains(r.MySQL.Executed)
+}
+
+// WouldHaveAckers reports whether enough instances could acknowledge the commits of this replica during a partition. The
+// current primary is one of them if the replica receives from it.
 func WouldHaveAckers(view *plan.View, name string) bool {
-	ackers := view.Names(func(i *snapshot.Instance) bool {
-		return partitioned(view, i) && mayAcknowledge(view, i) && slices.Contains(i.Report.Partition.Reaches, name)
-	})
-	return len(ackers) >= max(MinAckers(view.Cluster), 1)
+	next, primary := view.Instance(name), view.Status.CurrentPrimary
+	if name == primary || !next.Running() {
+		return false
+	}
+	ackers := len(view.Names(func(i *snapshot.Instance) bool { return mayAcknowledge(view, i) && linked(view, i, next) }))
+	receives := next.HeardSource(2*flavor.HeartbeatPeriod) || failingOver(view)
+	if receives && !partitioned(view, next) && !view.Cluster.Spec.NeverPromotes(primary) {
+		ackers++
+	}
+	return ackers >= max(MinAckers(view.Cluster), 1)
+}
+
+// linked reports whether two replicas reach each other. That is assumed if both reach the primary, since they then do not
+// probe.
+func linked(view *plan.View, a, b *snapshot.Instance) bool {
+	switch {
+	case a.Name == b.Name || !a.Running() || !b.Running():
+		return false
+	case partitioned(view, a):
+		return slices.Contains(a.Report.Partition.Reaches, b.Name)
+	case partitioned(view, b):
+		return slices.Contains(b.Report.Partition.Reaches, a.Name)
+	}
+	return true
+}
+
+// LacksAckers reports whether a partition would block the commits of this instance, as it does those of the primary.
+func LacksAckers(view *plan.View, name string) bool {
+	return Isolated(view) && !WouldHaveAckers(view, name)
+}
+
+// WithIsolatedPrimary reports whether a replica is on the side of an isolated primary. There are too few of those to
+// have acknowledged a commit by themselves, and no other replica can get their last transactions.
+func WithIsolatedPrimary(view *plan.View, i *snapshot.Instance) bool {
+	if !LacksAckers(view, i.Name) || !mayAcknowledge(view, i) || partitioned(view, i) {
+		return false
+	}
+	return len(view.Names(func(other *snapshot.Instance) bool { return partitioned(view, other) && linked(view, other, i) })) == 0
+}
+
+func anyPartitioned(view *plan.View) bool {
+	return len(view.Names(func(i *snapshot.Instance) bool { return partitioned(view, i) })) > 0
 }
 
 func mayAcknowledge(view *plan.View, i *snapshot.Instance) bool {

@@ -11,6 +11,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/election"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // primaryFailed replaces a failed primary. In order, it checks the evidence, waits for the delay, waits for the lease,
@@ -195,6 +196,15 @@ func failoverCause(p *plan.Plan) api.TransitionCause {
 // every other candidate may refuse in turn.
 const ReelectionDelay = time.Second
 
+// recallPrimary makes a crashed primary start if its successors keep refusing. It delays its start during a promotion, so
+// that it can be rewound, unless the status has this reason.
+func recallPrimary(p *plan.Plan) {
+	if since := p.Status.PrimaryFailingSince; since != nil && p.Snapshot.Now.Sub(since.Time) >= snapshot.ReturnTimeout && p.Primary().Starting() {
+		p.Outcome.Reason = api.ReasonWitnessesAwaited
+		p.Outcome.Message += "; waiting for " + p.Status.CurrentPrimary + " to start"
+	}
+}
+
 // failoverRunning waits for the elected instance, and elects again when it cannot finish.
 func failoverRunning(p *plan.Plan) bool {
 	t := p.Pending()
@@ -217,6 +227,7 @@ func failoverRunning(p *plan.Plan) bool {
 	}
 	if left := ReelectionDelay - p.Snapshot.Now.Sub(t.StartedAt.Time); i.RefusesPromotion(t) && left > 0 {
 		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s cannot be promoted: %s", t.To, why)
+		recallPrimary(p)
 		p.Recheck(left)
 		return true
 	}

@@ -41,7 +41,11 @@ func primaryStalled(p *plan.Plan) bool {
 		return false
 	}
 	// A trial election. The real one is held on a fresh snapshot.
-	e := election.Elect(withoutPrimary(p.Stored()))
+	view := p.Stored()
+	if hung {
+		view = withoutPrimary(view)
+	}
+	e := election.Elect(view)
 	if e.Winner == "" && !e.Waits || e.Winner != "" && !hung && !health.WouldHaveAckers(p.View, e.Winner) {
 		p.Recheck(plan.PollInterval)
 		return false
