@@ -100,6 +100,9 @@ type ClusterStatus struct {
 	// refreshed after 3 s, then at growing intervals of up to 30 s.
 	// +optional
 	CatchUp *CatchUpStatus `json:"catchUp,omitempty"`
+	// DemotionWait is set while writes continue although spec.replica is enabled, because its source has yet to catch up.
+	// +optional
+	DemotionWait *DemotionWait `json:"demotionWait,omitempty"`
 
 	// PrimaryFailingSince is when the current primary was first observed as failed. Only a healthy, writable primary
 	// clears it.

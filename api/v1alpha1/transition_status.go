@@ -63,6 +63,13 @@ type PrimaryTransition struct {
 	// Deadline is when the transition is aborted if it has not completed.
 	// +optional
 	Deadline *metav1.MicroTime `json:"deadline,omitempty"`
+	// WaitingSince is when a planned switchover began to wait for its target. Such a switchover is interrupted if it
+	// stops writes for too long, and then waits again.
+	// +optional
+	WaitingSince *metav1.MicroTime `json:"waitingSince,omitempty"`
+	// Interruptions is how often that has happened.
+	// +optional
+	Interruptions int32 `json:"interruptions,omitempty"`
 	// Cause is what triggered the transition.
 	// +optional
 	Cause TransitionCause `json:"cause,omitempty"`
@@ -130,6 +137,32 @@ type CatchUpStatus struct {
 	// Committed is the same for the primary.
 	// +optional
 	Committed *TransactionCount `json:"committed,omitempty"`
+	// Checkpoint is what the instance must apply before writes stop.
+	// +optional
+	Checkpoint *GTIDCheckpoint `json:"checkpoint,omitempty"`
+	// Interruptions is how often the switchover stopped writes for too long, so that the primary resumed.
+	// +optional
+	Interruptions int32 `json:"interruptions,omitempty"`
+	// InterruptedAt is when that last happened.
+	// +optional
+	InterruptedAt *metav1.MicroTime `json:"interruptedAt,omitempty"`
+}
+
+// GTIDCheckpoint is what the primary had executed at one time.
+type GTIDCheckpoint struct {
+	// GTIDSet is the primary's executed GTID set or position.
+	GTIDSet string `json:"gtidSet"`
+	// At is when the operator read it.
+	At metav1.MicroTime `json:"at"`
+}
+
+// DemotionWait is a demotion that waits for the Cluster that takes over.
+type DemotionWait struct {
+	// Since is when the wait began.
+	Since metav1.MicroTime `json:"since"`
+	// Checkpoint is what the other Cluster must apply before writes stop.
+	// +optional
+	Checkpoint *GTIDCheckpoint `json:"checkpoint,omitempty"`
 }
 
 // TransactionCount is how many transactions a server had executed at one time.

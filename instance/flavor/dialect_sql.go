@@ -102,6 +102,9 @@ type SessionsSQL struct {
 	// BlockCommits waits briefly for the commits in flight, and blocks new ones until the session ends. Only a flavor
 	// with KillEndsAckWait has it.
 	BlockCommits []string
+	// KillSoftly is Kill, except that it does not end a wait for an acknowledgement. Only a flavor with KillEndsAckWait
+	// has it.
+	KillSoftly func(id uint64) string
 }
 
 // HeartbeatSQL writes and reads the heartbeat table.

@@ -137,4 +137,5 @@ var mariadbSessions = SessionsSQL{
 	// MariaDB would write the password of CHANGE MASTER to the general log and the slow query log.
 	Variables:    map[string]string{"sql_log_bin": "0", "max_statement_time": "0", "sql_log_off": "1", "slow_query_log": "0"},
 	BlockCommits: []string{mysqlSessions.BriefLocks, "BACKUP STAGE START", "BACKUP STAGE BLOCK_COMMIT"},
+	KillSoftly:   func(id uint64) string { return fmt.Sprintf("KILL SOFT CONNECTION %d", id) },
 }

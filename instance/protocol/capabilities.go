@@ -34,7 +34,7 @@ const (
 func Capabilities() []Capability {
 	return []Capability{
 		CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck,
-		CapabilityCloudStores, CapabilityResize,
+		CapabilityCloudStores, CapabilityResize, CapabilityPreflight,
 		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster,
 		CapabilityLocalRoot, CapabilitySnapshot, CapabilityBaseFormats,
 	}

@@ -105,6 +105,8 @@ type Report struct {
 	Upgrade *Upgrade `json:"upgrade,omitempty"`
 	// BufferPoolLoad is present while the server reloads its buffer pool. Older managers never report it.
 	BufferPoolLoad *BufferPoolLoad `json:"bufferPoolLoad,omitempty"`
+	// Preflight is present only in a writable primary's answer to the operator's query, never in a stream.
+	Preflight *Preflight `json:"preflight,omitempty"`
 	// Membership is present with Group Replication.
 	Membership *Membership `json:"membership,omitempty"`
 	// PrimaryContact is present on a replica that probes the primary.

@@ -33,6 +33,7 @@ var Fields = map[string]string{
 	"primaryTransition":          `null`,
 	"catchUp":                    `{instance: c1-2, transactions: 1, since: "2026-01-02T03:30:00.000000Z", updatedAt: "2026-01-02T03:30:00.000000Z", applied: {count: 1, at: "2026-01-02T03:30:00.000000Z"}}`,
 	"primaryFailingSince":        `"2026-01-02T03:30:00.000000Z"`,
+	"demotionWait":               `{since: "2026-01-02T03:30:00.000000Z"}`,
 	"primaryOpening":             `{since: "2026-01-02T03:30:00.000000Z"}`,
 	"primaryUnroutedSince":       `"2026-01-02T03:30:00.000000Z"`,
 	"primaryHealthySince":        `null`,

@@ -6589,6 +6589,22 @@ spec:
                     - acceptedLoss
                     - statusLost
                     type: string
+                  checkpoint:
+                    description: Checkpoint is what the instance must apply before
+                      writes stop.
+                    properties:
+                      at:
+                        description: At is when the operator read it.
+                        format: date-time
+                        type: string
+                      gtidSet:
+                        description: GTIDSet is the primary's executed GTID set or
+                          position.
+                        type: string
+                    required:
+                    - at
+                    - gtidSet
+                    type: object
                   commitRate:
                     description: |-
                       CommitRate is how many transactions per second the primary committed in that time; absent if unknown, or if
@@ -6614,6 +6630,15 @@ spec:
                   instance:
                     description: Instance is the instance that is catching up.
                     type: string
+                  interruptedAt:
+                    description: InterruptedAt is when that last happened.
+                    format: date-time
+                    type: string
+                  interruptions:
+                    description: Interruptions is how often the switchover stopped
+                      writes for too long, so that the primary resumed.
+                    format: int32
+                    type: integer
                   secondsBehind:
                     description: SecondsBehind is the lag that its server reports;
                       absent if unknown.
@@ -6788,6 +6813,33 @@ spec:
                   its promotion, by its node's clock.
                 format: date-time
                 type: string
+              demotionWait:
+                description: DemotionWait is set while writes continue although spec.replica
+                  is enabled, because its source has yet to catch up.
+                properties:
+                  checkpoint:
+                    description: Checkpoint is what the other Cluster must apply before
+                      writes stop.
+                    properties:
+                      at:
+                        description: At is when the operator read it.
+                        format: date-time
+                        type: string
+                      gtidSet:
+                        description: GTIDSet is the primary's executed GTID set or
+                          position.
+                        type: string
+                    required:
+                    - at
+                    - gtidSet
+                    type: object
+                  since:
+                    description: Since is when the wait began.
+                    format: date-time
+                    type: string
+                required:
+                - since
+                type: object
               divergedInstances:
                 description: |-
                   DivergedInstances have errant transactions, which the primary does not have. They keep their data and stay
@@ -7486,6 +7538,10 @@ spec:
                     description: Generation is the next value of currentPrimaryGeneration.
                     format: int64
                     type: integer
+                  interruptions:
+                    description: Interruptions is how often that has happened.
+                    format: int32
+                    type: integer
                   kind:
                     description: TransitionKind is the kind of a change of primary.
                     enum:
@@ -7524,6 +7580,12 @@ spec:
                   to:
                     description: To is the instance to promote; empty while the old
                       primary must stop before an election can be held.
+                    type: string
+                  waitingSince:
+                    description: |-
+                      WaitingSince is when a planned switchover began to wait for its target. Such a switchover is interrupted if it
+                      stops writes for too long, and then waits again.
+                    format: date-time
                     type: string
                 required:
                 - attempt
