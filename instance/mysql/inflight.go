@@ -2,12 +2,12 @@ package mysql
 
 import (
 	"context"
-	"database/sql/driver"
 	"errors"
 	"fmt"
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/clock"
 )
 
 // ErrCommitsInFlight means that no session was killed, because that could report an unacknowledged commit as successful.
@@ -31,7 +31,7 @@ func mayKillSessions(ctx context.Context, s *Server) error {
 
 // withoutReleasing makes a server with KillEndsAckWait read-only. One session waits for the acknowledgements of its whole
 // commit group there, and killing it reports success to the other members. So the sessions that delay read_only are
-// killed only while commits are blocked. If commits cannot be blocked, the server is killed.
+// killed softly. If commits wait for acknowledgements that do not come, the server is killed.
 func (c *readOnlySwitch) withoutReleasing(ctx context.Context, o DemoteOptions) error {
 	if !c.finished() {
 		if err := c.unblock(ctx, o); err != nil {
@@ -65,17 +65,40 @@ func (c *readOnlySwitch) unblock(ctx context.Context, o DemoteOptions) error {
 	}
 	err := mayKillSessions(ctx, s)
 	if errors.Is(err, ErrCommitsInFlight) {
-		var release func()
-		if release, err = blockCommits(ctx, s); err == nil {
-			defer release()
-		} else if ctx.Err() == nil {
-			return c.killServer(err)
-		}
+		return c.disconnectSoftly(ctx)
 	}
 	if err != nil {
 		return err
 	}
 	return s.sessions.Disconnect(ctx, s.sessions.IsClient)
+}
+
+// ackBound is how long a step-down waits for an acknowledgement before it kills the server.
+const ackBound = time.Second
+
+// disconnectSoftly kills the client sessions without ending any wait for an acknowledgement, and waits until the server is
+// read-only. That releases their table locks, and may take as long as a rollback. See
+// TestASoftKillDoesNotReleaseACommitGroup.
+func (c *readOnlySwitch) disconnectSoftly(ctx context.Context) error {
+	soft := *c.s.sessions
+	soft.SQL.Kill = soft.SQL.KillSoftly
+	var acks clock.Stall
+	for began := time.Now(); !c.finished(); {
+		if err := soft.Disconnect(ctx, soft.IsClient); err != nil {
+			return err
+		}
+		m, err := c.s.Read(ctx)
+		if err != nil {
+			return err
+		}
+		if acks.Track(m.SemiSync.Waiting > 0, m.SemiSync.Done, time.Since(began)) >= ackBound {
+			return c.killServer()
+		}
+		if err := c.pause(ctx); err != nil {
+			return fmt.Errorf("making the server read-only: %w", err)
+		}
+	}
+	return nil
 }
 
 // awaitQueued waits until the statement waits for its locks or has returned.
@@ -92,32 +115,14 @@ func (c *readOnlySwitch) awaitQueued(ctx context.Context) error {
 	return nil
 }
 
-// killServer kills the server unless it has become read-only meanwhile. cause is why commits could not be blocked.
-func (c *readOnlySwitch) killServer(cause error) error {
+// killServer kills the server unless it has become read-only meanwhile.
+func (c *readOnlySwitch) killServer() error {
 	if c.finished() {
 		return nil
 	}
 	if kill := c.s.o.Kill; kill != nil {
-		c.s.o.Log.Info("killing mysqld: it does not become read-only, and "+ErrCommitsInFlight.Error(), "reason", cause.Error())
+		c.s.o.Log.Info("killing mysqld: it does not become read-only, and " + ErrCommitsInFlight.Error())
 		kill()
 	}
-	return fmt.Errorf("making the server read-only: %w: %w", ErrCommitsInFlight, cause)
-}
-
-// blockCommits returns once no commit is in flight. None starts until release is called.
-func blockCommits(ctx context.Context, s *Server) (release func(), err error) {
-	if len(s.d.Sessions.BlockCommits) == 0 {
-		return nil, fmt.Errorf("blocking commits: %w", errors.ErrUnsupported)
-	}
-	conn, err := s.db.Conn(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("blocking commits: %w", err)
-	}
-	// Closing the connection releases the lock in any state.
-	release = func() { _ = conn.Raw(func(any) error { return driver.ErrBadConn }) }
-	if err := run(ctx, conn, s.d.Sessions.BlockCommits...); err != nil {
-		release()
-		return nil, fmt.Errorf("blocking commits: %w", err)
-	}
-	return release, nil
+	return fmt.Errorf("making the server read-only: %w", ErrCommitsInFlight)
 }

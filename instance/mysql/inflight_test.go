@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
@@ -74,6 +75,38 @@ func TestKillingAWaitingCommitReportsSuccessToItsGroup(t *testing.T) {
 	}
 }
 
+func TestASoftKillDoesNotReleaseACommitGroup(t *testing.T) {
+	mysqltest.OnlyMariaDB(t, groupRelease)
+	t.Parallel()
+	g, s := gomega.NewWithT(t), unacknowledged(t)
+	results := waitingGroup(t, s, 3)
+	leader, err := strconv.ParseUint(s.Query(t, "SELECT ID FROM information_schema.processlist WHERE STATE LIKE 'Waiting for semi-sync%'"), 10, 64)
+	must(t, err)
+	s.Exec(t, s.SQL.Dialect().Sessions.KillSoftly(leader))
+	g.Consistently(sessions(t, s, "USER = 'client' AND COMMAND = 'Query'")).WithTimeout(500 * time.Millisecond).Should(gomega.Equal("2"))
+	g.Expect(s.Query(t, "SELECT COUNT(*) FROM app.t")).To(gomega.Equal("0"))
+	demoteByKilling(t, s)
+	g.Expect(successes(results)).To(gomega.BeZero())
+}
+
+// A dump that is being loaded holds its table lock between its statements too.
+func TestAStepDownEndsAnIdleTableLockAndKeepsTheServer(t *testing.T) {
+	mysqltest.Extended(t)
+	t.Parallel()
+	p := newPair(t)
+	p.a.Exec(t, "CREATE USER client@'%' IDENTIFIED BY 'x'", "GRANT ALL ON app.* TO client@'%'")
+	p.semiSync(t)
+	loader := client(t, p.a)
+	must(t, <-later(loader, "LOCK TABLES app.t WRITE", "INSERT INTO app.t (v) VALUES (1)"))
+	queued := later(client(t, p.a), "INSERT INTO app.t (v) VALUES (2)")
+	p.Eventually(sessions(t, p.a, "STATE = 'Waiting for table metadata lock'")).WithTimeout(waitTimeout).Should(gomega.Equal("1"))
+	must(t, p.a.SQL.Demote(t.Context(), demoteNow))
+	<-queued
+	p.Expect(<-later(loader, "INSERT INTO app.t (v) VALUES (3)")).To(gomega.HaveOccurred())
+	p.caughtUp(t, p.a, p.b)
+	p.Expect(p.a.Supervisor.State().Restarts).To(gomega.BeZero())
+}
+
 func TestNoStepReleasesACommitGroupThatWaitsForAnAcknowledgement(t *testing.T) {
 	mysqltest.OnlyMariaDB(t, groupRelease)
 	t.Parallel()
@@ -111,7 +144,7 @@ func TestAStepDownKillsALongStatementAndNotTheServer(t *testing.T) {
 		semiSync   bool
 	}{
 		{[]string{"INSERT INTO app.t SELECT 1, SLEEP(600)"}, true},
-		// Commits cannot be blocked behind a table lock, but without semi-sync they need not be.
+		{[]string{"LOCK TABLES app.t WRITE", "DO SLEEP(600)"}, true},
 		{[]string{"LOCK TABLES app.t WRITE", "DO SLEEP(600)"}, false},
 	} {
 		t.Run(c.statements[0], func(t *testing.T) {

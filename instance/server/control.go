@@ -26,6 +26,11 @@ type Reporter interface {
 	Subscribe() (<-chan []byte, func())
 }
 
+// Preflight supplies Report.Preflight.
+type Preflight interface {
+	Read(ctx context.Context) *protocol.Preflight
+}
+
 // Settings changes what the operator may change in a running server.
 type Settings interface {
 	SetSemiSync(ctx context.Context, want protocol.SemiSyncSettings) error
@@ -41,6 +46,8 @@ type Control struct {
 	// Cluster is the name of the Cluster whose instances may read.
 	Cluster  string
 	Reporter Reporter
+	// Preflight may be nil; reports then have none.
+	Preflight Preflight
 	// Settings and Voter may be nil; protocol.PathSemiSync and protocol.PathVouch are then not served.
 	Settings Settings
 	Voter    Voter
@@ -153,7 +160,13 @@ func (c *Control) status(w http.ResponseWriter, r *http.Request) {
 		c.watch(w, r)
 		return
 	}
-	answer(w, http.StatusOK, c.Reporter.Fresh(r.Context()))
+	var preflight *protocol.Preflight
+	if c.Preflight != nil && subject(r) == api.SubjectControl {
+		preflight = c.Preflight.Read(r.Context())
+	}
+	report := c.Reporter.Fresh(r.Context())
+	report.Preflight = preflight
+	answer(w, http.StatusOK, report)
 }
 
 // watch streams until the client disconnects, the server stops, or a write times out.

@@ -137,7 +137,8 @@ func (c *cluster) decide() plan.Decision {
 	s.Resolve(protocol.TimelineOf(&s.Cluster.Status))
 	d := decide.Run(s)
 	if d.Refresh {
-		c.t.Fatalf("%s queries the instances", d.Code)
+		s.Fresh = true
+		d = decide.Run(s)
 	}
 	if was, is := c.Cluster.Status.CatchUp, d.Status.CatchUp; is != nil && (was == nil || !is.UpdatedAt.Equal(&was.UpdatedAt)) {
 		c.writes++

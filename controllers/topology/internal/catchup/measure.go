@@ -38,6 +38,9 @@ func track(p *plan.Plan, cause api.TransitionCause, i *snapshot.Instance) {
 		p.Status.CatchUp = measure(p.View, cause, i)
 		addRates(p.Status.CatchUp, last)
 	}
+	if c := p.Status.CatchUp; continues(last, cause, i.Name) {
+		c.Since, c.Checkpoint, c.Interruptions, c.InterruptedAt = last.Since, last.Checkpoint, last.Interruptions, last.InterruptedAt
+	}
 	p.CatchUpTracked = true
 	p.Recheck(untilUpdate(p.View, p.Status.CatchUp))
 }
@@ -59,7 +62,6 @@ func measure(view *plan.View, cause api.TransitionCause, i *snapshot.Instance) *
 
 // addRates continues the last record in c.
 func addRates(c, last *api.CatchUpStatus) {
-	c.Since = last.Since
 	applies, known := rate(&last.Applied, &c.Applied)
 	if !known {
 		return
@@ -119,6 +121,7 @@ func describe(c *api.CatchUpStatus) string {
 	switch {
 	case c.SecondsLeft != nil:
 		text += fmt.Sprintf(", so it needs about %s", time.Duration(*c.SecondsLeft)*time.Second)
+	case c.Transactions == 0:
 	case *c.ApplyRate == 0:
 		text += ", so check it for a lock or a large transaction"
 	case c.CommitRate != nil:

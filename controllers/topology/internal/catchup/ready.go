@@ -42,11 +42,11 @@ const (
 	maxReportAge = protocol.WatchHeartbeat + pace.FactsEvery
 )
 
-// Ready reports whether an eligible target is close enough to the primary for writes to stop. Under load a replica is
+// Ready reports whether an eligible target seems close enough to the primary; MayStart verifies it. Under load a replica is
 // never exactly caught up, so the test is how long its backlog takes to apply. The heartbeat is not used: it compares the
 // clocks of two nodes.
 func Ready(view *plan.View, i *snapshot.Instance) bool {
-	if i.Age > maxReportAge {
+	if i.Age > maxReportAge || missedCheckpoint(view, i) {
 		return false
 	}
 	l, left := limitFor(view, i), unapplied(i)
@@ -62,6 +62,12 @@ func Ready(view *plan.View, i *snapshot.Instance) bool {
 		return false
 	}
 	return left <= smallBacklog || float64(left) <= knownRate(view, i)*l.apply.Seconds()
+}
+
+// missedCheckpoint reports whether an instance has yet to apply a checkpoint that is no longer recent.
+func missedCheckpoint(view *plan.View, i *snapshot.Instance) bool {
+	c := view.Status.CatchUp
+	return c != nil && c.Checkpoint != nil && !recent(view, c.Checkpoint, c.Since.Time) && !i.Report.MySQL.Executed.Contains(goal(view, c.Checkpoint))
 }
 
 func limitFor(view *plan.View, i *snapshot.Instance) limit {

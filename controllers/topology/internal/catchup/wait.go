@@ -16,6 +16,11 @@ const Poll = 500 * time.Millisecond
 // Await makes a switchover wait for an eligible target that is not Ready. After maxSwitchoverDelay it aborts the wait
 // and returns why. Only the first switchover of a pass is recorded.
 func Await(p *plan.Plan, cause api.TransitionCause, i *snapshot.Instance) (aborted string) {
+	return await(p, cause, i, "")
+}
+
+// await is Await with an obstacle that the record does not show, or "".
+func await(p *plan.Plan, cause api.TransitionCause, i *snapshot.Instance, obstacle string) (aborted string) {
 	p.Recheck(Poll)
 	if p.CatchUpTracked {
 		return ""
@@ -23,15 +28,19 @@ func Await(p *plan.Plan, cause api.TransitionCause, i *snapshot.Instance) (abort
 	last := p.Status.CatchUp
 	track(p, cause, i)
 	c := p.Status.CatchUp
+	if left := backoffLeft(p.View, c); left > 0 {
+		obstacle = "the last attempt stopped writes for too long, so the next starts no earlier than " + p.Snapshot.Now.Add(left).UTC().Format(time.RFC3339)
+	}
 	if p.Snapshot.Now.Sub(c.Since.Time) >= p.MaxSwitchoverDelay() {
-		why := fmt.Sprintf("the target did not catch up within maxSwitchoverDelay (%d s): %s", p.Cluster.Spec.MaxSwitchoverDelay, describe(c))
+		why := fmt.Sprintf("the target did not catch up within maxSwitchoverDelay (%d s): %s", p.Cluster.Spec.MaxSwitchoverDelay, plan.Join(obstacle, describe(c)))
 		Abort(p, why)
 		return why
 	}
 	// A wait that ends before the first refresh is not worth an event.
 	if c != last && last.Awaits(cause, i.Name) && last.UpdatedAt.Equal(&last.Since) {
-		p.Event(api.EventSwitchoverWaiting, "the switchover to %s is waiting while writes continue: %s", i.Name, describe(c))
+		p.Event(api.EventSwitchoverWaiting, "the switchover to %s is waiting while writes continue: %s", i.Name, plan.Join(obstacle, describe(c)))
 	}
+	p.AddWait(obstacle)
 	return ""
 }
 
@@ -46,7 +55,11 @@ func Abort(p *plan.Plan, why string) {
 }
 
 func warnAborted(p *plan.Plan, c *api.CatchUpStatus, why string) {
-	p.Warn(api.EventSwitchoverAborted, "the switchover from %s to %s was aborted before it stopped writes: %s", p.Status.CurrentPrimary, c.Instance, why)
+	when := "before it stopped writes"
+	if c.Interruptions > 0 {
+		when = "while it waited for another attempt"
+	}
+	p.Warn(api.EventSwitchoverAborted, "the switchover from %s to %s was aborted %s: %s", p.Status.CurrentPrimary, c.Instance, when, why)
 }
 
 // Requested reports whether the switchover that the user requests has been waiting for its target.
@@ -95,6 +108,8 @@ func paused(view *plan.View, c *api.CatchUpStatus) bool {
 		return false
 	case c.Cause == api.CauseAsked:
 		return Requested(view)
+	case JustInterrupted(view):
+		return true
 	}
 	return len(view.Names(func(i *snapshot.Instance) bool { return i.Settling(view.Snapshot.Now) })) > 0
 }

@@ -59,6 +59,9 @@ func (m mode) run(s *snapshot.Snapshot) plan.Decision {
 	updateLabels(p)
 	replica.HandleForce(p)
 	m.finish(p)
+	if d.Refresh {
+		return plan.Decision{Rule: d.Rule, Code: d.Code, Refresh: true}
+	}
 	for _, a := range []*plan.Action{p.RecordFailover, p.ClearAcceptLoss, p.ClearGroupRecover} {
 		if a != nil {
 			p.Act(*a)

@@ -23,7 +23,7 @@ func primaryCordoned(p *plan.Plan) bool {
 	}
 	to, why := plannedTarget(p, func(i *snapshot.Instance) bool { return !i.Pod.Cordoned && i.Pod.Ready })
 	if to == "" || !primary.MayStart(p, api.CauseCordoned, to) {
-		p.Note = "the primary's node is cordoned; " + why
+		p.Note = plan.Join("the primary's node is cordoned", why)
 		return false
 	}
 	startSwitchover(p, api.CauseCordoned, to, "the primary's node is cordoned")

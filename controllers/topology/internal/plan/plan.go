@@ -31,6 +31,8 @@ type Plan struct {
 	RecordNow bool
 	// CatchUpTracked is set once this pass has continued or started status.catchUp.
 	CatchUpTracked bool
+	// CaughtUp is the wait that ends with the planned switchover that this pass starts.
+	CaughtUp *api.CatchUpStatus
 	// Disrupted is set once an action deletes a Pod or a volume: one instance is disrupted at a time.
 	Disrupted bool
 }
@@ -108,6 +110,9 @@ func (p *Plan) StartTransition(kind api.TransitionKind, cause api.TransitionCaus
 	if kind == api.TransitionSwitchover {
 		deadline := metav1.NewMicroTime(p.Snapshot.Now.Add(p.MaxSwitchoverDelay()))
 		t.Deadline = &deadline
+		if c := p.CaughtUp; c != nil && p.Cluster.UsesLease() {
+			t.WaitingSince, t.Interruptions = new(c.Since), c.Interruptions
+		}
 	}
 	if i := p.Instance(to); kind == api.TransitionFailover && i.Running() {
 		t.ElectedGTIDSet = i.Report.MySQL.Held().Position().String()

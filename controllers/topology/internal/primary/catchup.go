@@ -12,19 +12,16 @@ import (
 // MayStart reports whether a planned switchover to an eligible target may stop writes now. Otherwise it waits for the
 // target, or is aborted after maxSwitchoverDelay.
 func MayStart(p *plan.Plan, cause api.TransitionCause, to string) bool {
-	i := p.Instance(to)
-	if catchup.Ready(p.View, i) {
-		return true
-	}
-	if why := catchup.Await(p, cause, i); why != "" && cause != api.CauseAsked {
-		// The pause does not double, because the wait has caused no downtime.
+	start, why := catchup.MayStart(p, cause, p.Instance(to))
+	if why != "" && cause != api.CauseAsked {
+		// The pause does not double, because the wait has its own backoff.
 		attempts := int32(1)
 		if f := p.Status.Failback; f != nil && f.Instance == to {
 			attempts = f.Attempts
 		}
 		p.Status.Failback = &api.FailbackStatus{Instance: to, Reason: why, Attempts: attempts, EndedAt: metav1.NewTime(p.Snapshot.Now)}
 	}
-	return false
+	return start
 }
 
 // RequestMayStart is MayStart for the requested switchover. A request to leave a primary that does not serve, or

@@ -44,8 +44,8 @@ func TestOnlyAnUrgentSwitchoverGoesToALaggingReplica(t *testing.T) {
 			if d.Recheck > plan.PollInterval {
 				t.Errorf("recheck after %s", d.Recheck)
 			}
-			// c1-2 has executed more, but is still minutes behind.
-			w.Backlog(3, time.Second).Holds(3, "1:1-90", "1:90-100")
+			// c1-2 is still minutes behind.
+			w.Backlog(3, time.Second).Holds(3, "1:1-100", "")
 			if tr := w.Decide().Status.PrimaryTransition; tr == nil || tr.To != "c1-3" || tr.Kind != api.TransitionSwitchover {
 				t.Errorf("transition %+v", tr)
 			}

@@ -77,7 +77,7 @@ func primaryCordoned(p *plan.Plan) bool {
 	}
 	to, why := successor(p, elsewhere)
 	if to == "" || !MayStart(p, api.CauseCordoned, to) {
-		p.Note = "the primary's node is cordoned; " + why
+		p.Note = plan.Join("the primary's node is cordoned", why)
 		return false
 	}
 	p.StartTransition(api.TransitionSwitchover, api.CauseCordoned, to, "the primary's node is cordoned")
@@ -89,11 +89,13 @@ func primaryCordoned(p *plan.Plan) bool {
 // successor returns the switchover target for a primary that is still serving, and why it cannot take over yet. It
 // is the best caught-up replica, or else the one to wait for. It is empty if there is none, or switchovers are paused.
 func successor(p *plan.Plan, may func(*snapshot.Instance) bool) (to, why string) {
-	to = election.BestReplica(p.View, func(i *snapshot.Instance) bool { return may(i) && catchup.Ready(p.View, i) })
+	eligible := func(i *snapshot.Instance) bool {
+		return i.Name != p.Status.CurrentPrimary && election.SwitchoverBlocker(p.View, i.Name) == "" && may(i)
+	}
+	ready := func(i *snapshot.Instance) bool { return eligible(i) && catchup.Ready(p.View, i) }
+	to = catchup.Keep(p.View, p.Names(ready), election.BestReplica(p.View, ready))
 	if to == "" {
-		late := p.Names(func(i *snapshot.Instance) bool {
-			return i.Name != p.Status.CurrentPrimary && election.SwitchoverBlocker(p.View, i.Name) == "" && may(i)
-		})
+		late := p.Names(eligible)
 		if len(late) == 0 {
 			return "", "no replica can take over"
 		}

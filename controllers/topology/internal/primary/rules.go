@@ -21,7 +21,7 @@ func Observe(p *plan.Plan) {
 // Apply runs the first of the rules that applies, and names it in the decision.
 func Apply(p *plan.Plan, rules []Rule) {
 	for _, r := range rules {
-		if r.apply(p) {
+		if r.apply(p) || p.Decision.Refresh {
 			p.Decision.Rule, p.Decision.Code = r.Name, r.Code
 			return
 		}
@@ -85,7 +85,7 @@ var Rules = []Rule{
 	// waiting for failoverDelay or failoverPolicy.minTimeBetweenFailovers.
 	{
 		Code: "SwitchoverRunning", Name: "a switchover is running", apply: switchoverRunning,
-		Does:   "Waits for the handoff; aborts the switchover or fails over if it cannot finish.",
+		Does:   "Waits for the handoff; retries the switchover later if it is slow, and aborts it or fails over if it cannot finish.",
 		Phases: []api.Phase{api.PhaseSwitchover, api.PhaseFailingOver, api.PhaseBlocked},
 	},
 	// Waits for the promotion, and elects again if the winner cannot finish. If the old primary must stop first, waits

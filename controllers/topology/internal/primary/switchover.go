@@ -37,6 +37,7 @@ func switchoverRunning(p *plan.Plan) bool {
 	}
 	if why == "" {
 		p.Recheck(left)
+		boundPause(p, t)
 		return true
 	}
 	if targetHasLease {
@@ -229,7 +230,7 @@ func switchoverRequested(p *plan.Plan) bool {
 		if !RequestMayStart(p) {
 			return false
 		}
-	case restartsApplier(p):
+	case restartsApplier(p), reattaches(p):
 		catchup.Await(p, api.CauseAsked, p.Instance(to))
 		return false
 	case p.Instance(to).Settling(p.Snapshot.Now) || election.AwaitsProbe(p.View, to) || election.Attaching(p.View, to):

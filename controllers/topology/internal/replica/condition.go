@@ -57,6 +57,8 @@ func judge(p *plan.Plan) verdict {
 		return verdict{}
 	case !p.Status.ReadOnly() && p.Status.CurrentPrimary == "":
 		return verdict{reason: api.ReasonSourceNotChecked, message: "the Cluster has no primary yet"}
+	case p.Status.DemotionWait != nil:
+		return verdict{reason: api.ReasonDemoting, message: fmt.Sprintf("writes continue until %s has caught up, for up to maxSwitchoverDelay (%d s)", spec.Replica.Source, spec.MaxSwitchoverDelay)}
 	case !p.Status.ReadOnly():
 		return verdict{reason: api.ReasonInvalid, phase: api.PhaseBlocked, message: "the Cluster is not demoted and still accepts writes: " + demotionBlocker(p)}
 	case primary != nil && primary.Report != nil && !primary.Report.Can(protocol.CapabilityReplicaCluster):

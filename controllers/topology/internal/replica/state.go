@@ -33,10 +33,12 @@ func Advance(p *plan.Plan) {
 			enter(p, api.ReplicaSeeding)
 		}
 	}
+	wait := p.Status.DemotionWait
+	p.Status.DemotionWait = nil
 	switch r := p.Status.Replica; {
 	case !p.Status.ReadOnly():
 		lowerAfterReset(p)
-		if p.Cluster.Spec.WantsReplica() && p.Status.CurrentPrimary != "" && demotionBlocker(p) == "" {
+		if p.Cluster.Spec.WantsReplica() && p.Status.CurrentPrimary != "" && demotionBlocker(p) == "" && mayDemote(p, wait) {
 			enter(p, api.ReplicaDemoting)
 		}
 	case r.State == api.ReplicaDemoting:

@@ -68,7 +68,17 @@ func (w *World) Add(n int) *snapshot.Instance {
 }
 
 // Decide returns the decision about the world as it is.
-func (w *World) Decide() core.Decision { return core.Decide(w.Snapshot) }
+//
+// A planned switchover that queries the instances gets the same reports again.
+func (w *World) Decide() core.Decision {
+	s := w.Snapshot
+	d := core.Decide(s)
+	if d.Refresh && slices.Contains([]string{"SwitchoverRequested", "PrimaryCordoned", "PrimaryRestart", "Failback"}, d.Code) {
+		s.Fresh = true
+		return core.Decide(s)
+	}
+	return d
+}
 
 // Settle stores the status of a first pass, so that a test sees only the effect of its own changes.
 func (w *World) Settle() { w.Cluster.Status = w.Decide().Status }

@@ -60,10 +60,11 @@ type Connection struct {
 	o   ConnectionOptions
 	sql statements
 
-	// pool is for the access poolOf. Only Read and Close use them.
-	pool   *sql.DB
-	poolOf protocol.SourceAccessVersion
-	losses lossWatch
+	// pool is for the access poolOf. Only the poller uses them.
+	pool     *sql.DB
+	poolOf   protocol.SourceAccessVersion
+	losses   lossWatch
+	progress progressSession
 	// refused is true if the source has refused the channel, with its present settings, for transactions that it lacks.
 	refused atomic.Bool
 
@@ -82,6 +83,7 @@ func NewConnection(o ConnectionOptions) *Connection {
 
 // Close closes the connections to the source. It must not overlap Read, which opens new ones.
 func (c *Connection) Close() error {
+	c.progress.close()
 	pool := c.pool
 	if c.pool = nil; pool == nil {
 		return nil
@@ -121,6 +123,7 @@ func (c *Connection) Read(ctx context.Context) (protocol.SourceState, *protocol.
 		state, err = source.Read(ctx, c.pool, c.sql.d, c.self())
 		state.Name = a.Name
 	}
+	c.progress.wanted = state.Managed && !state.ReadOnly
 	if err != nil {
 		return protocol.SourceState{}, new(source.Problem(a, err))
 	}

@@ -28,6 +28,7 @@ func (f *Follower) Run(ctx context.Context) error {
 			woken = now
 			f.o.Changed()
 		}
+		f.showProgress(ctx)
 		f.mu.Lock()
 		pause := f.memory.ReadPause()
 		f.mu.Unlock()

@@ -1,0 +1,31 @@
+package manager
+
+import (
+	"context"
+
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// preflight implements server.Preflight.
+type preflight struct{ m *manager }
+
+// Read returns nil unless the server is writable and responds in time. The rest of the report matters more.
+func (p preflight) Read(ctx context.Context) *protocol.Preflight {
+	c := p.m.watcher.Cluster()
+	if c == nil || !p.m.reporter.Report().MySQL.Writable() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, protocol.RefreshTimeout/3)
+	defer cancel()
+	var out protocol.Preflight
+	var err error
+	if out.LongWrite, err = mysql.OldestLongWrite(ctx, p.m.server); err == nil && c.Spec.WantsReplica() {
+		out.Standby, err = mysql.StandbyProgress(ctx, p.m.server, c.Spec.Replica.Source)
+	}
+	if err != nil {
+		p.m.log.V(1).Info("cannot check what would prolong a switchover", "error", err.Error())
+		return nil
+	}
+	return &out
+}

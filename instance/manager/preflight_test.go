@@ -1,0 +1,23 @@
+package manager
+
+import (
+	"testing"
+
+	"github.com/onsi/gomega"
+
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/mysql"
+)
+
+func TestASourceSeesTheProgressOfItsStandby(t *testing.T) {
+	mysqltest.Extended(t)
+	a, b := sourceAndFollower(t)
+	g, written := gomega.NewWithT(t), a.write()
+	g.Eventually(func() (bool, error) {
+		set, err := mysql.StandbyProgress(t.Context(), a.server, b.mode.(*async).replicaSelf())
+		return set != nil && set.Contains(written.Position()), err
+	}).WithTimeout(replicaWait).Should(gomega.BeTrue())
+	g.Expect(mysql.StandbyProgress(t.Context(), a.server, "another")).To(gomega.BeNil())
+	g.Expect(preflight{a.manager}.Read(t.Context())).NotTo(gomega.BeNil())
+	g.Expect(preflight{b.manager}.Read(t.Context())).To(gomega.BeNil())
+}
