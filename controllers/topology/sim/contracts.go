@@ -47,6 +47,7 @@ func (o *operator) decide(asked *answers) core.Decision {
 // may lack transactions that no client saw succeed.
 func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus, risk core.Risk) {
 	t := st.PrimaryTransition
+	w.checkTarget(t)
 	if slices.Contains(st.DivergedInstances, t.To) {
 		w.breach("C1", "%s is chosen although it is marked as diverged", t.To)
 	}

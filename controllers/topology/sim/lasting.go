@@ -38,6 +38,7 @@ var lastingFaults = []lastingFault{
 	{kind: cutFromPeers, strike: (*World).cutPeers},
 	{kind: cutSomeLinks, strike: (*World).cutSomeLinks},
 	{kind: splitPeers, strike: (*World).splitPeers},
+	{kind: slowTransaction, strike: (*World).commitSlowly, adapt: aroundASwitchover},
 	{kind: LoseWatchdog}, {kind: LosePlugins}, {kind: CordonNode}, {kind: PauseMachine},
 	{kind: PauseServer, adapt: sometimesSingle},
 	{kind: muteServer, strike: (*World).muteServer, adapt: sometimesSingle},

@@ -117,5 +117,6 @@ func (w *World) tooFewAckersKnown() bool {
 
 // committed records that a commit on the current primary has succeeded.
 func (w *World) committed() {
+	w.checkPause()
 	w.led.longestPause, w.led.lastAck = max(w.led.longestPause, w.t-w.led.lastAck), w.t
 }

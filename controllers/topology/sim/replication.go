@@ -173,7 +173,7 @@ func (s *server) apply() {
 	}
 	s.w.after(s.p, late, func() {
 		s.applying = false
-		if !s.sql || s.sourceOn || s.cannotWrite() {
+		if s.w.t < s.busyUntil || !s.sql || s.sourceOn || s.cannotWrite() {
 			return
 		}
 		if s.w.cfg.MariaDB {

@@ -72,6 +72,7 @@ type Result struct {
 func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Result {
 	w := newWorld(p.Config, rand.New(rand.NewPCG(p.Seed, 1)), sets, tell) // #nosec G404 -- runs must be repeatable
 	w.onlyExecs, w.lasting = p.onlyExecs(), p.lasting() != "" && p.Config.Source == NoSource
+	w.onlyPlanned = p.onlyPlanned()
 	repairs := map[int]func(){}
 	end := time.Duration(0)
 	for n, f := range p.Faults {

@@ -100,6 +100,8 @@ type server struct {
 	heard    time.Duration
 	acked    [MaxInstances]int
 	applying bool
+	// busyUntil is when the applier finishes a slow transaction.
+	busyUntil time.Duration
 	// stuck is true while a commit waits for disk space, which keeps the server from becoming read-only.
 	stuck bool
 	// deadlocked is true if this process answers reads, but completes no commit. mute is true if it is paused by a

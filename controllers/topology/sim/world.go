@@ -110,6 +110,8 @@ type World struct {
 	// execs counts the managers' execs. onlyExecs is true if nothing else disturbs the primary.
 	execs     int
 	onlyExecs bool
+	// onlyPlanned is true if nothing in the plan fails, so that L2 applies.
+	onlyPlanned bool
 	// lasting is true if the plan has a lasting fault.
 	lasting bool
 	// base is the index in uuid of the first instance.

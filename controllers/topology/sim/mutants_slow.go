@@ -1,0 +1,44 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// slowMutants each remove one guard of a planned pause.
+var slowMutants = []Mutant{
+	{Name: "a switchover target applies a recent GTID set first", change: trustCounts, scene: slowThenSwitchover(3 * time.Second)},
+	{Name: "a slow switchover is interrupted", change: neverInterrupt, scene: slowThenSwitchover(-300 * time.Millisecond)},
+}
+
+func slowThenSwitchover(after time.Duration) []Fault {
+	const at = 3 * time.Second
+	return []Fault{{Kind: slowTransaction, At: at, For: ForGood}, {Kind: AskSwitchover, A: 1, At: at + after}}
+}
+
+// trustCounts takes a backlog of a few transactions for none, until the switchover has started.
+func trustCounts(r *Rules) {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
+		s.Instances = slices.Clone(s.Instances)
+		for n, i := range s.Instances {
+			if s.Cluster.Status.PrimaryTransition == nil && i.Running() && i.Report.MySQL.Unapplied().Count() <= 10 {
+				report, m := *i.Report, *i.Report.MySQL
+				m.Executed, report.MySQL, s.Instances[n].Report = m.Held(), &m, &report
+			}
+		}
+		return core.Decide(s)
+	}
+}
+
+func neverInterrupt(r *Rules) {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
+		d := core.Decide(s)
+		if t := d.Status.PrimaryTransition; t != nil {
+			t.WaitingSince = nil
+		}
+		return d
+	}
+}
