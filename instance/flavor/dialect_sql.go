@@ -100,7 +100,7 @@ type SessionsSQL struct {
 	// Variables are the flavor's own session variables for the manager's statements. It may be nil.
 	Variables map[string]string
 	// BlockCommits waits briefly for the commits in flight, and blocks new ones until the session ends. Only a flavor
-	// with KillEndsAckWait has it.
+	// with KillEndsAckWait has it. A table lock makes it fail, so a step-down uses KillSoftly.
 	BlockCommits []string
 	// KillSoftly is Kill, except that it does not end a wait for an acknowledgement. Only a flavor with KillEndsAckWait
 	// has it.

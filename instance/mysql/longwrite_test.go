@@ -54,6 +54,7 @@ func TestAReplicaAcknowledgesWhileItAppliesASchemaChange(t *testing.T) {
 	p.a.Exec(t, "CREATE USER client@'%' IDENTIFIED BY 'x'", "GRANT ALL ON app.* TO client@'%'")
 	p.semiSync(t)
 	p.caughtUp(t, p.a, p.b)
+	must(t, p.b.SQL.AdmitClients(ctx))
 	reader, writer := client(t, p.b), client(t, p.a)
 	must(t, <-later(reader, "BEGIN", "SELECT * FROM app.t"))
 	must(t, <-later(writer, "ALTER TABLE app.t ADD KEY (v)"))

@@ -29,7 +29,10 @@ func MayStart(p *plan.Plan, cause api.TransitionCause, to string) bool {
 // the best replica.
 func RequestMayStart(p *plan.Plan) bool {
 	i := p.Primary()
-	urgent := i.Stopping() || i.StorageProblem() != "" || p.Status.PrimaryUnroutedSince != nil || i.Running() && !i.Report.Leads()
+	// The kubelet may not have probed a primary that has just become writable.
+	promoted := p.Status.CurrentPrimaryTimestamp
+	justOpened := catchup.JustInterrupted(p.View) || promoted != nil && p.Snapshot.Now.Sub(promoted.Time).Abs() < api.PrimaryLeaseTTL
+	urgent := i.Stopping() || i.StorageProblem() != "" || p.Status.PrimaryUnroutedSince != nil && !justOpened || i.Running() && !i.Report.Leads()
 	return urgent && !catchup.Requested(p.View) || MayStart(p, api.CauseAsked, p.Status.TargetPrimary)
 }
 
