@@ -132,3 +132,13 @@ func TestSwitchoverWaitsForAnAckerOnlyIfCommitsWouldBlock(t *testing.T) {
 		g.Expect(c.decide().Status.PrimaryTransition).NotTo(BeNil())
 	})
 }
+
+func TestTargetThatHangsWithTheLeaseAfterAnInterruptionIsStopped(t *testing.T) {
+	c, g := loaded(t).request("c1-2"), NewWithT(t)
+	c.handOver(g)
+	c.after(catchup.MaxPause)
+	c.Instances[1].Report.MySQL = nil
+	stops := ContainElement(And(HaveField("Kind", plan.DeletePod), HaveField("Instance", "c1-2")))
+	g.Expect(c.decide().Actions).NotTo(stops)
+	g.Expect(c.after(catchup.MaxPause).Actions).To(stops)
+}

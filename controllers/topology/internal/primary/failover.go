@@ -17,6 +17,7 @@ import (
 // primaryFailed replaces a failed primary. In order, it checks the evidence, waits for the delay, waits for the lease,
 // queries every instance again, and holds the election.
 func primaryFailed(p *plan.Plan) bool {
+	stopFormerTarget(p)
 	if p.Pending() != nil {
 		return false
 	}

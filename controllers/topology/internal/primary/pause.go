@@ -57,3 +57,19 @@ func prolongsPause(p *plan.Plan, t *api.PrimaryTransition) string {
 func reattaches(p *plan.Plan) bool {
 	return catchup.Requested(p.View) && catchup.JustInterrupted(p.View) && p.Instance(p.Status.TargetPrimary).Running()
 }
+
+// stopFormerTarget deletes the Pod of an instance that keeps the lease after its switchover has ended. Its manager does not
+// release the lease while it cannot see that its server is read-only.
+func stopFormerTarget(p *plan.Plan) {
+	lease, since := p.Snapshot.Lease, p.Status.PrimaryFailingSince
+	i := p.Instance(api.HolderInstance(lease.Holder))
+	switch {
+	case since == nil || p.Pending() != nil || lease.Free() || !p.Primary().Running() || p.PrimaryLeads():
+	case i == nil || i.Pod == nil || lease.Holder != api.LeaseHolder(i.Name, i.Pod.UID):
+	case i.Running() || !i.Asked || i.Stopping() || p.Fenced(i.Name):
+	case p.Snapshot.Now.Sub(since.Time) < catchup.MaxPause:
+		p.Recheck(catchup.Poll)
+	default:
+		p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "it does not respond, and still holds the lease after an interrupted switchover"})
+	}
+}
