@@ -43,7 +43,7 @@ func (p *pass) handOver() bool {
 		return true
 	}
 	if t == nil || t.To == "" || t.To == t.From || caller(t) != p.f.Instance || h.called || h.refusal != "" ||
-		!p.g.Serves() || p.g.Primary() != t.From {
+		!p.g.Serves() || !replaces(t, p.g.Primary()) {
 		return false
 	}
 	target := p.g.Member(t.To)
@@ -58,6 +58,12 @@ func (p *pass) handOver() bool {
 		p.do(Step{Kind: HandOver, Attempt: t.Attempt, Target: *target, Why: "handing the primary role over to " + t.To})
 	}
 	return true
+}
+
+// replaces reports whether a switchover applies to the group's primary. The status cannot name one that was elected while
+// it was unreachable.
+func replaces(t *api.PrimaryTransition, primary string) bool {
+	return primary == t.From || t.Cause == api.CauseUnreachable && primary != "" && primary != t.To
 }
 
 // caller returns the instance that asks the group for a switchover. That is the primary, unless it is unreachable

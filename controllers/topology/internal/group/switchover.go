@@ -72,7 +72,10 @@ func switchoverProblem(p *plan.Plan, t *api.PrimaryTransition) (fault, why strin
 // sourceProblem returns why the old primary does not hand over, and the instance at fault.
 func sourceProblem(p *plan.Plan, t *api.PrimaryTransition) (fault, why string) {
 	from := p.Instance(t.From)
-	if why := failure(p.View, from); why != "" {
+	// The group may have replaced it with a primary that the status cannot name; see primaryUnconfirmed.
+	elected := p.Instance(seenBy(p.Instance(t.To)).Primary())
+	replaced := t.Cause == api.CauseUnreachable && elected != nil && elected != from
+	if why := failure(p.View, from); why != "" && !replaced {
 		// A primary that has handed over may stop before the others report that. Otherwise the group elects.
 		if since := p.Status.PrimaryFailingSince; since == nil || elapsed(p, since.Time, electionTime) {
 			return t.From, t.From + " has failed: " + why

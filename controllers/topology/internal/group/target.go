@@ -133,8 +133,13 @@ func plannedTarget(p *plan.Plan, may func(*snapshot.Instance) bool) (to, why str
 
 // urgentTarget returns the successor of a primary that cannot stay; empty if there is none.
 func urgentTarget(p *plan.Plan, may func(*snapshot.Instance) bool) string {
+	return firstDue(p, targets(p.View, may))
+}
+
+// firstDue returns the first target that no recent abort holds back; empty if there is none.
+func firstDue(p *plan.Plan, names []string) string {
 	f := p.Status.Failback
-	for _, name := range targets(p.View, may) {
+	for _, name := range names {
 		if f == nil || f.Instance != name && f.Instance != p.Status.CurrentPrimary || elapsed(p, f.EndedAt.Time, retryPause) {
 			return name
 		}

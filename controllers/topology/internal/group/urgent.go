@@ -19,9 +19,12 @@ func primaryStopping(p *plan.Plan) bool {
 	if !i.Stopping() {
 		return false
 	}
+	if !i.Report.Stopping && primaryUnroutable(p) {
+		return true // its kubelet may never learn of the deletion
+	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonInstancesNotReady, "the primary %s is being stopped%s", i.Name, afterLeaving(p))
 	if to := urgentTarget(p, anySecondary); to != "" && p.SwitchoverOnDrain() {
-		startSwitchover(p, api.CauseStopping, to, "the primary's Pod is being stopped")
+		startSwitchover(p, departureCause(p, api.CauseStopping), to, "the primary's Pod is being stopped")
 	}
 	return true
 }
@@ -34,9 +37,18 @@ func primaryFenced(p *plan.Plan) bool {
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonFenced, "the primary %s is fenced%s", name, afterLeaving(p))
 	if to := urgentTarget(p, anySecondary); to != "" {
-		startSwitchover(p, api.CauseFenced, to, "the primary is fenced")
+		startSwitchover(p, departureCause(p, api.CauseFenced), to, "the primary is fenced")
 	}
 	return true
+}
+
+// departureCause is CauseUnreachable once the primary has failed to hand over, so that the target makes the request. A
+// primary that cannot reach the API server neither hands over nor leaves.
+func departureCause(p *plan.Plan, cause api.TransitionCause) api.TransitionCause {
+	if f := p.Status.Failback; f != nil && f.Instance == p.Status.CurrentPrimary && !p.Primary().Report.Stopping {
+		return api.CauseUnreachable
+	}
+	return cause
 }
 
 func afterLeaving(p *plan.Plan) string {

@@ -21,7 +21,7 @@ func noAgreedView(p *plan.Plan) bool {
 	if v.State != health.Failed && Agreed(p.View) != nil {
 		return false
 	}
-	if primary.Hibernated(p) || primaryUnroutable(p) {
+	if primary.Hibernated(p) || primaryUnroutable(p) || primaryUnconfirmed(p) {
 		return true
 	}
 	// The view may stay agreed until the group has expelled its failed primary.

@@ -27,8 +27,8 @@ func (m *manager) watchHang() {
 		return
 	}
 	sample := hang.Sample{At: m.w.now, Stopped: s.p.paused > 0, Disks: []hang.Disk{{Stalled: m.i.stalledDisk > 0}}}
-	// Only a primary's commits are watched: those of its clients, or before that of its applier.
-	if s.answers() && s.seat != nil && s.seat.known.primary == s.seat && s.read().Group.Serves() {
+	// A secondary's commits are not watched, because they may wait for other members.
+	if s.answers() && (s.seat == nil && s.hasBacklog() || s.seat != nil && s.seat.known.primary == s.seat && s.read().Group.Serves()) {
 		sample.Committing = []uint64{1}
 	}
 	v := s.judge.Observe(sample)

@@ -24,8 +24,9 @@ func Lasting(seed uint64) Plan {
 	// Most of all, a change of primary brings out a fault of a secondary.
 	passing := [][]FaultKind{Kinds(), slices.Sorted(maps.Keys(stalls)), {KillServer, DeletePod, Switchover, Restart}}
 	for n := range lasting + r.IntN(4) {
-		f := Fault{Kind: pick(r, lastingKinds...), At: within(spread), A: r.IntN(2) * r.IntN(MaxInstances), B: r.IntN(MaxInstances), Lasts: n < lasting}
+		f := Fault{Kind: pick(r, lastingKinds...), At: within(spread), A: r.IntN(MaxInstances), B: r.IntN(MaxInstances), Lasts: n < lasting}
 		if !f.Lasts {
+			f.A *= r.IntN(2)
 			f.Kind, f.For = pick(r, pick(r, passing...)...), within(pick(r, 2, 20, 90))
 		}
 		if n > 0 && r.IntN(6) == 0 {

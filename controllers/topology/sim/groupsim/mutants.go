@@ -68,6 +68,48 @@ var Mutants = []Mutant{
 		{Kind: PowerOffMost, At: 4 * time.Second, For: 2 * time.Minute},
 		{Kind: Recover, For: 2 * time.Minute},
 	}},
+	{"hung server not killed", checkResumes, func(r *Rules) { r.sparesHung = true }, []Fault{{Kind: hangCommits, Lasts: true}}},
+	{"read-only primary left alone", checkResumes, neverReassert, []Fault{{Kind: makeReadOnly, Lasts: true}}},
+	{"unreachable elected primary kept", checkResumes, replaceOnlyNamed, []Fault{
+		{Kind: CutOperator, A: 1, Lasts: true},
+		{Kind: KillServer, At: time.Second},
+	}},
+	{"deleted primary expected to hand over", checkResumes, awaitDeleted, []Fault{
+		{Kind: CutAPI, Lasts: true},
+		{Kind: DeletePod, At: time.Second},
+	}},
+}
+
+// neverReassert does not notice that the primary is read-only.
+func neverReassert(r *Rules) {
+	r.Member = func(m *member.Memory, f member.Facts, i member.Intent) member.Decision {
+		if f.MySQL != nil && f.MySQL.Group.Primary() == f.Instance {
+			f.MySQL.ReadOnly, f.MySQL.SuperReadOnly = false, false
+		}
+		return member.Decide(m, f, i)
+	}
+}
+
+// replaceOnlyNamed switches over only from the primary that the status names.
+func replaceOnlyNamed(r *Rules) {
+	r.Member = func(m *member.Memory, f member.Facts, i member.Intent) member.Decision {
+		if i.Switchover != nil && f.MySQL != nil && f.MySQL.Group.Primary() != i.Switchover.From {
+			i.Switchover = nil
+		}
+		return member.Decide(m, f, i)
+	}
+}
+
+// awaitDeleted assumes that the manager of a deleted Pod knows of the deletion.
+func awaitDeleted(r *Rules) {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
+		s.Instances = slices.Clone(s.Instances)
+		if i := s.Instance(s.Cluster.Status.CurrentPrimary); i.Stopping() && i.Report != nil {
+			i.Report = new(*i.Report)
+			i.Report.Stopping = true
+		}
+		return core.Decide(s)
+	}
 }
 
 // forgetAttempt loses the record of a bootstrap when the manager's process exits.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/instance/pace"
 )
 
@@ -42,10 +43,11 @@ func (w *world) awaitWrites(alone bool) {
 			if owedSince = w.now; w.now-began >= resumeAlone {
 				return
 			}
-		case w.now-owedSince < bound:
+		case w.now-owedSince < resumeAlone:
 		case !alone && w.lostMajority() && s.Phase == api.PhaseBlocked:
 			w.result.Blocked = 1
 			return
+		case w.now-owedSince < bound, !alone && w.lostMajority() && w.now-owedSince < bound+lifecycle.WakeTimeout:
 		default:
 			w.violate(checkResumes, "writes have not resumed for good after %s; status: %s: %s", bound, s.Phase, s.PhaseReason)
 		}

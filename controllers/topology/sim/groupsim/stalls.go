@@ -75,3 +75,5 @@ func (s *server) afterWriting(d time.Duration, do func()) {
 		}
 	})
 }
+
+func (s *server) hasBacklog() bool { return s.volume.applied < len(s.volume.log) }

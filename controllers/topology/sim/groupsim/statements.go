@@ -88,7 +88,11 @@ func (s *server) bootstrapGroup(attempt string, done func(bool)) {
 
 // applyBacklog executes the relay log outside a group.
 func (s *server) applyBacklog(done func(bool)) {
-	s.afterWriting(s.w.between(10*time.Millisecond, time.Second), func() {
+	s.w.after(s.p, s.w.between(10*time.Millisecond, time.Second), func() {
+		if !s.writes() && s.hasBacklog() {
+			s.applyBacklog(done)
+			return
+		}
 		ok := s.seat == nil && s.i.stalled == 0
 		if ok {
 			s.volume.applied = len(s.volume.log)

@@ -1,0 +1,29 @@
+package groupsim
+
+import (
+	"testing"
+	"time"
+)
+
+func TestWritesResumeWhileASingleFaultLasts(t *testing.T) {
+	for _, kind := range lastingKinds {
+		for a := range 2 {
+			p := Plan{Config: Config{Instances: 3}, Faults: []Fault{{Kind: kind, A: a, Lasts: true}}}
+			r := mustHold(t, p)
+			if r.Resumed != 1 || r.Helped > 0 || r.Stall > 20*time.Second && kind != CutAPI {
+				t.Errorf("%s%+v", p, r)
+			}
+			t.Logf("%s (%d): %s", kind, a, r.Stall)
+		}
+	}
+}
+
+func TestRandomLastingSchedulesHold(t *testing.T) {
+	var total Totals
+	for seed := range uint64(30) {
+		total.Add(Lasting(seed), mustHold(t, Lasting(seed)))
+	}
+	if 2*total.Sum.Resumed < total.Schedules {
+		t.Error(&total)
+	}
+}
