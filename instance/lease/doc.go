@@ -10,11 +10,12 @@
 //   - A holder whose calls return in time never appears expired to another instance.
 //   - A server is read-only or dead Times.Kill after the start of the last call or round that confirmed its lease. No
 //     other instance acquires the lease until Times.TTL after that start. This holds while clock rates differ by less
-//     than the ratio of the two durations. The exception is MayTakeOver, for a holder that can no longer commit.
+//     than the ratio of the two durations. The exceptions are MayTakeOver, for a holder that can no longer commit, and
+//     a holder that is Alone.
 //   - A peer that confirms the lease does not acquire it for Times.Promise. Only an observed release ends that promise
 //     early.
 //   - An instance that holds the lease does not confirm it for another.
 //
-// A State is comparable, and a copy is a snapshot. The package imports only the API's constants and the standard
+// A State is comparable, and a copy is a snapshot. The package imports only the API's types and the standard
 // library.
 package lease

@@ -96,11 +96,13 @@ func (s State) Harmless() State {
 }
 
 // KillBy returns when the watchdog must kill the server if the manager stalls. It returns false while the server cannot
-// be writable.
+// be writable, and Never while it is Alone.
 func (s State) KillBy() (time.Duration, bool) {
 	switch {
 	case s.fencing:
 		return s.killBy, true
+	case s.Alone() && s.fencedOf != s.Confirmed():
+		return Never, true
 	case s.lost != "", s.holding && s.fencedOf != s.Confirmed():
 		return s.Confirmed() + s.times.Kill, true
 	}

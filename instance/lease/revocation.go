@@ -28,6 +28,9 @@ func (s State) doubtful() bool { return s.blocked && s.Confirmed() < s.blockedAt
 
 // fenceAt returns when the server must become read-only, unless the lease is confirmed first.
 func (s State) fenceAt() time.Duration {
+	if s.alone {
+		return Never
+	}
 	at := s.Confirmed() + s.times.Fence
 	if s.doubtful() {
 		at = min(at, s.blockedAt+s.times.RenewRetry+s.times.VouchCall+s.times.VouchRetry)

@@ -48,6 +48,8 @@ type State struct {
 	fenced   bool          // the last self-fencing was for a missed deadline, and nothing was confirmed since
 	fencedAt time.Duration // when that self-fencing started
 
+	alone bool // no successor can exist
+
 	blocked   bool          // commits get no acknowledgements
 	blockedAt time.Duration // when that was noticed
 
@@ -166,6 +168,9 @@ func (s State) InForce(now time.Duration) bool { return s.Remaining(now) > 0 }
 func (s State) Remaining(now time.Duration) time.Duration {
 	if !s.holding || s.fencing || s.fencedOf == s.Confirmed() {
 		return 0
+	}
+	if s.alone {
+		return s.times.Fence
 	}
 	return max(0, s.Confirmed()+s.times.Fence-now)
 }

@@ -29,6 +29,8 @@ type View struct {
 	Instances, Fenced []string
 	// Kept is true if the lease is to be held without renewals: there is no other instance, and the Cluster says so.
 	Kept bool
+	// Only is the result of OnlyInstance.
+	Only bool
 }
 
 // Answer is a peer's response to a Question.

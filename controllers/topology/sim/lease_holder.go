@@ -56,7 +56,7 @@ func (k *leaseHolder) facts() role.LeaseFacts {
 	return role.LeaseFacts{
 		Known: true, Holder: holder, Version: strconv.Itoa(k.seen.version), Mine: k.state.Mine(), InForce: k.state.InForce(now), Left: k.state.Remaining(now),
 		Expired:   holder != "" && k.w().rules.expired(k, now),
-		Unwatched: k.m.pod.unwatched(),
+		Unwatched: k.m.pod.unwatched() && !k.state.Alone(),
 		Handoff:   k.seen.handoff, HandoffAttempt: k.seen.handoffAttempt,
 	}
 }
@@ -64,6 +64,7 @@ func (k *leaseHolder) facts() role.LeaseFacts {
 // tick does what is due now, and schedules itself for the next deadline.
 func (k *leaseHolder) tick() {
 	now := k.m.now()
+	k.state = k.state.WithAlone(k.alone())
 	d := k.state.Due(now)
 	if d.Kill {
 		k.m.say("kills mysqld: it was not seen to be read-only in time")
@@ -96,7 +97,19 @@ func (k *leaseHolder) tick() {
 // arm gives the watchdog the deadline until which the server may run.
 func (k *leaseHolder) arm() {
 	by, due := k.state.KillBy()
-	k.m.pod.arm(by, due)
+	k.m.pod.arm(by, due && by != lease.Never)
+}
+
+// alone reports whether the manager knows that it can have no successor.
+func (k *leaseHolder) alone() bool {
+	return k.m.cluster != nil && len(k.peers) == 0 && lease.OnlyInstance(&k.m.cluster.c.Status, k.m.me())
+}
+
+// notePeers suspends or restores the deadlines after a change of the Cluster.
+func (k *leaseHolder) notePeers() {
+	if k.state.Holding() && k.state.Alone() != k.alone() {
+		k.tick()
+	}
 }
 
 // write changes the last seen Lease with one conditional update. After a conflict, seen is the current version.

@@ -66,7 +66,7 @@ func (m *manager) report() *protocol.Report { return m.complete(m.draft()) }
 
 // complete adds the fields that only others read to a draft.
 func (m *manager) complete(r protocol.Report) *protocol.Report {
-	if _, holding := m.leaseHolder.state.RenewedAt(); holding && m.cluster != nil {
+	if s := m.leaseHolder.state; s.Holding() && !s.Overdue(m.now()) && m.cluster != nil {
 		r.Lease.Peers = lease.Tally(m.me(), slices.Concat(m.cluster.c.Status.InstanceNames, m.leaseHolder.peers), nil, nil).Peers
 	}
 	return &r

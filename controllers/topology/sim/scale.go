@@ -35,7 +35,7 @@ func (w *World) scaleUp() {
 	c := *w.api.cluster.c
 	c.Spec.Instances++
 	named := int(c.Status.LatestGeneratedNode) + int(c.Spec.Instances) - len(c.Status.InstanceNames)
-	if w.cfg.Instances == 1 || named > MaxInstances {
+	if w.cfg.Instances == 1 && !w.cfg.grows || named > MaxInstances {
 		return
 	}
 	for n := len(w.inst); n < named; n++ {

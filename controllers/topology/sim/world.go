@@ -21,6 +21,8 @@ type Config struct {
 	MariaDB bool
 	// Kept disables lease renewals. It is for a single instance.
 	Kept bool
+	// grows lets ScaleUp add to a single instance.
+	grows bool
 	// SemiSync makes commits wait for that many acknowledgements; 0 is asynchronous replication.
 	SemiSync int
 	// Preferred is dataDurability: preferred. Commits wait for fewer acknowledgements while there are fewer replicas,

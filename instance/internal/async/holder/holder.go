@@ -74,6 +74,9 @@ type Holder struct {
 	// started is when this process began to hold or confirm leases.
 	started time.Duration
 
+	// viewing is locked before mu. It keeps an older view from being applied after a newer one.
+	viewing sync.Mutex
+
 	mu      sync.Mutex
 	state   lease.State
 	seen    *coordinationv1.Lease
@@ -137,7 +140,7 @@ func (h *Holder) Facts() role.LeaseFacts {
 		HandoffAttempt: h.seen.Annotations[api.AnnotationHandoffAttempt],
 	}
 	f.PromisedTo, _ = h.state.Promised(now)
-	f.Unwatched = h.o.Switch != nil && !h.o.Switch.Trusted()
+	f.Unwatched = h.o.Switch != nil && !h.o.Switch.Trusted() && !h.state.Alone()
 	if text, ok := h.seen.Annotations[api.AnnotationHandoffGTID]; ok {
 		if set, err := gtid.ParseAny(text); err == nil {
 			f.Handoff = &set
@@ -201,7 +204,7 @@ type State struct {
 
 // State returns the current state of the lease.
 func (h *Holder) State() State {
-	view := h.view()
+	peers := h.notePeers()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := h.o.Clock.Now()
@@ -211,12 +214,28 @@ func (h *Holder) State() State {
 	}
 	if at, holding := h.state.RenewedAt(); holding {
 		out.RenewedAgo = now - at
-		out.Peers = lease.Tally(h.o.Instance, append(view.Instances, h.peers...), nil, nil).Peers
+		if !h.state.Overdue(now) {
+			out.Peers = peers
+		}
 	}
 	if d, fenced := h.state.Fenced(now); fenced {
 		out.FencedFor = d
 	}
 	return out
+}
+
+// notePeers returns the known peers, after it has suspended or restored the deadlines to match.
+func (h *Holder) notePeers() []string {
+	h.viewing.Lock()
+	defer h.viewing.Unlock()
+	view := h.view()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	peers := lease.Tally(h.o.Instance, append(view.Instances, h.peers...), nil, nil).Peers
+	if s := h.state.WithAlone(view.Only && len(peers) == 0); s != h.state {
+		h.setState(s)
+	}
+	return peers
 }
 
 func (h *Holder) view() lease.View {

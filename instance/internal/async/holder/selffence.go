@@ -95,6 +95,7 @@ func (h *Holder) enforceDeadlines(ctx context.Context) {
 	defer func() { end() }()
 	for ctx.Err() == nil {
 		h.noteBlocked()
+		h.notePeers()
 		s, now := h.current()
 		d := s.Due(now)
 		switch {

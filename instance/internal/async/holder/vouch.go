@@ -60,7 +60,10 @@ func (h *Holder) confirmOnce(ctx context.Context) {
 		v.Unanimous, v.Why = false, "commits are blocked, and an instance has not read the Cluster since it started"
 	}
 	h.mu.Lock()
-	h.peers = v.Peers
+	// A round that could not list the replicas does not show that the peers are gone.
+	if v.Unanimous || len(v.Peers) > 0 {
+		h.peers = v.Peers
+	}
 	was := h.dissent
 	h.dissent = v.Why
 	switch {
