@@ -24,19 +24,15 @@ func runKubectl(ctx context.Context, in io.Reader, args ...string) error {
 	}
 	// The client handles interrupts: they cancel a statement, not the session.
 	c := exec.CommandContext(context.WithoutCancel(ctx), path, args...) // #nosec G204 -- kubectl with the user's own rights
-	c.Stdin, c.Stdout, c.Stderr = os.Stdin, os.Stdout, os.Stderr
-	c.Env = streamingEnv(ctx, path, args)
+	c.Stdout, c.Env = os.Stdout, streamingEnv(ctx, path, args)
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	if in != nil {
-		// The input may still be open when the client has exited.
-		c.Stdin, c.WaitDelay = in, time.Second
+		return feed(ctx, c, in, os.Stderr)
 	}
-	if err := c.Run(); !errors.Is(err, exec.ErrWaitDelay) {
-		return err
-	}
-	return nil
+	c.Stdin, c.Stderr = os.Stdin, os.Stderr
+	return c.Run()
 }
 
 // streamingEnv returns the environment for a kubectl exec whose streams may stall, or nil for this process's.

@@ -12,13 +12,13 @@ const recordingKubectl = `#!/bin/sh
 protocol=websockets
 if [ "$KUBECTL_REMOTE_COMMAND_WEBSOCKETS" = false ]; then protocol=spdy; fi
 if [ "$protocol" = "$REFUSED" ]; then exit 1; fi
-while [ "$1" != -- ]; do shift; done
-echo "$protocol $2 <$(cat)" >>"$0.log"
+shift $(($# - 1))
+echo "$protocol $1 <$(cat)" >>"$0.log"
 `
 
 func TestStreamsThatMayStallAvoidWebSockets(t *testing.T) {
 	for name, tc := range map[string]struct{ flag, variable, refused, want string }{
-		"a script":             {flag: "--stdin", want: "spdy sh <\nspdy client <SQL\n"},
+		"a script":             {flag: "--stdin", want: "spdy : <\nspdy client <SQL\n"},
 		"a proxy without SPDY": {flag: "--stdin", refused: "spdy", want: "websockets client <SQL\n"},
 		"the user's choice":    {flag: "--stdin", variable: "true", want: "websockets client <SQL\n"},
 		"a terminal":           {flag: "--tty", want: "websockets client <SQL\n"},

@@ -88,6 +88,11 @@ func mysqlCommand(o Options) *cobra.Command {
 				}
 				rest = slices.Concat(database, rest)
 			}
+			if inputKind(o, rest) == "piped" {
+				ctx, stop := whileContainerRuns(cmd.Context(), c, client.ObjectKey{Namespace: found.Namespace, Name: instance})
+				defer stop()
+				cmd.SetContext(ctx)
+			}
 			return runClient(cmd, o, found, instance, account, rest)
 		},
 	}
