@@ -63,6 +63,7 @@ type manager struct {
 	server       *mysql.Server
 	accounts     *builtin.Keeper
 	declared     *declared.Applier
+	logins       *loginCache
 	queries      *customqueries.Runner
 	configurer   *config.Configurer
 	settings     *drift.Watcher
@@ -171,7 +172,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		PinSource: func() func() { return m.resolver.PinPeers() },
 		Log:       log.WithName("mysql"),
 	})
-	m.declared = m.newApplier()
+	m.declared, m.logins = m.newApplier(), &loginCache{m: m}
 	m.queries = m.newQueries()
 	m.access = storecheck.New(c.Paths.Store, cluster, func() { m.reporter.Wake() }, log.WithName("store"))
 	m.accounts = m.newAccountKeeper()
@@ -298,7 +299,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	parts.Go(func() error {
 		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.hangs.Run, m.events.Run, m.eventSwitch.Run, m.eventHeir.Run, m.certificates.Run,
 			m.archiver.Run, m.archiveFeed.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
-			m.runRotation, m.configurer.Reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run, m.errant.Run, m.resolver.Run,
+			m.runRotation, m.logins.run, m.configurer.Reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run, m.errant.Run, m.resolver.Run,
 			m.runPurgedHeartbeats, m.runQueryLogs)
 	})
 	provisioned := make(chan struct{})
@@ -394,7 +395,7 @@ func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
 		Cluster: m.Cluster, Reporter: m.reporter, Done: ctx.Done(), Pauser: m.pauser, Preflight: preflight{m},
 		Passwords: m.data.keyring, CopyPasswords: m.data.keyring, Errant: m.errantLogs(), SourceAccess: m.sourceAccess,
-		Binlogs: m.archiving, Copies: m.copies.handler(), Queries: m.queries, Accounts: &server.Accounts{Apply: m.declared.Apply, Refused: declared.ErrBusy},
+		Binlogs: m.archiving, Copies: m.copies.handler(), Queries: m.queries, Accounts: &server.Accounts{Apply: m.logins.apply, Refused: declared.ErrBusy},
 	}
 	m.mode.addRoutes(c)
 	if u := m.succession.upgrader; u != nil {

@@ -50,6 +50,8 @@ type step struct {
 	inputs  digest
 	// variables are the primary's protocol.Settings.AccountVariables; nil if they are unknown.
 	variables map[string]string
+	// boot identifies the primary's manager. A new one needs the passwords again, for the login cache.
+	boot string
 	// result is what the status shows unless the request gives a newer one. Nil leaves the status as it is.
 	result *result
 	// due is when to decide again without an event; zero for never.
@@ -158,7 +160,7 @@ func (s *snapshot) schedule(st *step) {
 		return
 	}
 	request.Generation, request.Inherit, request.Rivals = s.cluster.Status.CurrentPrimaryGeneration, true, s.rivals(st.subject)
-	if st.variables = s.variables(); sent && last.holdsFor(request, st.variables) {
+	if st.variables, st.boot = s.variables(), s.primary.Boot; sent && last.boot == st.boot && last.holdsFor(request, st.variables) {
 		if st.due = last.next(st.drift); st.due.IsZero() || st.due.After(s.now) {
 			return
 		}

@@ -48,6 +48,7 @@ func TestSendScheduleAndInterimStatus(t *testing.T) {
 		{"applied, no primary", func(s *snapshot, _ *api.DatabaseUser) { s.primary = nil }, false, api.ReasonApplied},
 		{"changed, no primary", changed(func(s *snapshot) { s.primary = nil }), false, api.ReasonNoPrimary},
 		{"changed, read-only primary", changed(func(s *snapshot) { s.primary.MySQL.ReadOnly = true }), false, api.ReasonNoPrimary},
+		{"restarted manager", func(s *snapshot, _ *api.DatabaseUser) { s.primary.Boot = "next" }, true, api.ReasonApplied},
 		{"changed, report of an old generation", changed(func(s *snapshot) { s.primary.Role.Generation = 0 }), false, api.ReasonNoPrimary},
 		{"changed, replica cluster", changed(func(s *snapshot) {
 			s.cluster.Status.Replica = &api.ReplicaStatus{State: api.ReplicaDemoting}

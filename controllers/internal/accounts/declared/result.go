@@ -49,6 +49,7 @@ type attempt struct {
 	generation int64
 	rivals     []protocol.Owner
 	variables  map[string]string
+	boot       string
 	at         time.Time
 	result     result
 	// retry is the delay before the next attempt; 0 after a success.
@@ -74,7 +75,7 @@ func (a attempt) next(drift bool) time.Time {
 
 // record returns the attempt that follows last when a step's request has this result.
 func record(last attempt, st *step, got result, now time.Time) attempt {
-	a := attempt{inputs: st.inputs, generation: st.request.Generation, rivals: st.request.Rivals, variables: st.variables, at: now, result: got}
+	a := attempt{inputs: st.inputs, generation: st.request.Generation, rivals: st.request.Rivals, variables: st.variables, boot: st.boot, at: now, result: got}
 	if got.applied() {
 		return a
 	}

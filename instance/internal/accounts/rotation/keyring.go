@@ -61,6 +61,15 @@ func (k *Keyring) sent(account string) (protocol.BuiltinAccount, bool) {
 	return p, ok
 }
 
+// User returns an account's user name, or "" if it is unknown.
+func (k *Keyring) User(account string) string {
+	if p, ok := k.sent(account); ok {
+		return p.User
+	}
+	user, _ := k.mounted(account, api.SecretKeyUsername) // empty if there is none
+	return user
+}
+
 // Wanted returns the password that an account should have, and whether it is being changed.
 func (k *Keyring) Wanted(account string) (password string, changing bool, err error) {
 	if p, ok := k.sent(account); ok {
