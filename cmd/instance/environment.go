@@ -91,7 +91,7 @@ func environment(get func(string) string) (manager.Config, zapcore.Level, error)
 		if err != nil {
 			return manager.Config{}, 0, fmt.Errorf("CNMSQL_MEMORY_LIMIT is %q, not a number of bytes", text)
 		}
-		c.MemoryLimit = n
+		c.MemoryLimit, c.Mysqld = n, releasingMemory(c.Mysqld, n)
 	}
 	if text := get("CNMSQL_GRACE_SECONDS"); text != "" {
 		n, err := strconv.ParseUint(text, 10, 31)

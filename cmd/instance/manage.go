@@ -9,6 +9,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"cnmsql.co/operator/cmd/internal/program"
+	"cnmsql.co/operator/cmd/internal/resident"
 	"cnmsql.co/operator/instance/manager"
 )
 
@@ -50,7 +51,15 @@ func manage(args []string) error {
 	if err != nil {
 		return fmt.Errorf("finding the API server: %w", err)
 	}
-	return manager.Run(config, kubernetes, signals, program.Logger(level, os.Stdout).WithValues("instance", config.Instance))
+	log := program.Logger(level, os.Stdout).WithValues("instance", config.Instance)
+	if config.MemoryLimit > 0 {
+		go func() {
+			if err := resident.Keep(); err != nil {
+				log.Info("the manager may respond slowly near the container's memory limit", "reason", err.Error())
+			}
+		}()
+	}
+	return manager.Run(config, kubernetes, signals, log)
 }
 
 // selfTest is the test run of an uploaded binary, in the environment of the manager that it is to replace.
