@@ -87,6 +87,9 @@ func (a *apiServer) init(w *World) {
 	a.w = w
 	c := specOf(w.cfg)
 	st := &c.Status
+	if w.cfg.Instances == 1 {
+		st.PrimaryKnows = []string{name(0)} // as after its bootstrap; only a report with peers adds to it
+	}
 	for i := range w.cfg.Instances {
 		st.InstanceNames = append(st.InstanceNames, name(i))
 		pod := &podObject{instance: i, uid: a.uid(i), ready: true, running: true, role: api.RoleReplica, routable: true}
