@@ -149,7 +149,6 @@ func (m *manager) sawCluster(c *stored) {
 		m.waitsFrom = m.w.t
 	}
 	m.cluster, m.gotAt, m.partition.primary = c, m.now(), ordinal(c.c.Status.CurrentPrimary)
-	m.cluster, m.gotAt = c, m.now()
 	m.leaseHolder.notePeers()
 	m.reload()
 	m.tuneFlush()
