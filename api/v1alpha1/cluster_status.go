@@ -220,6 +220,10 @@ type ClusterStatus struct {
 	// GTIDExecutedUpdatedAt is when gtidExecutedByInstance was last refreshed.
 	// +optional
 	GTIDExecutedUpdatedAt *metav1.Time `json:"gtidExecutedUpdatedAt,omitempty"`
+	// GTIDsWithoutData has, by instance, the statements such as FLUSH that a replica logged without changing data. An
+	// entry stays until the primary has these GTIDs or, on MariaDB, for a minute after the replica has removed them.
+	// +optional
+	GTIDsWithoutData map[string]string `json:"gtidsWithoutData,omitempty"`
 
 	// ReplicationLagByInstance is the last observed heartbeat lag of each replica, in milliseconds; 0 means too small
 	// to measure. It is refreshed periodically. Instances with unknown lag are omitted.

@@ -221,6 +221,8 @@ const (
 	EventPrimaryUnreachable = "PrimaryUnreachable"
 	// EventDiverged: errant transactions were found on an instance.
 	EventDiverged = "Diverged"
+	// EventGTIDsWithoutData: a replica logged statements that change no data, such as FLUSH. It needs no re-clone.
+	EventGTIDsWithoutData = "GTIDsWithoutData"
 	// EventRewound: a former primary rolled back commits that were never acknowledged, and saved them in a file.
 	EventRewound = "Rewound"
 	// EventMariaDBTimelineTruncated: status.mariadbTimeline reached 256 entries and dropped one that was still needed.

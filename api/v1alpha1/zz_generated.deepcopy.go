@@ -1223,6 +1223,13 @@ func (in *ClusterStatus) DeepCopyInto(out *ClusterStatus) {
 		in, out := &in.GTIDExecutedUpdatedAt, &out.GTIDExecutedUpdatedAt
 		*out = (*in).DeepCopy()
 	}
+	if in.GTIDsWithoutData != nil {
+		in, out := &in.GTIDsWithoutData, &out.GTIDsWithoutData
+		*out = make(map[string]string, len(*in))
+		for key, val := range *in {
+			(*out)[key] = val
+		}
+	}
 	if in.ReplicationLagByInstance != nil {
 		in, out := &in.ReplicationLagByInstance, &out.ReplicationLagByInstance
 		*out = make(map[string]int64, len(*in))

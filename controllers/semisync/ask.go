@@ -80,7 +80,7 @@ func partitioned(name string, others []string, answers map[string]*protocol.Repo
 		// It may have every transaction, and only its last acknowledgement was lost. The only evidence is then a
 		// heartbeat write, which is in none of the GTID sets.
 		later := o.Replication.HeartbeatAgeMillis >= 0 && o.Replication.HeartbeatAgeMillis+AskTimeout.Milliseconds() < m.Replication.HeartbeatAgeMillis
-		return later || !m.Held().Contains(o.Held())
+		return later || !m.Held().Contains(o.Held().Minus(o.WithoutData))
 	})
 }
 

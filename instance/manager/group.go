@@ -43,9 +43,10 @@ func newGroup(m *manager, client kube.API, others peers.Asker) *group {
 	g := &group{m: m, others: others}
 	// Without the Secret nothing is provisioned, and provisioning reports that.
 	user, _ := m.data.secrets.value(api.BuiltinReplication, api.SecretKeyUsername)
-	sql := memberServer{m.data.keyring, m.server, groupsql.New(groupsql.Options{
+	sql := memberServer{keyring: m.data.keyring, base: m.server, Server: groupsql.New(groupsql.Options{
 		SQL: m.server, User: cmp.Or(user, api.AccountReplication), Password: m.data.keyring.Member,
 	})}
+	sql.read = findingWithoutData(m, sql.Server.Read)
 	m.watcher, m.read = m.newWatcher(client, nil), sql.Read
 	o := m.reportOptions(sql)
 	o.Group, o.Reasserts = true, func() int64 { return g.Reasserts() }
@@ -120,8 +121,11 @@ func (m *manager) outsideGroup() func() (string, bool) {
 type memberServer struct {
 	keyring *rotation.Keyring
 	base    report.Reader
+	read    readFunc
 	*groupsql.Server
 }
+
+func (s memberServer) Read(ctx context.Context) (*protocol.MySQL, error) { return s.read(ctx) }
 
 func (s memberServer) Version(ctx context.Context) (string, error) { return s.base.Version(ctx) }
 

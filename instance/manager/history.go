@@ -24,7 +24,7 @@ type trackedServer struct {
 func (m *manager) newTrackedServer(others peers.Asker) trackedServer {
 	layout, server := m.configurer.Layout(), m.guarded()
 	return trackedServer{Server: server, m: m, others: others, history: history.New(history.Options{
-		Read: server.Read, StateDir: layout.State, LogDir: layout.Binlog, Log: m.log.WithName("history"),
+		Read: findingWithoutData(m, server.Read), StateDir: layout.State, LogDir: layout.Binlog, Log: m.log.WithName("history"),
 		Role: func() (primary, known bool) {
 			c := m.watcher.Cluster()
 			return c != nil && c.Status.CurrentPrimary == m.Instance, c != nil && m.instance.Complete()

@@ -41,6 +41,7 @@ import (
 	"cnmsql.co/operator/instance/internal/customqueries"
 	"cnmsql.co/operator/instance/internal/errant"
 	"cnmsql.co/operator/instance/internal/hangwatch"
+	"cnmsql.co/operator/instance/internal/nodata"
 	"cnmsql.co/operator/instance/internal/scheduler"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
@@ -90,6 +91,7 @@ type manager struct {
 	copies    *copies
 	pauser    *pause.Pauser
 	errant    *errant.Saver
+	gtids     *nodata.Reconciler
 	relayLog  *relaylog.Guard  // nil with Group Replication
 	rewinder  *rewind.Rewinder // nil with Group Replication and on MariaDB
 	recovered atomic.Pointer[protocol.Recovered]
@@ -192,6 +194,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		return net.JoinHostPort(api.InstanceHost(c.Namespace, instance), strconv.Itoa(api.PortControl))
 	})
 	m.copies, m.errant = m.newCopies(others.HTTP()), m.newErrantSaver(others)
+	m.gtids = newGTIDReconciler(m, others)
 	m.assembleRelayLog(others)
 	m.archiveFeed, m.pauser = m.newArchiveFeed(), newPauser(m)
 	m.abandoned, m.abandon = context.WithCancel(context.Background())
@@ -299,7 +302,7 @@ func (m *manager) run(signals <-chan os.Signal) error {
 	parts.Go(func() error {
 		return runAll(ctx, m.mode.Run, m.watcher.Run, m.reporter.Run, m.hangs.Run, m.events.Run, m.eventSwitch.Run, m.eventHeir.Run, m.certificates.Run,
 			m.archiver.Run, m.archiveFeed.Run, m.purger.Run, m.accounts.Run, m.settings.Run, m.inspector.Run, m.declared.Run, m.queries.Run,
-			m.runRotation, m.logins.run, m.configurer.Reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run, m.errant.Run, m.resolver.Run,
+			m.runRotation, m.logins.run, m.configurer.Reloader.Run, m.access.Run, m.timeZones.Run, m.bufferPool.Run, m.errant.Run, m.gtids.Run, m.resolver.Run,
 			m.runPurgedHeartbeats, m.runQueryLogs)
 	})
 	provisioned := make(chan struct{})

@@ -35,6 +35,7 @@ func (m *manager) assembleRelayLog(others peers.Asker) {
 		PauseRole: func(ctx context.Context) (func(), error) { return m.mode.Pause(ctx) },
 		Rewinder:  m.rewinder,
 		Live:      func(ctx context.Context) (*api.Cluster, error) { return m.watcher.Live(ctx) },
+		Cluster:   func() *api.Cluster { return m.watcher.Cluster() },
 		Changed:   func() { m.reporter.Wake() },
 		Log:       m.log.WithName("relaylog"),
 	})

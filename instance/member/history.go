@@ -68,7 +68,7 @@ func (p *pass) historyOf(members []protocol.Report) protocol.GroupHistory {
 // sharesHistory reports whether all of this server's GTIDs name the same transactions as in the group. It needs no
 // exclusion in the status, which may have been lost.
 func (p *pass) sharesHistory(group protocol.GroupHistory) bool {
-	held := p.f.MySQL.Held()
+	held := p.f.MySQL.Held().Minus(p.f.MySQL.WithoutData)
 	if p.f.History == nil || p.f.History.Shared(group, held).Equal(held) {
 		return true
 	}

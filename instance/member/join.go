@@ -63,7 +63,7 @@ func (p *pass) contained(members []protocol.Report) bool {
 	var errant gtid.Set
 	for _, r := range members {
 		if r.Group().Primary() == r.Instance {
-			errant = p.f.MySQL.Held().Minus(r.MySQL.Held()).WithoutSource(p.i.GroupName)
+			errant = p.f.MySQL.Held().Minus(r.MySQL.Held()).Minus(p.f.MySQL.WithoutData).WithoutSource(p.i.GroupName)
 		}
 		extra = extra.Minus(r.MySQL.Held())
 	}

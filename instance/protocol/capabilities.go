@@ -34,7 +34,7 @@ const (
 func Capabilities() []Capability {
 	return []Capability{
 		CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck,
-		CapabilityCloudStores, CapabilityResize, CapabilityPreflight,
+		CapabilityCloudStores, CapabilityResize, CapabilityPreflight, CapabilityWithoutData,
 		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster,
 		CapabilityLocalRoot, CapabilitySnapshot, CapabilityBaseFormats,
 	}

@@ -365,6 +365,11 @@ type MySQL struct {
 	// ReuseUndecided is set with TruncatedAt while those transactions may be the applier's, which updates gtid_slave_pos
 	// after the binary log. That ends when the applier has either committed or stopped with error 1950.
 	ReuseUndecided bool `json:"reuseUndecided,omitempty"`
+	// WithoutData is the part of Executed that a read-only MySQL server logged itself, and that its binary log shows to
+	// change no data. It is not errant, and no other instance needs it.
+	WithoutData gtid.Set `json:"withoutData,omitzero"`
+	// RemovedWithoutData is the last such transaction that a MariaDB replica has recently removed from its binary log.
+	RemovedWithoutData gtid.Set `json:"removedWithoutData,omitzero"`
 	// History identifies the numbering of these GTIDs. It grows when the primary's binary log is reset, and is 0 if unknown.
 	History int64 `json:"history,omitempty"`
 	// Replication is the state of the channel; nil when none is configured.

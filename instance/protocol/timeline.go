@@ -95,7 +95,7 @@ func (m *MySQL) StraysIn(t gtid.Timeline) gtid.Set {
 // Errant returns what this server holds and a primary never had. executed is the primary's executed set at its last
 // read. The primary may have committed and replicated more since, so Errant excludes the transactions with the
 // primary's UUID. It also excludes everything received from the primary under any UUID, because a binary log that is
-// replayed through the primary keeps its original GTIDs.
+// replayed through the primary keeps its original GTIDs. Transactions without data are not errant.
 func (m *MySQL) Errant(executed gtid.Set, serverUUID string) gtid.Set {
 	return m.ErrantIn(gtid.Timeline{}, executed, serverUUID)
 }
@@ -103,7 +103,7 @@ func (m *MySQL) Errant(executed gtid.Set, serverUUID string) gtid.Set {
 // ErrantIn is Errant for sets that are resolved by t.
 func (m *MySQL) ErrantIn(t gtid.Timeline, executed gtid.Set, serverUUID string) gtid.Set {
 	held := m.Held()
-	return held.Minus(executed).Minus(t.BySource(held, serverUUID)).Minus(m.ReceivedFrom(serverUUID)).Union(m.ReusedIn(t))
+	return held.Minus(executed).Minus(m.WithoutData).Minus(t.BySource(held, serverUUID)).Minus(m.ReceivedFrom(serverUUID)).Union(m.ReusedIn(t))
 }
 
 // SameHistory is false if a reset of the binary log is known to separate two servers. Equal GTIDs then name different

@@ -154,6 +154,8 @@ type Peer struct {
 	// Errant is the peer's transactions that the operator has marked: no primary had them, or the user accepted their
 	// loss. They do not block a promotion. Any other transaction that the peer holds can.
 	Errant gtid.Set
+	// WithoutData is protocol.MySQL.WithoutData. It blocks no promotion.
+	WithoutData gtid.Set
 	// Excluded is true if the peer is never promoted and no acknowledged commit depends on it. It blocks no promotion.
 	Excluded bool
 	// Source is what the primary of a replica cluster last read of its source, or nil.
@@ -169,7 +171,7 @@ func PeerOf(r *protocol.Report, errant gtid.Set) (p Peer, ok bool) {
 	}
 	p = Peer{
 		Instance: r.Instance, ServerUUID: m.ServerUUID, Generation: r.Role.Generation,
-		Executed: m.Executed, Held: m.Held(), ReadOnly: m.Closed(), Errant: errant,
+		Executed: m.Executed, Held: m.Held(), ReadOnly: m.Closed(), Errant: errant, WithoutData: m.WithoutData,
 	}
 	if m.Replication != nil {
 		p.Received, p.SourceUUID = m.Replication.Received, m.Replication.SourceUUID

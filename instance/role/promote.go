@@ -80,7 +80,7 @@ func compare(f Facts, t *Transition) (Decision, bool) {
 	}
 	for _, p := range f.Peers.Answers {
 		// An ineligible peer may have the only copy of the last acknowledged commits.
-		if missing := p.Held.Minus(p.Errant).Minus(f.MySQL.Executed); !missing.IsEmpty() && !p.Excluded {
+		if missing := p.Held.Minus(p.Errant).Minus(p.WithoutData).Minus(f.MySQL.Executed); !missing.IsEmpty() && !p.Excluded {
 			return refuse(f, t, fmt.Sprintf("%s has %s that this instance lacks: %s", p.Instance, transactions(missing), missing)), true
 		}
 	}
@@ -109,7 +109,7 @@ func awaitHandoff(f Facts, i Intent, t *Transition) Decision {
 func receiveHandoff(f Facts, i Intent, t *Transition) (Decision, bool) {
 	m := f.MySQL
 	if t.Kind == Switchover {
-		if errant := m.Held().Minus(*f.Lease.Handoff).Union(m.ReusedIn(i.Timeline)); !errant.IsEmpty() {
+		if errant := m.Held().Minus(*f.Lease.Handoff).Minus(m.WithoutData).Union(m.ReusedIn(i.Timeline)); !errant.IsEmpty() {
 			return refuse(f, t, fmt.Sprintf("it has %s that %s did not have: %s", transactions(errant), t.From, errant)), true
 		}
 		if missing := f.Lease.Handoff.Minus(m.Held()); !missing.IsEmpty() {

@@ -120,7 +120,7 @@ func reassert(f Facts) (Decision, bool) {
 		return wait(Replica, why+"no response from "+strings.Join(silent, ", ")), true
 	}
 	for _, p := range f.Peers.Answers {
-		switch more := p.Held.Minus(f.MySQL.Executed); {
+		switch more := p.Held.Minus(p.WithoutData).Minus(f.MySQL.Executed); {
 		case !p.ReadOnly:
 			return wait(Replica, why+p.Instance+" is writable"), true
 		case !more.IsEmpty():

@@ -65,6 +65,7 @@ var Fields = map[string]string{
 	"establishedAt":              `null`,
 	"gtidExecutedByInstance":     `{c1-1: null}`,
 	"gtidExecutedUpdatedAt":      `"2026-01-02T03:30:00Z"`,
+	"gtidsWithoutData":           `{c1-2: "0-2-1"}`,
 	"replicationLagByInstance":   `{c1-2: 0}`,
 	"replicationLagUpdatedAt":    `"2026-01-02T03:30:00Z"`,
 	"certificates":               `{expirations: {c1-ca: "2027-01-01T00:00:00Z"}}`,

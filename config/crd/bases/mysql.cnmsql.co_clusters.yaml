@@ -7131,6 +7131,13 @@ spec:
                   was last refreshed.
                 format: date-time
                 type: string
+              gtidsWithoutData:
+                additionalProperties:
+                  type: string
+                description: |-
+                  GTIDsWithoutData has, by instance, the statements such as FLUSH that a replica logged without changing data. An
+                  entry stays until the primary has these GTIDs or, on MariaDB, for a minute after the replica has removed them.
+                type: object
               image:
                 description: Image is spec.imageName as the operator last read it.
                 type: string

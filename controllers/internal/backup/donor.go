@@ -75,7 +75,8 @@ func follows(t gtid.Timeline, replica, primary *protocol.Report) bool {
 	channel, source := replica.MySQL.Replication, primary.MySQL
 	return channel != nil && channel.Connected && channel.SQLRunning && channel.Fault() == nil && channel.DelaySeconds == 0 &&
 		channel.SourceUUID == source.ServerUUID && lag(replica) <= maxDonorLag && replica.MySQL.SameHistory(source) &&
-		replica.Role.Errant.IsEmpty() && replica.MySQL.ErrantIn(t, source.Executed, source.ServerUUID).IsEmpty()
+		replica.Role.Errant.IsEmpty() && source.Executed.Contains(replica.MySQL.WithoutData) &&
+		replica.MySQL.ErrantIn(t, source.Executed, source.ServerUUID).IsEmpty()
 }
 
 // bridgesGap reports whether a backup of the replica would hold the transactions that the archive lacks.

@@ -63,7 +63,7 @@ func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus, risk core.Ri
 		if i.Report == nil || i.Report.MySQL == nil || !slices.Contains(st.InstanceNames, i.Name) {
 			continue
 		}
-		switch more := i.Report.MySQL.Held().Minus(s.Timeline.Resolve(marked(st, i.Name))).Minus(winner.MySQL.Held()); {
+		switch more := i.Report.MySQL.Held().Minus(s.Timeline.Resolve(marked(st, i.Name))).Minus(i.Report.MySQL.WithoutData).Minus(winner.MySQL.Held()); {
 		case more.IsEmpty():
 		case st.Excluded(i.Name) && s.Cluster.Generation != w.api.cluster.c.Generation:
 			// The spec has changed since it was read, so the API server refuses this decision.
@@ -113,14 +113,14 @@ func (w *World) claims(f *role.Facts, t *role.Transition) {
 	case m.Replication != nil && m.Replication.IORunning || !m.Unapplied().IsEmpty():
 		w.breach("C3", "%s claims the role while it still receives or applies", f.Instance)
 	case t.Kind == role.Switchover:
-		if h := f.Lease.Handoff; h == nil || !h.Equal(m.Executed) {
+		if h := f.Lease.Handoff; h == nil || !h.Union(m.WithoutData).Equal(m.Executed) {
 			w.breach("C3", "%s claims the role with %s, which is not what was handed over", f.Instance, m.Executed)
 		}
 	case f.Peers == nil || !f.Peers.SinceLease:
 		w.breach("C3", "%s claims the role and has queried no peer since it acquired the lease", f.Instance)
 	default:
 		for _, p := range f.Peers.Answers {
-			if more := p.Held.Minus(p.Errant).Minus(m.Executed); !more.IsEmpty() && !p.Excluded {
+			if more := p.Held.Minus(p.Errant).Minus(p.WithoutData).Minus(m.Executed); !more.IsEmpty() && !p.Excluded {
 				w.breach("C3", "%s claims the role, and %s holds more: %s", f.Instance, p.Instance, more)
 			}
 		}

@@ -331,9 +331,14 @@ func (w *World) member(n int) bool {
 	return slices.Contains(w.api.cluster.c.Status.InstanceNames, name(n))
 }
 
-// flushTables creates an errant transaction on a replica, which read-only mode does not prevent.
+// logsLocally reports whether the server is a replica that can log a transaction of its own now.
+func (s *server) logsLocally() bool {
+	return s.p.alive && s.ready && !s.p.paused && s.readOnly && !s.cannotWrite() && !s.sourceOn && s.w.api.cluster.c.Status.CurrentPrimary != name(s.n)
+}
+
+// flushTables creates an errant transaction that counts as data, like a FLUSH whose binary log is purged.
 func (s *server) flushTables() {
-	if !s.p.alive || !s.ready || s.p.paused || !s.readOnly || s.cannotWrite() || s.sourceOn || s.w.api.cluster.c.Status.CurrentPrimary == name(s.n) {
+	if !s.logsLocally() {
 		return
 	}
 	if id, ok := s.w.fresh(); ok {

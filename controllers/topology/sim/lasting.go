@@ -39,6 +39,7 @@ var lastingFaults = []lastingFault{
 	{kind: cutSomeLinks, strike: (*World).cutSomeLinks},
 	{kind: splitPeers, strike: (*World).splitPeers},
 	{kind: slowTransaction, strike: (*World).commitSlowly, adapt: aroundASwitchover},
+	{kind: flushStatus, strike: (*World).flushStatus, adapt: nearAnotherFault},
 	{kind: LoseWatchdog}, {kind: LosePlugins}, {kind: CordonNode}, {kind: PauseMachine},
 	{kind: PauseServer, adapt: sometimesSingle},
 	{kind: muteServer, strike: (*World).muteServer, adapt: sometimesSingle},

@@ -113,6 +113,9 @@ func (m *manager) cut(keep gtid.Set, generation int64) {
 	end := len(s.log) - min(len(file)-first, s.tail)
 	var removed content
 	for _, e := range s.log[end:] {
+		if e.noData {
+			continue
+		}
 		removed.add(e.id)
 		if w.led.succeeded.has(e.id) {
 			w.violate("W1", "%s rolled back transaction %d, which a client saw succeed", m.me(), e.id)

@@ -12,6 +12,8 @@ type entry struct {
 	id     txn
 	source uint8
 	number uint8
+	// noData marks a transaction of flushStatus.
+	noData bool
 }
 
 // volume is what outlives an instance's servers.
@@ -284,7 +286,7 @@ func (s *server) facts() *protocol.MySQL {
 	w := s.w
 	m := &protocol.MySQL{
 		ServerUUID: uuid[s.id()], ReadOnly: s.readOnly, SuperReadOnly: s.readOnly, Offline: s.offline,
-		Executed: w.sets.of(s.executed()),
+		Executed: w.sets.of(s.executed()), WithoutData: s.withoutData(),
 		SemiSync: protocol.SemiSync{
 			SourceEnabled: s.sourceOn, ReplicaEnabled: s.replicaOn, SourceActive: s.sourceOn && !s.lapsed,
 			ReplicaActive: s.replicaOn && s.connected > 0, WaitFor: s.waitFor, Outsiders: s.externalReplicas(), Clients: len(s.externalReplicas()), TimeoutMillis: s.timeout.Milliseconds(),

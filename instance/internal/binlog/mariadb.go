@@ -30,11 +30,15 @@ type MariaDBGTID struct {
 	Position gtid.Set
 	// Standalone marks a transaction of one statement without COMMIT, such as DDL or XA COMMIT.
 	Standalone bool
+	// Transactional marks a transaction that can be rolled back completely.
+	Transactional bool
+	// CommitID is the same for the transactions of one commit group. It is 0 for one that committed alone.
+	CommitID uint64
 }
 
 // ParseMariaDBGTID decodes a whole event of type MariaDBGTIDEvent and verifies its checksum.
 func ParseMariaDBGTID(event []byte, checksummed bool) (MariaDBGTID, error) {
-	const flagStandalone = 1
+	const flagStandalone, flagCommitID, flagTransactional, flagDDL = 1, 2, 4, 32
 	h, err := ParseHeader(event)
 	if err != nil {
 		return MariaDBGTID{}, err
@@ -44,7 +48,12 @@ func ParseMariaDBGTID(event []byte, checksummed bool) (MariaDBGTID, error) {
 		return MariaDBGTID{}, err
 	}
 	d := decoder{data: fields}
-	g := MariaDBGTID{ServerID: h.ServerID, Sequence: d.fixed(8), Domain: uint32(d.fixed(4)), Standalone: d.fixed(1)&flagStandalone != 0}
+	g := MariaDBGTID{ServerID: h.ServerID, Sequence: d.fixed(8), Domain: uint32(d.fixed(4))}
+	flags := d.fixed(1)
+	g.Standalone, g.Transactional = flags&flagStandalone != 0, flags&(flagStandalone|flagTransactional|flagDDL) == flagTransactional
+	if flags&flagCommitID != 0 {
+		g.CommitID = d.fixed(8)
+	}
 	g.Position, err = gtid.ParseMariaDB(g.String())
 	if err != nil || d.short || h.Type != MariaDBGTIDEvent || g.Sequence == 0 {
 		return MariaDBGTID{}, malformed("a GTID event is incomplete or invalid")

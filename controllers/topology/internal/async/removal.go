@@ -64,7 +64,7 @@ func lastHeld(p *plan.Plan, i *snapshot.Instance, stay []string) (held gtid.Set,
 		primary := p.Primary().Report.MySQL
 		return primary.Executed, i.ExpectedBack(snapshot.ReturnTimeout) == 0 && primary.SemiSync.Clients-len(primary.SemiSync.Outsiders) <= acknowledging(p, stay)
 	}
-	held, final = i.Report.MySQL.Held().Minus(p.Errant(i.Name)), i.ReceiverStopped() || p.Diverged(i.Name) && !i.ReceiverRunning()
+	held, final = p.Comparable(i).Minus(p.Errant(i.Name)), i.ReceiverStopped() || p.Diverged(i.Name) && !i.ReceiverRunning()
 	if i.Report.MySQL.RelayLogLost {
 		// It may have acknowledged more than it holds. The primary has that in its binary log.
 		primary := p.Primary().Report.MySQL

@@ -24,6 +24,8 @@ type candidate struct {
 	ordinal int32
 	// held excludes transactions marked as errant: those that no primary had, or whose loss the user accepted.
 	held gtid.Set
+	// withoutData are its transactions without data, which held may leave out.
+	withoutData gtid.Set
 	// preference is its rank among the preferred instances; lower wins.
 	preference int
 	// refused reports whether it was elected in this failover and refused the promotion.
@@ -136,7 +138,7 @@ func primaryCounts(view *plan.View, i *snapshot.Instance) bool {
 func (e Result) measure(all gtid.Set) {
 	for n := range e.candidates {
 		if c := &e.candidates[n]; !c.behind {
-			c.lacks = all.Minus(c.held).Count()
+			c.lacks = all.Minus(c.held).Minus(c.withoutData).Count()
 		}
 	}
 }
@@ -206,9 +208,9 @@ func consider(view *plan.View, i *snapshot.Instance, known gtid.Set) candidate {
 		return c
 	}
 	m := i.Report.MySQL
-	c.otherSeries, c.lacksAckers = otherSeries(view, i), health.LacksAckers(view, i.Name)
-	c.held, c.backlog = m.Held().Minus(view.Errant(i.Name)), m.Unapplied().Count()
-	c.missing, c.unarchived = known.Minus(c.held).Count(), health.PurgedUnarchived(view, i)
+	c.otherSeries, c.lacksAckers, c.withoutData = otherSeries(view, i), health.LacksAckers(view, i.Name), m.WithoutData
+	c.held, c.backlog = view.Comparable(i).Minus(view.Errant(i.Name)), m.Unapplied().Count()
+	c.missing, c.unarchived = known.Minus(c.held).Minus(c.withoutData).Count(), health.PurgedUnarchived(view, i)
 	if lag, known := health.LagAtFailure(view, i); known {
 		c.lag, c.late = new(health.RoundLag(view, lag)), lag > snapshot.ReturnTimeout && applies(m.Replication, snapshot.ReturnTimeout)
 	}

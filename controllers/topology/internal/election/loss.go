@@ -71,7 +71,7 @@ func Holders(view *plan.View, to string) []Holder {
 		if !o.Running() || !o.Joined() {
 			continue
 		}
-		if more := o.Report.MySQL.Held().Minus(held); !more.IsEmpty() {
+		if more := view.Comparable(o).Minus(held); !more.IsEmpty() {
 			all = append(all, Holder{o.Name, more})
 		}
 	}

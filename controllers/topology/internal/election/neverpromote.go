@@ -33,7 +33,7 @@ func confirmedOnExcluded(view *plan.View) gtid.Set {
 	}
 	for _, entry := range view.Status.NeverPromote {
 		if i := view.Instance(entry.Instance); entry.State == api.NonAckerExcluded && i.Running() && i.Joined() {
-			held = held.Union(i.Report.MySQL.Held().Minus(view.Errant(i.Name)))
+			held = held.Union(view.Comparable(i).Minus(view.Errant(i.Name)))
 		}
 	}
 	return held

@@ -19,7 +19,7 @@ func wouldWrite(view *plan.View, i *snapshot.Instance, _ *candidate) string {
 // saw them succeed, and semi-sync does not protect them.
 func belowFloor(view *plan.View, i *snapshot.Instance, c *candidate) string {
 	floor, _ := view.Floor() // Elect has checked it, as part of the primary's history.
-	missing := floor.Minus(c.held)
+	missing := floor.Minus(c.held).Minus(c.withoutData)
 	if missing.IsEmpty() {
 		return ""
 	}

@@ -124,7 +124,7 @@ func evidentPrimary(p *plan.Plan, names []string) (to, problem string) {
 		if why := notComparable(p, name); why != "" {
 			return "", why
 		}
-		same = same && i.Report.MySQL.Held().Equal(p.Instance(names[0]).Report.MySQL.Held())
+		same = same && p.Comparable(i).Equal(p.Comparable(p.Instance(names[0])))
 		if why := election.IneligibleWithoutHandoff(p.View, i); why != "" {
 			barred = append(barred, name+" "+why)
 		} else if all == "" || election.Rank(p.View, name) < election.Rank(p.View, all) {
@@ -174,6 +174,6 @@ func notComparable(p *plan.Plan, name string) string {
 func holdsAll(p *plan.Plan, name string, names []string) bool {
 	held := p.Instance(name).Report.MySQL.Held()
 	return !slices.ContainsFunc(names, func(other string) bool {
-		return !held.Contains(p.Instance(other).Report.MySQL.Held())
+		return !held.Contains(p.Comparable(p.Instance(other)))
 	})
 }

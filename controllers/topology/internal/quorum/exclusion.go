@@ -64,7 +64,7 @@ func checkExcluded(p *plan.Plan) {
 		if g == nil || p.Discarding(e.Instance) {
 			continue
 		}
-		switch more := i.Report.MySQL.Held().Minus(common(&e)); {
+		switch more := i.Report.MySQL.Held().Minus(common(&e)).Minus(i.Report.MySQL.WithoutData); {
 		case !more.IsEmpty():
 			p.MarkDiverged(i.Name, p.Status.CurrentPrimary, more)
 			p.SetDivergence(p.Status.Divergence)
@@ -93,7 +93,7 @@ func recordErrant(p *plan.Plan, v View) {
 		case emptied(p, i) || !p.IsMember(i.Name):
 			unmark(p, i.Name)
 		case i.Running() && i.Joined():
-			errant := i.Report.Role.Errant.Union(p.Errant(i.Name)).Intersect(i.Report.MySQL.Held()).Minus(executed)
+			errant := i.Report.Role.Errant.Union(p.Errant(i.Name)).Intersect(i.Report.MySQL.Held()).Minus(executed).Minus(i.Report.MySQL.WithoutData)
 			if errant.IsEmpty() {
 				unmark(p, i.Name)
 			} else {

@@ -92,7 +92,7 @@ func (t tally) candidate() (name, problem string) {
 		switch missing := needed.Minus(t.held[name]); {
 		case t.view.Diverged(name):
 			problems = append(problems, name+" has diverged")
-		case !t.strays(name).IsEmpty():
+		case !t.view.Instance(name).Report.MySQL.WithoutData.Contains(t.strays(name)):
 			problems = append(problems, fmt.Sprintf("%s has errant transactions (%s)", name, t.strays(name)))
 		case !missing.IsEmpty():
 			problems = append(problems, fmt.Sprintf("%s lacks %s", name, missing))

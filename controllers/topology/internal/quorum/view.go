@@ -67,7 +67,7 @@ func credible(view *plan.View, v View) bool {
 	return !slices.ContainsFunc(voters(view), func(name string) bool {
 		i := view.Instance(name)
 		g := groupOf(view, i)
-		return v.Member(name) == nil && (g == nil || g.Joined() || !held.Contains(i.Report.MySQL.Held().Minus(view.Errant(name))))
+		return v.Member(name) == nil && (g == nil || g.Joined() || !held.Contains(view.Comparable(i).Minus(view.Errant(name))))
 	})
 }
 

@@ -24,7 +24,7 @@ func markDisowned(p *plan.Plan) {
 		if !i.Running() || !i.Joined() || i.Name == p.Status.CurrentPrimary || p.Discarded(i) {
 			continue
 		}
-		if held := i.Report.MySQL.Held().Intersect(disowned); !held.IsEmpty() {
+		if held := i.Report.MySQL.Held().Intersect(disowned).Minus(i.Report.MySQL.WithoutData); !held.IsEmpty() {
 			p.MarkDiverged(i.Name, p.Status.CurrentPrimary, held.Union(p.Errant(i.Name)))
 		}
 	}
@@ -81,7 +81,7 @@ func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) 
 	if p.Status.FollowsSource() && !errant.IsEmpty() {
 		errant, ahead = health.SourceLacks(p.View, i, errant), true
 	}
-	errant = errant.Union(p.Errant(i.Name).Union(rolledBack(p)).Intersect(i.Report.MySQL.Held()).Minus(executed))
+	errant = errant.Union(p.Errant(i.Name).Union(rolledBack(p)).Intersect(i.Report.MySQL.Held()).Minus(executed).Minus(i.Report.MySQL.WithoutData))
 	switch {
 	case errant.IsEmpty() && ahead:
 		p.Ahead = append(p.Ahead, i.Name)

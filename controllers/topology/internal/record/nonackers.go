@@ -49,7 +49,7 @@ func advance(p *plan.Plan, entry api.NonAcker) api.NonAcker {
 		return entry
 	}
 	if i := p.Instance(entry.Instance); entry.State == api.NonAckerStopping && confirms(i, entry) {
-		entry.State, entry.GTIDSet = api.NonAckerStopped, i.Report.MySQL.Held().Minus(p.Errant(i.Name)).String()
+		entry.State, entry.GTIDSet = api.NonAckerStopped, p.Comparable(i).Minus(p.Errant(i.Name)).String()
 	}
 	if entry.State != api.NonAckerStopped {
 		return entry

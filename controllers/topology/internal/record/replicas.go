@@ -38,6 +38,7 @@ func Replicas(p *plan.Plan) {
 // Instances records what does not depend on the replication mode: failed and stopped instances, provisioning and the
 // executed GTID sets.
 func Instances(p *plan.Plan) {
+	recordWithoutData(p)
 	p.Status.FailedInstances = p.Names(func(i *snapshot.Instance) bool {
 		message, _ := health.Problem(i)
 		return p.IsMember(i.Name) && (message != "" || i.Pod != nil && i.Pod.Ended != "")

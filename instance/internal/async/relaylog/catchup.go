@@ -35,6 +35,9 @@ func (g *Guard) Run(ctx context.Context) error {
 	loops.Go(func() {
 		g.repeat(ctx, policyInterval, "cannot change how the relay log is flushed", func() error { return g.followPolicy(ctx, &applied) })
 	})
+	loops.Go(func() {
+		g.repeat(ctx, removalInterval, "cannot remove transactions without data yet", func() error { return g.removeInBackground(ctx) })
+	})
 	g.repeat(ctx, catchUpInterval, "cannot check whether the instance has caught up", func() error { return g.catchUp(ctx, &target) })
 	loops.Wait()
 	return nil

@@ -86,7 +86,8 @@ func (i *instance) start(t *testing.T) {
 	i.guard = relaylog.NewGuard(relaylog.Options{
 		Server: i.SQL, StateDir: i.Layout.State, DataDir: i.Layout.Data, LogDir: i.Layout.Binlog, Log: log,
 		Cache: fmt.Sprint("boot ", i.boots), PauseRole: func(context.Context) (func(), error) { return func() {}, nil },
-		Live: func(context.Context) (*api.Cluster, error) { return i.cluster, nil },
+		Cluster: func() *api.Cluster { return i.cluster },
+		Live:    func(context.Context) (*api.Cluster, error) { return i.cluster, nil },
 		Policy: func() (relaylog.Policy, bool) {
 			return relaylog.Policy{SemiSync: true, Background: i.background.Load()}, true
 		},

@@ -12,6 +12,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/async/rewind"
+	"cnmsql.co/operator/instance/internal/nodata"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -32,6 +33,8 @@ type Options struct {
 	// Rewinder is set on MySQL. Live reads the Cluster from the API server.
 	Rewinder *rewind.Rewinder
 	Live     func(context.Context) (*api.Cluster, error)
+	// Cluster returns the cached Cluster, or nil. Without it, transactions without data are not removed.
+	Cluster func() *api.Cluster
 	// Changed is called when StartDelay changes. It may be nil.
 	Changed func()
 	Log     logr.Logger
@@ -41,9 +44,10 @@ type Options struct {
 type Guard struct {
 	*mysql.Server
 
-	o       Options
-	record  record
-	flusher flusher
+	o           Options
+	record      record
+	flusher     flusher
+	withoutData withoutData
 	// turn is held for a scan, a step and a change of the mark, so that none overlaps another. It protects files and failedAt.
 	turn  *semaphore.Weighted
 	files files
@@ -70,7 +74,8 @@ func NewGuard(o Options) *Guard {
 	return &Guard{
 		Server: o.Server, o: o, turn: semaphore.NewWeighted(1),
 		record: record{path: filepath.Join(o.StateDir, recordFile)}, files: files{dir: o.LogDir},
-		flusher: flusher{dir: o.LogDir, sync: syncFile},
+		flusher:     flusher{dir: o.LogDir, sync: syncFile},
+		withoutData: withoutData{finder: nodata.Finder{Dir: o.LogDir, Log: o.Log}, reading: semaphore.NewWeighted(allReaders)},
 	}
 }
 
@@ -118,7 +123,7 @@ func (g *Guard) Read(ctx context.Context) (*protocol.MySQL, error) {
 // readRunning returns facts that are complete unless both threads are stopped.
 func (g *Guard) readRunning(ctx context.Context) (*protocol.MySQL, error) {
 	end := g.replay.Load()
-	m, err := g.Server.Read(ctx)
+	m, _, err := g.readData(ctx)
 	if err != nil {
 		return nil, err
 	}

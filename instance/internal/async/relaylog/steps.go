@@ -68,6 +68,9 @@ func (g *Guard) step(ctx context.Context, run func(*protocol.MySQL, backlog) err
 		return fmt.Errorf("waiting for the relay log to be read: %w", err)
 	}
 	defer g.turn.Release(1)
+	if err := g.removeWithoutData(ctx); err != nil {
+		return fmt.Errorf("removing transactions without data: %w", err)
+	}
 	m, b, err := g.inspect(ctx)
 	if err != nil {
 		return err

@@ -33,7 +33,7 @@ func (a *Archiver) uploadDue() bool {
 func (a *Archiver) upload(ctx context.Context) (time.Time, error) {
 	t := a.term
 	server, want := t.server, t.wanted()
-	w, err := a.log.cut(server, want, a.buffer, func(c format.Chunk, events []byte) error { return a.put(ctx, c, events) })
+	w, err := a.log.cut(server, want, a.buffer, func(c format.Chunk, events []byte) error { return a.put(ctx, t.placeLast(c, events), events) })
 	if err != nil {
 		return time.Time{}, err
 	}

@@ -1,0 +1,95 @@
+package nodata
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"regexp"
+	"slices"
+
+	"cnmsql.co/operator/instance/internal/binlog"
+)
+
+// maxSize is the size in bytes above which a transaction is taken to have data.
+const maxSize = 64 << 10
+
+// gap matches a space or a plain comment. The server may execute a version comment, so that is no gap.
+const gap = `(?:\s|/\*(?:[^!M*]|M[^!*])[^*]*\*/|(?:#|-- )[^\n]*\n)`
+
+// harmless matches the statements that change no data. REPAIR TABLE can drop rows, and MariaDB's ANALYZE UPDATE runs the
+// update. An empty transaction is logged as BEGIN and COMMIT.
+var harmless = regexp.MustCompile(`(?i)^(?:(?:BEGIN|COMMIT)$|` + gap + `*(?:FLUSH|(?:ANALYZE|OPTIMIZE)` + gap + `+TABLES?)\b)`)
+
+// entry is a transaction of a binary log.
+type entry struct {
+	binlog.Transaction
+	hasData bool
+}
+
+// HaveData reports whether some whole transactions may change data. description is that of their file.
+func HaveData(events, description []byte) bool {
+	entries, err := readEntries(bytes.NewReader(events), description)
+	return err != nil || slices.ContainsFunc(entries, func(e entry) bool { return e.hasData })
+}
+
+// readEntries returns the whole transactions that precede the end of the events, or an error in them.
+func readEntries(events io.Reader, description []byte) ([]entry, error) {
+	checksummed, err := binlog.Checksummed(description)
+	if err != nil {
+		return nil, err
+	}
+	scanner, err := binlog.NewScanner(events, description)
+	if err != nil {
+		return nil, err
+	}
+	var entries []entry
+	var content head
+	for {
+		t, err := scanner.Next()
+		if errors.Is(err, io.EOF) {
+			return entries, nil
+		}
+		if err != nil {
+			return entries, err
+		}
+		content = content[:0]
+		size, err := scanner.WriteTo(&content)
+		if err != nil {
+			return entries, err
+		}
+		entries = append(entries, entry{t, size > maxSize || hasData(content, checksummed)})
+	}
+}
+
+// head keeps the first maxSize bytes that are written to it.
+type head []byte
+
+func (h *head) Write(p []byte) (int, error) {
+	*h = append(*h, p[:min(len(p), maxSize-len(*h))]...)
+	return len(p), nil
+}
+
+// hasData takes the events of one transaction, as a Scanner has verified them.
+func hasData(events []byte, checksummed bool) bool {
+	for len(events) > 0 {
+		h, err := binlog.ParseHeader(events)
+		if err != nil {
+			return true
+		}
+		body := events[binlog.HeaderSize:h.Size]
+		if events = events[h.Size:]; isGTID(h.Type) {
+			continue
+		}
+		if checksummed {
+			body = body[:max(len(body)-binlog.ChecksumSize, 0)]
+		}
+		if _, statement, ok := binlog.SplitQuery(body); h.Type != binlog.QueryEvent || !ok || !harmless.Match(statement) {
+			return true
+		}
+	}
+	return false
+}
+
+func isGTID(t binlog.EventType) bool {
+	return t == binlog.GTIDEvent || t == binlog.TaggedGTIDEvent || t == binlog.MariaDBGTIDEvent
+}
