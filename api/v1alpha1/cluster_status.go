@@ -151,7 +151,8 @@ type ClusterStatus struct {
 	// +optional
 	SemiSync *SemiSyncStatus `json:"semiSync,omitempty"`
 
-	// NeverPromote lists the replicas in failoverPolicy.neverPromote that must not acknowledge commits.
+	// NeverPromote lists the replicas that must not acknowledge commits: those in failoverPolicy.neverPromote, and those
+	// with a lasting fault.
 	// +listType=atomic
 	// +optional
 	NeverPromote []NonAcker `json:"neverPromote,omitempty"`
@@ -179,6 +180,14 @@ type ClusterStatus struct {
 	// +listType=set
 	// +optional
 	FencedInstances []string `json:"fencedInstances,omitempty"`
+	// DownInstances are the replicas whose server has been stopped or unreachable for a minute, in the mode async.
+	// +listType=atomic
+	// +optional
+	DownInstances []string `json:"downInstances,omitempty"`
+	// Placements are the nodes of the instances' Pods, in the mode async. A deleted Pod is listed until the next one runs.
+	// +listType=atomic
+	// +optional
+	Placements []Placement `json:"placements,omitempty"`
 	// StoppedInstances are the fenced instances whose mysqld is reported to have exited, so nothing changes their
 	// files.
 	// +listType=set

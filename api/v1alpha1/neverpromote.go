@@ -10,13 +10,18 @@ func (s *ClusterSpec) NeverPromotes(instance string) bool {
 	return s.FailoverPolicy != nil && slices.Contains(s.FailoverPolicy.NeverPromote, instance)
 }
 
-// NonAcker is the state of a replica in failoverPolicy.neverPromote. It may have acknowledged commits before it was
-// listed, so elections disregard it only once other replicas have those.
+// NonAcker is the state of a replica in failoverPolicy.neverPromote, or with a lasting fault. It may have acknowledged
+// commits before, so elections disregard it only once other replicas have those.
 type NonAcker struct {
 	// Instance must not acknowledge commits while it has this entry.
 	Instance string `json:"instance"`
-	// Generation is the Cluster's metadata.generation when the entry was added.
+	// Generation identifies the entry. It is the Cluster's metadata.generation when the instance was listed, or a
+	// timestamp if the entry was added for a fault.
 	Generation int64 `json:"generation"`
+	// Fault is Diverged, BinlogsPurged or Down if the instance cannot replicate. Unless the instance is listed, the entry
+	// ends with the fault.
+	// +optional
+	Fault NonAckerFault `json:"fault,omitempty"`
 	// State is Stopping until the instance confirms that it no longer acknowledges, Stopped until enough other replicas
 	// hold gtidSet, and then Excluded.
 	State NonAckerState `json:"state"`
@@ -24,6 +29,16 @@ type NonAcker struct {
 	// +optional
 	GTIDSet string `json:"gtidSet,omitempty"`
 }
+
+// NonAckerFault is why a replica cannot replicate.
+type NonAckerFault string
+
+// The faults.
+const (
+	NonAckerDiverged      NonAckerFault = "Diverged"
+	NonAckerBinlogsPurged NonAckerFault = "BinlogsPurged"
+	NonAckerDown          NonAckerFault = "Down"
+)
 
 // NonAckerState is how far a replica has given up its part in semi-sync replication.
 // +kubebuilder:validation:Enum=Stopping;Stopped;Excluded
@@ -47,4 +62,9 @@ func (s *ClusterStatus) NonAcker(instance string) NonAcker {
 // Excluded reports whether no acknowledged commit depends on an instance, so that elections disregard it.
 func (s *ClusterStatus) Excluded(instance string) bool {
 	return s.NonAcker(instance).State == NonAckerExcluded
+}
+
+// Dispensable reports whether an instance is down and excluded, so that its peers need not query it.
+func (s *ClusterStatus) Dispensable(instance string) bool {
+	return s.Down(instance) && s.Excluded(instance)
 }

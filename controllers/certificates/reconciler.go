@@ -66,7 +66,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		return nil
 	}
 	c, err := register.Controller(mgr, "certificates", o.MaxConcurrentReconciles).
-		For(&api.Cluster{}, scope.Changed(scope.Members)).
+		For(&api.Cluster{}, scope.Changed(func(s *api.ClusterStatus) any { return []any{scope.Members(s), s.DownInstances} })).
 		Owns(&corev1.Pod{}, scope.Deleted).
 		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(labelled), predicate.ResourceVersionChangedPredicate{}).
 		Secrets(ctx, o.Secrets, indexSecrets, names).

@@ -137,6 +137,13 @@ func (f *facts) usesReplication(instance string) bool {
 	return f.used[instance].Replication == f.fingerprint(f.cluster.ReplicaTLSSecretName())
 }
 
+// awaited returns the instances that must trust a new CA before it is used. A replica that is down reads the Secrets when
+// it returns.
+func (f *facts) awaited() []string {
+	s := &f.cluster.Status
+	return slices.DeleteFunc(slices.Clone(s.InstanceNames), func(name string) bool { return s.Down(name) && f.used[name] == nil })
+}
+
 // presentingOld lists the instances that keep a replaced CA trusted.
 func (f *facts) presentingOld(kept [3]bool) string {
 	var names []string
@@ -161,7 +168,7 @@ func (f *facts) fingerprint(secret string) string {
 func (f *facts) unaware(t trusted, cert *cmv1.Certificate) []string {
 	var names []string
 	want := t.fingerprints()
-	for _, instance := range f.cluster.Status.InstanceNames {
+	for _, instance := range f.awaited() {
 		used := f.used[instance]
 		known := used != nil
 		switch name := cert.Name; {

@@ -250,3 +250,16 @@ func TestPDBAllowsOneEvictionAtATime(t *testing.T) {
 		c.Status.Conditions = nil
 	}
 }
+
+func TestPDBLeavesOutFaultyReplicasWhileAnAckerRemains(t *testing.T) {
+	for members, want := range map[int32]int{3: 2, 4: 2, 5: 2, 6: 3} {
+		c := minimal()
+		c.Status.InstanceNames, c.Status.DownInstances, c.Status.DivergedInstances = nil, []string{c.InstanceName(2)}, []string{c.InstanceName(3)}
+		for n := range members {
+			c.Status.InstanceNames = append(c.Status.InstanceNames, c.InstanceName(n+1))
+		}
+		if got := objects.PDB(c).Spec.MinAvailable.IntValue(); got != want {
+			t.Errorf("%d instances: %d must stay, want %d", members, got, want)
+		}
+	}
+}

@@ -1,6 +1,8 @@
 package objects
 
 import (
+	"slices"
+
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -19,7 +21,7 @@ func PDB(c *api.Cluster) *policyv1.PodDisruptionBudget {
 	if c.Spec.EnablePDB == nil || !*c.Spec.EnablePDB || c.MaintenanceInProgress() || c.Hibernated() || members < 2 {
 		return nil
 	}
-	least := intstr.FromInt(members - 1)
+	least := intstr.FromInt(minAvailable(c))
 	return &policyv1.PodDisruptionBudget{
 		ObjectMeta: meta(c, c.PDBName()),
 		Spec: policyv1.PodDisruptionBudgetSpec{
@@ -27,4 +29,25 @@ func PDB(c *api.Cluster) *policyv1.PodDisruptionBudget {
 			Selector:     &metav1.LabelSelector{MatchLabels: c.Selector()},
 		},
 	}
+}
+
+// minAvailable leaves out replicas that are down or have diverged, as long as an eviction leaves a primary and its ackers,
+// or one replica. Such Pods are not Ready, and would block every drain until they are repaired.
+func minAvailable(c *api.Cluster) int {
+	s := &c.Status
+	all := len(s.InstanceNames)
+	if c.UsesGroup() {
+		return all - 1
+	}
+	serving, needed := 0, 1+max(int(c.SyncReplicas()), 1)
+	for _, name := range s.InstanceNames {
+		if s.Down(name) || slices.Contains(s.DivergedInstances, name) {
+			continue
+		}
+		serving++
+		if c.Spec.NeverPromotes(name) {
+			needed++
+		}
+	}
+	return min(max(serving-1, needed), all-1)
 }

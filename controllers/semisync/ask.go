@@ -33,7 +33,7 @@ func (f Facts) Doubted() []string {
 // partitioned replica may be seconds old. Otherwise it returns those that were already excluded. They matter only if
 // the count may be lowered.
 func (f Facts) doubtedReplicas(primary *protocol.Report) []string {
-	if !f.prefersAvailability() {
+	if !f.mayLower() {
 		return nil
 	}
 	ackers := f.receiving()

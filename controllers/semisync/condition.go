@@ -107,16 +107,19 @@ func (f Facts) workingCondition(ackers []string, want int) metav1.Condition {
 		return newCondition(metav1.ConditionFalse, api.ReasonRelayLogLost, "%s may have lost acknowledged commits from the relay log; the primary "+
 			"still has them. A failover counts such a replica as unreachable until it has caught up or is re-cloned", strings.Join(lost, ", "))
 	}
-	flush := ""
+	detail := ""
 	if slices.ContainsFunc(ackers, func(name string) bool { return f.Reports[name].MySQL.SemiSync.RelayLogUnsynced }) {
-		flush = "; replicas acknowledge before they flush the relay log to disk"
+		detail = "; replicas acknowledge before they flush the relay log to disk"
+	}
+	if down := f.unaccounted(); want > int(c.SyncReplicas()) && len(down) > 0 {
+		detail = ", so that a failover does not need " + strings.Join(down, ", ") + detail
 	}
 	if old := f.ignoreBackgroundFlush(ackers); len(old) > 0 {
 		return newCondition(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "every commit waits for %s, but relayLogFlush: background "+
 			"has no effect on %s, whose instance manager is too old; run kubectl cnmsql restart %s",
 			api.Acknowledgements(want), strings.Join(old, ", "), c.Name)
 	}
-	return newCondition(metav1.ConditionTrue, api.ReasonHealthy, "every commit waits for %s%s", api.Acknowledgements(want), flush)
+	return newCondition(metav1.ConditionTrue, api.ReasonHealthy, "every commit waits for %s%s", api.Acknowledgements(want), detail)
 }
 
 // ignoreBackgroundFlush returns the ackers that flush every event because their managers predate relayLogFlush. The field

@@ -55,11 +55,12 @@ func Decide(f Facts) Decision {
 	ackers := f.ackers()
 	want := f.configured()
 	if f.prefersAvailability() {
-		want = min(want, d.availableAcks(f, primary, ackers))
+		want = min(want, d.availableAcks(f, primary, ackers, want))
 	}
+	want = max(want, d.outnumbering(f, primary, ackers))
 	if c.Status.PendingRevocation() != nil {
 		// The replicas have stopped on purpose. A lower count would let the remaining ones acknowledge alone.
-		want = max(want, min(f.configured(), int32(c.Status.Acknowledgements()))) // #nosec G115 -- from an int32
+		want = max(want, int32(c.Status.Acknowledgements())) // #nosec G115 -- from an int32
 	}
 	now := &api.SemiSyncStatus{Configured: c.Spec.MinSyncReplicas, Ackers: ackers}
 	if before := c.Status.SemiSync; before != nil {
@@ -78,7 +79,7 @@ func Decide(f Facts) Decision {
 			d.raise(f, primary, ackers, want)
 		}
 		d.Waits = now.Raise != nil || d.raising != nil || d.compared != nil || d.absent != nil || s.Stalled || now.Lapse != nil
-		d.Presses = s.Stalled && f.prefersAvailability() && len(ackers) > 1
+		d.Presses = s.Stalled && f.mayLower() && len(ackers) > 1
 		d.releaseCommits(f, primary)
 	}
 	if primary == nil {
@@ -150,14 +151,14 @@ func (f Facts) prefersAvailability() bool {
 	return f.Cluster.Spec.MySQL.SemiSync.DataDurability != api.DurabilityRequired
 }
 
-// availableAcks returns how many acknowledgements the replicas can give, and at least one. An unreachable primary keeps its
-// count.
+// availableAcks returns how many acknowledgements the replicas can give, from one to limit. An unreachable primary keeps
+// its count.
 //
 // A replica that was down may have minutes of binary log to receive before it acknowledges new commits. It counts
 // towards a higher count only once it has nearly caught up.
-func (d *Decision) availableAcks(f Facts, primary *protocol.Report, ackers []string) int32 {
+func (d *Decision) availableAcks(f Facts, primary *protocol.Report, ackers []string, limit int32) int32 {
 	if primary == nil {
-		return f.configured()
+		return limit
 	}
 	n := max(count(ackers), 1)
 	announced := f.Cluster.Status.AcksRaise().To
@@ -165,7 +166,7 @@ func (d *Decision) availableAcks(f Facts, primary *protocol.Report, ackers []str
 		// An operator that has just started lowers nothing until it has queried every instance.
 		n = max(n, before.Effective, announced)
 	}
-	n = min(n, f.configured())
+	n = min(n, limit)
 	has := max(published(primary.MySQL.SemiSync), announced) // its report may be older than the request
 	if n <= has {
 		return n

@@ -10,9 +10,11 @@
 //   - A server whose state is unknown does not change it.
 //
 // With dataDurability preferred, the primary waits for no more acknowledgements than there are ackers, and for at least
-// one. With required, it always waits for the configured count. An acker is a replica that receives from the primary
+// one. With required, it waits for at least the configured count. An acker is a replica that receives from the primary
 // with semi-sync active, Ready or not. The count is raised for a replica once it has nearly caught up: it acknowledges
 // nothing new until it has received what it missed.
+//
+// The count exceeds the configured one while that lets a failover do without replicas that are down; see outnumbering.
 //
 // A replica that is partitioned or hangs would still count for seconds, because of its last report. So when the primary
 // reports stalled acknowledgements, the replicas are queried. One that does not respond at once is excluded until it

@@ -72,7 +72,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 func watchedStatus(s *api.ClusterStatus) any {
 	return []any{
 		s.CurrentPrimary, s.CurrentPrimaryGeneration, s.InstanceNames, s.DivergedInstances, s.FencedInstances,
-		s.Acknowledgements(), s.AcksRaise(), hibernationReason(s), s.ReadOnly(), s.FollowsSource(),
+		s.Acknowledgements(), s.AcksRaise(), hibernationReason(s), s.ReadOnly(), s.FollowsSource(), s.DownInstances, s.NeverPromote,
 	}
 }
 

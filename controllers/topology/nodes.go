@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
@@ -60,4 +61,26 @@ func (r *Reconciler) isCordoned(ctx context.Context, name string) (bool, error) 
 		return false, fmt.Errorf("reading node %s: %w", name, err)
 	}
 	return node.Spec.Unschedulable, nil
+}
+
+// deletedNodes returns the nodes in status.placements that no longer exist. It asks the API server about those that the
+// cache lacks, since they may be new. A node that cannot be checked counts as existing.
+func (r *Reconciler) deletedNodes(ctx context.Context, s *api.ClusterStatus) (deleted []string) {
+	if r.Nodes == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
+	defer cancel()
+	for _, e := range s.Placements {
+		if s.Excluded(e.Instance) || !apierrors.IsNotFound(r.Nodes.Get(ctx, client.ObjectKey{Name: e.Node}, &corev1.Node{})) {
+			continue
+		}
+		nodes := &corev1.NodeList{}
+		if err := r.Live.List(ctx, nodes, client.MatchingFields{metav1.ObjectNameField: e.Node}); err != nil {
+			ctrl.LoggerFrom(ctx).Error(err, "cannot check whether a node exists", "node", e.Node)
+		} else if len(nodes.Items) == 0 {
+			deleted = append(deleted, e.Node)
+		}
+	}
+	return deleted
 }

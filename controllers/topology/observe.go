@@ -101,7 +101,7 @@ func (r *Reconciler) surrendered(cluster types.NamespacedName, l snapshot.Lease)
 func (r *Reconciler) objects(ctx context.Context, read *api.Cluster) (*facts.Facts, error) {
 	ours := []client.ListOption{client.InNamespace(read.Namespace), client.MatchingLabels{api.LabelCluster: read.Name}}
 	pods := &corev1.PodList{}
-	if err := r.Client.List(ctx, pods, ours...); err != nil {
+	if err := r.podReader(read).List(ctx, pods, ours...); err != nil {
 		return nil, fmt.Errorf("listing Pods: %w", err)
 	}
 	claims := &corev1.PersistentVolumeClaimList{}
@@ -124,11 +124,23 @@ func (r *Reconciler) objects(ctx context.Context, read *api.Cluster) (*facts.Fac
 			return nil, err
 		}
 	}
+	f.DeletedNodes = r.deletedNodes(ctx, &read.Status)
 	f.VolumeNodes = r.volumeNodes(ctx, f.StrandedClaims())
 	if f.WaitsForVolume() {
 		f.Classes = r.storageClasses(ctx)
 	}
 	return f, nil
+}
+
+// podReader bypasses the cache while a replica may be excluded for having no Pod on a node. A Pod that the cache does not
+// show yet may have read the Cluster before its entry was added.
+func (r *Reconciler) podReader(c *api.Cluster) client.Reader {
+	for _, e := range c.Status.NeverPromote {
+		if e.Fault == api.NonAckerDown && e.State == api.NonAckerStopping {
+			return r.Live
+		}
+	}
+	return r.Client
 }
 
 // optionalTimeout limits the wait for an answer that a pass can do without, because a failover may be waiting for the

@@ -94,3 +94,12 @@ func TestAnAutomaticRecloneWaitsWhileTheReplacementIsRejected(t *testing.T) {
 		t.Errorf("deleted %q, repair %+v", m.deleted, r)
 	}
 }
+
+func TestANodeIsDeletedOnlyIfTheAPIServerLacksIt(t *testing.T) {
+	live, cache := stranded(t, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "new"}}), stranded(t)
+	r := &Reconciler{Live: live.Server.Client, Nodes: cache.Server.Client}
+	status := &api.ClusterStatus{Placements: []api.Placement{{Instance: "c1-1", Node: "new"}, {Instance: "c1-2", Node: "gone"}}}
+	if got := r.deletedNodes(t.Context(), status); !slices.Equal(got, []string{"gone"}) {
+		t.Errorf("deleted: %v", got)
+	}
+}

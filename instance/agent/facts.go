@@ -62,7 +62,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 // peersToQuery returns the peers to query. A replica compares itself only with the primary.
 func peersToQuery(c *api.Cluster, i role.Intent, instance string) []string {
 	if t := i.Transition; i.CurrentPrimary == "" || i.CurrentPrimary == instance || (t != nil && t.To == instance) {
-		return i.WithoutRevoked(kube.OtherInstances(c, instance))
+		return i.WithoutRevoked(slices.DeleteFunc(kube.OtherInstances(c, instance), c.Status.Dispensable))
 	}
 	return []string{i.CurrentPrimary}
 }

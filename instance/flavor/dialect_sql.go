@@ -54,6 +54,8 @@ type ReplicationSQL struct {
 	ChangeSource func(to Source, reposition bool) string
 	// StartRejected starts a receiver that no source lets in. EndDelay removes the delay of a stopped applier.
 	StartRejected, EndDelay string
+	// SetDelay sets the delay of a stopped channel.
+	SetDelay func(seconds int) string
 	// ShowReplicas lists the connected replicas, with their host names in Columns.ReplicaHost.
 	ShowReplicas string
 	// WorkerError returns the message of the first applier worker that failed.

@@ -76,6 +76,7 @@ var mariadbReplication = ReplicationSQL{
 	Stop:         "STOP SLAVE",
 	Reset:        "RESET SLAVE",
 	ResetAll:     "RESET SLAVE ALL",
+	SetDelay:     func(seconds int) string { return fmt.Sprintf("CHANGE MASTER TO MASTER_DELAY = %d", seconds) },
 	ChangeSource: mariadbChangeSource,
 	ShowReplicas: "SHOW SLAVE HOSTS",
 	// A semi-sync receiver that stops connects to its source once more, so every receiver is listed.

@@ -90,7 +90,10 @@ var mysqlReplication = ReplicationSQL{
 	ChangeSource:  mysqlChangeSource,
 	StartRejected: StartStranger,
 	EndDelay:      EndDelay,
-	ShowReplicas:  ShowReplicas,
+	SetDelay: func(seconds int) string {
+		return fmt.Sprintf("CHANGE REPLICATION SOURCE TO SOURCE_DELAY = %d FOR CHANNEL ''", seconds)
+	},
+	ShowReplicas: ShowReplicas,
 	WorkerError: `SELECT LAST_ERROR_MESSAGE FROM performance_schema.replication_applier_status_by_worker
  WHERE CHANNEL_NAME = '' AND LAST_ERROR_NUMBER <> 0 ORDER BY LAST_ERROR_TIMESTAMP LIMIT 1`,
 	ConnectingThreads: `SELECT THREAD_OS_ID FROM performance_schema.threads

@@ -7,6 +7,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // Source is a server to follow or to clone from. CA, Cert and Key are paths of files that the server reads.
@@ -127,7 +128,7 @@ func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) erro
 	if !among(err, s.d.Errors.RelayLogLost) {
 		return err
 	}
-	return s.followWithNewRelayLog(ctx, source)
+	return s.followWithNewRelayLog(ctx, source, m.Replication)
 }
 
 // ApplyAtOnce removes the replication delay, and leaves the receiver stopped.
@@ -167,7 +168,7 @@ func (s *Server) ApplyAtOnce(ctx context.Context) (err error) {
 
 // followWithNewRelayLog replicates from a source with a new relay log. Relay log files that the server has no record of stay on
 // the volume.
-func (s *Server) followWithNewRelayLog(ctx context.Context, source Source) error {
+func (s *Server) followWithNewRelayLog(ctx context.Context, source Source, former *protocol.Replication) error {
 	server, err := s.detect(ctx)
 	if err != nil {
 		return err
@@ -177,7 +178,11 @@ func (s *Server) followWithNewRelayLog(ctx context.Context, source Source) error
 		return err
 	}
 	s.o.Log.Info("the relay log is missing; starting a new one", "source", source.Host)
-	for _, q := range []string{server.ResetReplica(true), change, server.StartReplica(flavor.BothThreads)} {
+	statements := []string{server.ResetReplica(true), change}
+	if former != nil && former.DelaySeconds > 0 {
+		statements = append(statements, s.d.Replication.SetDelay(former.DelaySeconds))
+	}
+	for _, q := range append(statements, server.StartReplica(flavor.BothThreads)) {
 		if err := s.Execute(ctx, q); err != nil {
 			return fmt.Errorf("replicating from %s with a new relay log: %w", source.Host, err)
 		}

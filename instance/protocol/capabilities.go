@@ -34,7 +34,7 @@ const (
 func Capabilities() []Capability {
 	return []Capability{
 		CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck,
-		CapabilityCloudStores, CapabilityResize, CapabilityPreflight, CapabilityWithoutData,
+		CapabilityCloudStores, CapabilityResize, CapabilityPreflight, CapabilityWithoutData, CapabilityExclusion,
 		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster,
 		CapabilityLocalRoot, CapabilitySnapshot, CapabilityBaseFormats,
 	}

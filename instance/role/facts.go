@@ -156,7 +156,7 @@ type Peer struct {
 	Errant gtid.Set
 	// WithoutData is protocol.MySQL.WithoutData. It blocks no promotion.
 	WithoutData gtid.Set
-	// Excluded is true if the peer is never promoted and no acknowledged commit depends on it. It blocks no promotion.
+	// Excluded is true if no acknowledged commit depends on the peer. It blocks no promotion.
 	Excluded bool
 	// Source is what the primary of a replica cluster last read of its source, or nil.
 	Source *protocol.SourceState

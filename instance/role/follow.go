@@ -230,6 +230,9 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	} else if !errant.IsEmpty() {
 		return refuseErrant(f, i, errant, attached)
 	}
+	if needsSemiSyncToAttach(f, i, p) {
+		return wait(Replica, "needs a semi-sync connection to get its own transactions back; waiting until status.neverPromote no longer lists it")
+	}
 	if attached {
 		return do(Replica, StartReplica, "replicating from "+i.CurrentPrimary)
 	}

@@ -108,8 +108,8 @@ func unresumable(f Facts, i Intent) string {
 }
 
 // reassert guards making a server writable again after an external change to read-only. That change may have had a
-// reason that this manager cannot see. So every peer must be seen to be read-only and to hold nothing more, and repeats
-// are rate-limited.
+// reason that this manager cannot see. So every peer must be seen to be read-only and to hold nothing more, apart from
+// transactions already marked as errant. Repeats are rate-limited.
 func reassert(f Facts) (Decision, bool) {
 	c := f.Closed
 	if c == nil {
@@ -120,7 +120,7 @@ func reassert(f Facts) (Decision, bool) {
 		return wait(Replica, why+"no response from "+strings.Join(silent, ", ")), true
 	}
 	for _, p := range f.Peers.Answers {
-		switch more := p.Held.Minus(p.WithoutData).Minus(f.MySQL.Executed); {
+		switch more := p.Held.Minus(p.WithoutData).Minus(p.Errant).Minus(f.MySQL.Executed); {
 		case !p.ReadOnly:
 			return wait(Replica, why+p.Instance+" is writable"), true
 		case !more.IsEmpty():

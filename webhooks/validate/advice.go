@@ -22,6 +22,7 @@ var advice = []func(*api.Cluster) string{
 	evenGroup,
 	asyncOnlyFields,
 	absentNeverPromote,
+	noSpareAcker,
 	groupCooldown,
 	ignoredFailureTimeout,
 	weakFencing,

@@ -31,7 +31,7 @@ func neverPromote(c *api.Cluster) field.ErrorList {
 			errs = append(errs, field.Invalid(path.Index(n), name, "is also in failoverPolicy.preferredPrimary: remove it from one of them"))
 		case ordinal == 1 && c.Status.CurrentPrimary == "":
 			errs = append(errs, field.Invalid(path.Index(n), name, "is the first primary of a new Cluster: list another instance"))
-		case ordinal <= c.Spec.Instances || slices.Contains(c.Status.InstanceNames, name) && len(c.Status.InstanceNames) <= int(c.Spec.Instances):
+		case stays(c, name):
 			others--
 		}
 	}
@@ -45,6 +45,36 @@ func neverPromote(c *api.Cluster) field.ErrorList {
 			fmt.Sprintf("leaves %d replicas to acknowledge commits, fewer than minSyncReplicas: %s", others-1, remedy)))
 	}
 	return errs
+}
+
+// stays reports whether a name is one of the spec.instances instances that the Cluster will have.
+func stays(c *api.Cluster, name string) bool {
+	ordinal, ok := c.InstanceOrdinal(name)
+	return ok && ordinal <= c.Spec.Instances || slices.Contains(c.Status.InstanceNames, name) && len(c.Status.InstanceNames) <= int(c.Spec.Instances)
+}
+
+// noSpareAcker warns if commits need every replica that failoverPolicy.neverPromote leaves.
+func noSpareAcker(c *api.Cluster) string {
+	ackers, needed := c.Spec.Instances-1, int32(1)
+	for _, name := range c.Spec.FailoverPolicy.NeverPromote {
+		if stays(c, name) {
+			ackers--
+		}
+	}
+	if !c.SemiSyncEnabled() || ackers == c.Spec.Instances-1 {
+		return ""
+	}
+	if c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired {
+		needed = max(c.SyncReplicas(), 1)
+	}
+	const remedy = " is down or restarting, and after a failover until the old primary is back. Raise instances, or remove an entry"
+	switch {
+	case ackers > needed:
+		return ""
+	case ackers == 1:
+		return "spec.failoverPolicy.neverPromote: leaves a single replica to acknowledge commits, so writes block while it" + remedy
+	}
+	return fmt.Sprintf("spec.failoverPolicy.neverPromote: leaves %d replicas that must all acknowledge each commit, so writes block while one%s", ackers, remedy)
 }
 
 // absentNeverPromote warns about an entry that names no instance, which is usually a typing error.

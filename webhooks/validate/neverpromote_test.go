@@ -50,3 +50,26 @@ func TestNeverPromoteWarnsAboutAnAbsentInstance(t *testing.T) {
 		}
 	}
 }
+
+func TestNeverPromoteWarnsIfCommitsNeedEveryAcker(t *testing.T) {
+	for name, tc := range map[string]struct {
+		instances, ackers int32
+		durability        api.DataDurability
+		warns             bool
+	}{
+		"a single acker":        {3, 1, api.DurabilityPreferred, true},
+		"a spare one":           {4, 1, api.DurabilityRequired, false},
+		"both are required":     {4, 2, api.DurabilityRequired, true},
+		"both are preferred":    {4, 2, api.DurabilityPreferred, false},
+		"there is no semi-sync": {3, 0, api.DurabilityPreferred, false},
+	} {
+		c := &api.Cluster{}
+		c.Name, c.Spec.Instances, c.Spec.MinSyncReplicas = "c1", tc.instances, tc.ackers
+		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: tc.ackers > 0, DataDurability: tc.durability}
+		listed := c.DeepCopy()
+		listed.Spec.FailoverPolicy = &api.FailoverPolicy{NeverPromote: []string{"c1-3"}}
+		if warnings := NewAdvice(c, listed); (len(warnings) > 0) != tc.warns {
+			t.Errorf("%s: warnings %q", name, warnings)
+		}
+	}
+}

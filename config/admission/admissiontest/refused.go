@@ -56,6 +56,8 @@ var Fields = map[string]string{
 	"divergedInstances":          `[c1-1]`,
 	"divergence":                 `[{instance: c1-1, gtidSet: "22222222-2222-2222-2222-222222222222:1", count: 1}]`,
 	"fencedInstances":            `[c1-1]`,
+	"downInstances":              `[c1-1]`,
+	"placements":                 `[{instance: c1-1, podUID: a, node: b}]`,
 	"stoppedInstances":           `[c1-1]`,
 	"reinit":                     `[{instance: c1-3, claims: [{name: c1-3, uid: v3}], startedAt: "2026-01-02T03:30:00Z"}]`,
 	"replicationBrokenInstances": `[c1-3]`,

@@ -84,7 +84,7 @@ func (p *pass) whyNotServing(i *Instance) string {
 		return i.Name + " is not serving as the primary yet"
 	case p.isPrimary(i) && !i.Leads(status):
 		return i.Name + " is not writable yet"
-	case p.isPrimary(i) || i.Report.Group() != nil:
+	case p.isPrimary(i) || i.Report.Group() != nil || i.appliesDelayedBacklog():
 		return ""
 	}
 	if r := i.Report.MySQL.Replication; i.Source() != status.CurrentPrimary || !r.IORunning || !r.SQLRunning || !r.Connected {
@@ -101,12 +101,12 @@ func (p *pass) whyNotHealthy(i *Instance) string {
 	if i.Report.Server.Outdated() {
 		return fmt.Sprintf("%s runs with an earlier my.cnf; if that lasts, run kubectl cnmsql restart %s %s", i.Name, p.Cluster.Name, i.Name)
 	}
-	if r := i.Report.MySQL.Replication; r != nil && !p.isPrimary(i) {
+	if r := i.Report.MySQL.Replication; r != nil && !p.isPrimary(i) && !mayLag(p, i) {
 		if behind := r.SecondsBehind; behind == nil || *behind > maxSecondsBehind {
 			return i.Name + " is catching up"
 		}
 	}
-	if !i.Ready() {
+	if !i.Ready() && (!mayLag(p, i) || !unreadyByLag(p, i)) {
 		return i.Name + " is not Ready yet"
 	}
 	return ""

@@ -39,6 +39,10 @@ func (p *pass) startNext(pending []*Instance) {
 		return
 	}
 	i := p.nextInstance(pending)
+	if onLostNode(p, i) {
+		p.wait(api.ReasonInstancesNotReady, "%s is down, and is updated once its node is back or deleted", i.Name)
+		return
+	}
 	if p.needsNewPod(i) && p.waitsForWindow(i) {
 		return
 	}
@@ -54,7 +58,7 @@ func (p *pass) startNext(pending []*Instance) {
 	p.unlist(named(i.Name))
 	p.dropSuperseded(named(i.Name))
 	p.r.Instances = append(p.r.Instances, i.Name)
-	if p.outOfService(i) {
+	if p.outOfService(i) || p.Cluster.Status.Down(i.Name) {
 		p.r.Unproven = append(p.r.Unproven, i.Name)
 	}
 	p.r.Step = p.newStep(i)
@@ -79,6 +83,7 @@ const (
 	turnDown
 	turnReplica
 	turnPrimary
+	turnLost
 	turnFenced
 )
 
@@ -99,6 +104,9 @@ func (p *pass) turn(i *Instance) int {
 		}
 		return turnPrimary
 	}
+	if onLostNode(p, i) {
+		return turnLost
+	}
 	if i.DataGone() && p.verdict().SeriesChange && p.primary().Revision != p.target {
 		// It can be cloned only with the primary's series.
 		return turnReplica
@@ -112,7 +120,7 @@ func (p *pass) turn(i *Instance) int {
 // whyNotNow is what keeps a serving instance from being updated.
 func (p *pass) whyNotNow(next *Instance) string {
 	for _, i := range p.members {
-		if why := p.whyNotServing(i); why != "" && !p.outOfService(i) {
+		if why := p.whyNotServing(i); why != "" && !p.outOfService(i) && !writtenOff(p, i) {
 			return why
 		}
 	}
@@ -130,13 +138,14 @@ func (p *pass) yieldStep() {
 	}
 	i, pending := p.instance(s.Instance), p.pending()
 	untouched := i.hasOldPod(s) && !i.Stopping() && i.Revision != p.target && !i.reloaded(p.target)
-	promoted := p.turn(i) == turnPrimary && untouched && slices.ContainsFunc(pending, func(other *Instance) bool { return other != i && p.unfenced(other) })
+	promoted := p.turn(i) == turnPrimary && untouched && slices.ContainsFunc(pending, func(other *Instance) bool { return other != i && p.turn(other) < turnLost })
 	stranded := !p.isPrimary(i) && slices.Contains(pending, p.primary()) && p.turn(p.primary()) == turnDownPrimary
-	if !promoted && !stranded && p.unfenced(i) {
+	lost := stuckOnLostNode(p, i)
+	if !promoted && !stranded && !lost && p.unfenced(i) {
 		return
 	}
 	p.r.Step = nil
-	if untouched && !slices.Contains(p.verdict().Upgraded, i.Name) {
+	if (untouched || lost) && !slices.Contains(p.verdict().Upgraded, i.Name) {
 		p.unlist(named(i.Name))
 	}
 }
@@ -327,7 +336,7 @@ func (p *pass) recreate(method api.PrimaryUpdateMethod) {
 
 // canTakeOver is a first test only. The topology chooses the target, and waits for it to catch up.
 func (p *pass) canTakeOver(i *Instance) bool {
-	return !p.isPrimary(i) && i.Revision == p.target && !p.outOfService(i) && p.whyNotServing(i) == ""
+	return !p.isPrimary(i) && i.Revision == p.target && !p.outOfService(i) && !mayLag(p, i) && p.whyNotServing(i) == ""
 }
 
 func (p *pass) canTakeOverNow(i *Instance) bool { return p.canTakeOver(i) && !i.Report.WarmingUp() }

@@ -32,6 +32,8 @@ type Facts struct {
 	Classes *storagev1.StorageClassList
 	// Cordoned are those of Nodes that are unschedulable.
 	Cordoned map[string]bool
+	// DeletedNodes are the nodes in status.placements that no longer exist.
+	DeletedNodes []string
 	// VolumeNodes holds, by PVC, what is known about the nodes of StrandedClaims.
 	VolumeNodes map[string]VolumeNode
 	Lease       snapshot.Lease
@@ -175,7 +177,7 @@ func (f *Facts) WaitsForVolume() bool {
 // Snapshot builds the snapshot from the facts.
 func (f *Facts) Snapshot() snapshot.Snapshot {
 	s := snapshot.Snapshot{
-		Now: f.Now, NewAttempt: f.NewAttempt, Cluster: f.Cluster, Lease: f.Lease,
+		Now: f.Now, NewAttempt: f.NewAttempt, Cluster: f.Cluster, Lease: f.Lease, DeletedNodes: f.DeletedNodes,
 		Fresh: f.Fresh, NotReadyYet: f.notReadyYet(), NextPodRefused: f.NextPodRefused,
 	}
 	if errs := validate.Cluster(f.Cluster); len(errs) > 0 {

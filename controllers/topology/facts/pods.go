@@ -17,6 +17,7 @@ import (
 func podFacts(pod *corev1.Pod, template string, w *timeouts) *snapshot.Pod {
 	p := &snapshot.Pod{
 		UID:          string(pod.UID),
+		Node:         pod.Spec.NodeName,
 		Terminating:  pod.DeletionTimestamp != nil,
 		Ready:        objects.PodReady(pod),
 		Role:         pod.Labels[api.LabelRole],

@@ -33,7 +33,8 @@ func concernsAcks(a, b *api.Cluster) bool {
 	s, t := &a.Status, &b.Status
 	return a.SemiSyncEnabled() != b.SemiSyncEnabled() || s.CurrentPrimary != t.CurrentPrimary || s.CurrentPrimaryGeneration != t.CurrentPrimaryGeneration ||
 		len(s.InstanceNames) != len(t.InstanceNames) || len(s.DivergedInstances) != len(t.DivergedInstances) ||
-		len(s.FencedInstances) != len(t.FencedInstances) || s.Acknowledgements() != t.Acknowledgements() || s.AcksRaise() != t.AcksRaise()
+		len(s.FencedInstances) != len(t.FencedInstances) || s.Acknowledgements() != t.Acknowledgements() || s.AcksRaise() != t.AcksRaise() ||
+		!slices.Equal(s.DownInstances, t.DownInstances) || !slices.Equal(s.NeverPromote, t.NeverPromote)
 }
 
 // keepAcks is one pass: it observes, queries the instances if any is in doubt, and decides.

@@ -40,6 +40,8 @@ var lastingFaults = []lastingFault{
 	{kind: splitPeers, strike: (*World).splitPeers},
 	{kind: slowTransaction, strike: (*World).commitSlowly, adapt: aroundASwitchover},
 	{kind: flushStatus, strike: (*World).flushStatus, adapt: nearAnotherFault},
+	{kind: deleteNode, strike: (*World).deleteNode, adapt: duringExclusion},
+	{kind: loseAfterReplica, strike: (*World).loseAfterReplica, adapt: afterOneReplica},
 	{kind: LoseWatchdog}, {kind: LosePlugins}, {kind: CordonNode}, {kind: PauseMachine},
 	{kind: PauseServer, adapt: sometimesSingle},
 	{kind: muteServer, strike: (*World).muteServer, adapt: sometimesSingle},

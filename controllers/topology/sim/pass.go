@@ -110,6 +110,7 @@ func (o *operator) snapshot(asked *answers) snapshot.Snapshot {
 		}
 		s.Instances = append(s.Instances, in)
 	}
+	w.showNodes(&s)
 	s.Resolve(o.cluster.timeline)
 	return s
 }

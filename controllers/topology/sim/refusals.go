@@ -70,11 +70,11 @@ func (w *World) losePlugins(n int) func() {
 	return func() { turn(false) }
 }
 
-// refuses reports whether an instance refuses every promotion, or does so until the user releases the lease. The latter
+// refuses reports whether an instance refuses every promotion, or does so until the user deletes a Node. The latter
 // happens if the lease holder is lost for good, and its last report predates the instance.
 func (w *World) refuses(n int) bool {
 	holder, known := ordinal(api.HolderInstance(w.api.lease.holder)), w.api.cluster.c.Status.PrimaryKnows
-	if holder >= 0 && w.dead(holder) && len(known) > 0 && !slices.Contains(known, name(n)) {
+	if holder >= 0 && w.dead(holder) && !slices.Contains(w.deletedNodes, name(holder)) && len(known) > 0 && !slices.Contains(known, name(n)) {
 		return true
 	}
 	return w.nodes[n].unguarded || w.nodes[n].unplugged && w.api.cluster.c.SemiSyncEnabled()

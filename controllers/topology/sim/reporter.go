@@ -53,7 +53,7 @@ var (
 )
 
 // revokes are the capabilities of a manager in a world without rollouts. They are never modified.
-var revokes = []protocol.Capability{protocol.CapabilityWithoutData, protocol.CapabilityRevocation, protocol.CapabilityReplicaCluster}
+var revokes = []protocol.Capability{protocol.CapabilityWithoutData, protocol.CapabilityRevocation, protocol.CapabilityReplicaCluster, protocol.CapabilityExclusion}
 
 // noAttempt is reported by a manager that knows of no transition. It is never modified.
 var noAttempt = new("")

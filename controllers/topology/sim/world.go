@@ -134,6 +134,8 @@ type World struct {
 	// primary; nil if there is none. Its writes then have the other server's GTIDs. replayBoot is its boot number.
 	replays    *proc
 	replayBoot int
+	// deletedNodes are named after their instances.
+	deletedNodes []string
 }
 
 // node is a machine.

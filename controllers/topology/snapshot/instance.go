@@ -150,3 +150,11 @@ func (i *Instance) Unreachable() bool { return i != nil && i.Report == nil && i.
 // are killed or several nodes restart, they return one by one. An instance that has been gone this long is no longer
 // expected. An election that is repeated because its winner could not finish waits again.
 const ReturnTimeout = 45 * time.Second
+
+// KubeletSilent reports whether an unreachable instance's Pod still shows as running or terminating, as on a lost node.
+func (i *Instance) KubeletSilent() bool {
+	return i != nil && i.Pod != nil && i.Report == nil && (i.Pod.Terminating || i.Pod.Running)
+}
+
+// Delayed reports whether a replica applies with a configured delay.
+func (i *Instance) Delayed() bool { return i.Running() && i.Report.MySQL.Replication.Delayed() }

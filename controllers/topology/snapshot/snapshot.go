@@ -24,6 +24,8 @@ type Snapshot struct {
 	// Instances are all that the status, a Pod or a PVC names, by ordinal.
 	Instances []Instance `json:"instances"`
 	Lease     Lease      `json:"lease"`
+	// DeletedNodes are the nodes in status.placements that no longer exist.
+	DeletedNodes []string `json:"deletedNodes,omitempty"`
 	// Timeline reads the GTID positions in the status, the lease and the annotations as sets.
 	Timeline gtid.Timeline `json:"-"`
 	// Fresh is set if every report was requested in this pass, after the Lease was read and less than AnswersHold ago.
@@ -92,6 +94,8 @@ type Pod struct {
 	Ready bool `json:"ready"`
 	// SidecarUnstable is set if a sidecar has exited within the last hour, so that Ready may not last.
 	SidecarUnstable bool `json:"sidecarUnstable,omitempty"`
+	// Node is empty until it is scheduled.
+	Node string `json:"node,omitempty"`
 	// Cordoned is set if its node is unschedulable.
 	Cordoned bool `json:"cordoned,omitempty"`
 	// EndedBoots are the boot IDs of the managers whose containers have exited. None of their processes still runs.

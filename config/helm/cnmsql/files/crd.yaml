@@ -6877,6 +6877,13 @@ spec:
                 x-kubernetes-list-map-keys:
                 - instance
                 x-kubernetes-list-type: map
+              downInstances:
+                description: DownInstances are the replicas whose server has been
+                  stopped or unreachable for a minute, in the mode async.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               establishedAt:
                 description: EstablishedAt is when all instances were first Ready.
                   It is never cleared.
@@ -7339,16 +7346,23 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               neverPromote:
-                description: NeverPromote lists the replicas in failoverPolicy.neverPromote
-                  that must not acknowledge commits.
+                description: |-
+                  NeverPromote lists the replicas that must not acknowledge commits: those in failoverPolicy.neverPromote, and those
+                  with a lasting fault.
                 items:
                   description: |-
-                    NonAcker is the state of a replica in failoverPolicy.neverPromote. It may have acknowledged commits before it was
-                    listed, so elections disregard it only once other replicas have those.
+                    NonAcker is the state of a replica in failoverPolicy.neverPromote, or with a lasting fault. It may have acknowledged
+                    commits before, so elections disregard it only once other replicas have those.
                   properties:
+                    fault:
+                      description: |-
+                        Fault is Diverged, BinlogsPurged or Down if the instance cannot replicate. Unless the instance is listed, the entry
+                        ends with the fault.
+                      type: string
                     generation:
-                      description: Generation is the Cluster's metadata.generation
-                        when the entry was added.
+                      description: |-
+                        Generation identifies the entry. It is the Cluster's metadata.generation when the instance was listed, or a
+                        timestamp if the entry was added for a fault.
                       format: int64
                       type: integer
                     gtidSet:
@@ -7453,6 +7467,33 @@ spec:
                 description: 'PhaseReason explains the phase: what is wrong, or what
                   the operator is waiting for.'
                 type: string
+              placements:
+                description: Placements are the nodes of the instances' Pods, in the
+                  mode async. A deleted Pod is listed until the next one runs.
+                items:
+                  description: Placement is the node of a Pod. It outlives the Pod,
+                    whose server may keep running on an unreachable node.
+                  properties:
+                    instance:
+                      description: Instance is the Pod's name.
+                      type: string
+                    node:
+                      description: Node is the node's name.
+                      type: string
+                    podUID:
+                      description: PodUID is the Pod's UID.
+                      type: string
+                    stopped:
+                      description: Stopped is true if the Pod was seen to stop for
+                        good.
+                      type: boolean
+                  required:
+                  - instance
+                  - node
+                  - podUID
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               primaryFailingSince:
                 description: |-
                   PrimaryFailingSince is when the current primary was first observed as failed. Only a healthy, writable primary

@@ -182,6 +182,10 @@ func TestOneReplicaReconnectsAtATime(t *testing.T) {
 	}{
 		{"the first", func(*facts) {}, "c1-2", stable},
 		{"not one that lags", func(f *facts) { *f.reports["c1-2"].MySQL.Replication.SecondsBehind = 60 }, "c1-3", stable},
+		{"unless it is delayed", func(f *facts) {
+			r := f.reports["c1-2"].MySQL.Replication
+			*r.SecondsBehind, r.DelaySeconds = 3600, 3600
+		}, "c1-2", stable},
 		{"none while the primary has a statement to run", func(f *facts) {
 			f.at(app, add)
 			f.reported("c1-1", app, protocol.PasswordReport{Pending: true})

@@ -87,7 +87,12 @@ func (f facts) mustReconnect(instance string) bool {
 	return p.Accepted && !p.InUse && f.running(instance)
 }
 
+// caughtUp reports whether a replica may reconnect. A delayed one never catches up, and no commit waits for one that is
+// never promoted.
 func (f facts) caughtUp(instance string) bool {
 	r := f.reports[instance].MySQL.Replication
+	if r != nil && r.Connected && (r.Delayed() || f.cluster.Spec.NeverPromotes(instance)) {
+		return true
+	}
 	return r != nil && r.Connected && r.SQLRunning && r.SecondsBehind != nil && *r.SecondsBehind <= maxReconnectLag
 }

@@ -39,7 +39,7 @@ func decide(in input) decision {
 		return d.with(api.ReasonReconciled, "the Cluster is hibernated; its next Pods get the operator's instance manager")
 	}
 	var outdated, restart []string
-	for _, name := range order(&c.Status) {
+	for _, name := range order(in) {
 		r := in.reports[name]
 		d.record(in, name)
 		switch {
@@ -71,11 +71,12 @@ func decide(in input) decision {
 	return d.pending("upgrading the instance manager of " + d.next)
 }
 
-// order lists the replicas, then the primary. Fenced instances come last, so that they hold up no other.
-func order(s *api.ClusterStatus) []string {
+// order lists the replicas, then the primary. Instances that are out of service come last, so that they hold up no other.
+func order(in input) []string {
+	s := &in.cluster.Status
 	rank := func(name string) int {
 		switch {
-		case slices.Contains(s.FencedInstances, name):
+		case outOfService(in, name):
 			return 2
 		case name == s.CurrentPrimary:
 			return 1
@@ -83,6 +84,26 @@ func order(s *api.ClusterStatus) []string {
 		return 0
 	}
 	return slices.SortedStableFunc(slices.Values(s.InstanceNames), func(a, b string) int { return rank(a) - rank(b) })
+}
+
+// outOfService reports whether an instance does not replicate, for a reason other than the new binary.
+func outOfService(in input, name string) bool {
+	s, r := &in.cluster.Status, in.reports[name]
+	if slices.Contains(s.FencedInstances, name) || slices.Contains(s.DivergedInstances, name) {
+		return true
+	}
+	faulty := s.Down(name) || slices.Contains(s.ReplicationBrokenInstances, name) || delayed(r) && !r.MySQL.Settled()
+	return faulty && s.ExecutableHashByInstance[name] != in.hash
+}
+
+func delayed(r *protocol.Report) bool {
+	return r != nil && r.MySQL != nil && r.MySQL.Replication.Delayed()
+}
+
+// lagsByDesign reports whether maxReadyLag keeps a delayed or never promoted replica from being Ready.
+func lagsByDesign(c *api.Cluster, r *protocol.Report) bool {
+	lag, known := r.Lag()
+	return (delayed(r) || c.Spec.NeverPromotes(r.Instance)) && c.MaxReadyLag() > 0 && known && lag > c.MaxReadyLag()
 }
 
 // record notes what an instance runs and what has failed on it. An unreachable instance keeps its last hash.
@@ -113,16 +134,19 @@ func blocker(in input, next string) string {
 	} else if e := r.Executable; e.Hash == "" || e.Wanted != in.hash {
 		return "it has not compared its binary with status.operatorExecutableHash yet"
 	}
+	var ready int32
 	for _, name := range c.Status.InstanceNames {
 		switch r := in.reports[name]; {
-		case slices.Contains(c.Status.FencedInstances, name):
+		case outOfService(in, name):
 		case r == nil || r.Stopping || !r.MySQL.Settled() && !r.Leads():
 			return name + " is not healthy"
 		case onProbation(r, in.hash, c.MinReady()):
 			return name + " has not run the new manager for minReadySeconds yet"
+		case !lagsByDesign(c, r):
+			ready++
 		}
 	}
-	if int(c.Status.ReadyInstances) < len(c.Status.InstanceNames)-len(c.Status.FencedInstances) {
+	if c.Status.ReadyInstances < ready {
 		return "not all instances are Ready"
 	}
 	return ""

@@ -49,6 +49,13 @@ func TestDecide(t *testing.T) {
 			in.cluster.Status.Rollout = &api.RolloutStatus{State: state, Step: &api.RolloutStep{}}
 		}
 	}
+	absent := func(mark func(*api.ClusterStatus)) func(*input) {
+		return func(in *input) {
+			delete(in.reports, "c-2")
+			in.cluster.Status.ReadyInstances--
+			mark(&in.cluster.Status)
+		}
+	}
 	hibernated := func(in *input) {
 		in.cluster.Status.Conditions = []metav1.Condition{{Type: api.ConditionHibernated, Status: metav1.ConditionTrue}}
 		clear(in.reports)
@@ -66,22 +73,27 @@ func TestDecide(t *testing.T) {
 		"another is unreachable": {0, func(in *input) { delete(in.reports, "c-3") }, "", pending},
 		"another is not Ready":   {0, func(in *input) { in.cluster.Status.ReadyInstances = 2 }, "", pending},
 		"a fenced replica":       {0, func(in *input) { in.cluster.Status.FencedInstances = []string{"c-2"} }, "c-3", pending},
-		"a transition":           {0, func(in *input) { in.cluster.Status.PrimaryTransition = &api.PrimaryTransition{} }, "", pending},
-		"a clone":                {0, func(in *input) { in.cluster.Status.Provisioning = []api.InstanceProvisioning{{}} }, "", pending},
-		"a shutdown":             {0, func(in *input) { in.reports["c-2"].Stopping = true }, "", pending},
-		"a rollout step":         {0, step(""), "", pending},
-		"a closed window":        {0, step(api.RolloutWaiting), "c-2", pending},
-		"a supervised rollout":   {0, step(api.RolloutWaitingForUser), "c-2", pending},
-		"a paused rollout":       {0, step(api.RolloutPaused), "c-2", pending},
-		"hibernation":            {0, hibernated, "", api.ReasonReconciled},
-		"an unrenewed lease":     {2, func(in *input) { in.reports["c-1"].Lease.Vouched = true }, "", pending},
-		"a stale watch":          {0, func(in *input) { in.reports["c-2"].Executable.Wanted = "old" }, "", pending},
-		"a released replica":     {0, func(in *input) { in.reports["c-2"].Executable = nil }, "c-3", pending},
-		"a released primary":     {2, func(in *input) { in.reports["c-1"].Executable = nil }, "", restart},
-		"another architecture":   {2, func(in *input) { in.reports["c-1"].Executable.Architecture = "mips" }, "", restart},
-		"a reported failure":     {0, func(in *input) { in.reports["c-3"].Executable.Failed = failure }, "", failed},
-		"a stored failure":       {0, func(in *input) { in.cluster.Status.FailedExecutable = failure }, "", failed},
-		"an earlier failure":     {0, func(in *input) { in.cluster.Status.FailedExecutable = &api.FailedExecutable{Hash: "bad"} }, "c-2", pending},
+		"a diverged replica":     {0, absent(func(s *api.ClusterStatus) { s.DivergedInstances = []string{"c-2"} }), "c-3", pending},
+		"a replica is down":      {0, absent(func(s *api.ClusterStatus) { s.DownInstances = []string{"c-2"} }), "c-3", pending},
+		"down since its upgrade": {0, absent(func(s *api.ClusterStatus) {
+			s.DownInstances, s.ExecutableHashByInstance = []string{"c-2"}, map[string]string{"c-2": "new"}
+		}), "", pending},
+		"a transition":         {0, func(in *input) { in.cluster.Status.PrimaryTransition = &api.PrimaryTransition{} }, "", pending},
+		"a clone":              {0, func(in *input) { in.cluster.Status.Provisioning = []api.InstanceProvisioning{{}} }, "", pending},
+		"a shutdown":           {0, func(in *input) { in.reports["c-2"].Stopping = true }, "", pending},
+		"a rollout step":       {0, step(""), "", pending},
+		"a closed window":      {0, step(api.RolloutWaiting), "c-2", pending},
+		"a supervised rollout": {0, step(api.RolloutWaitingForUser), "c-2", pending},
+		"a paused rollout":     {0, step(api.RolloutPaused), "c-2", pending},
+		"hibernation":          {0, hibernated, "", api.ReasonReconciled},
+		"an unrenewed lease":   {2, func(in *input) { in.reports["c-1"].Lease.Vouched = true }, "", pending},
+		"a stale watch":        {0, func(in *input) { in.reports["c-2"].Executable.Wanted = "old" }, "", pending},
+		"a released replica":   {0, func(in *input) { in.reports["c-2"].Executable = nil }, "c-3", pending},
+		"a released primary":   {2, func(in *input) { in.reports["c-1"].Executable = nil }, "", restart},
+		"another architecture": {2, func(in *input) { in.reports["c-1"].Executable.Architecture = "mips" }, "", restart},
+		"a reported failure":   {0, func(in *input) { in.reports["c-3"].Executable.Failed = failure }, "", failed},
+		"a stored failure":     {0, func(in *input) { in.cluster.Status.FailedExecutable = failure }, "", failed},
+		"an earlier failure":   {0, func(in *input) { in.cluster.Status.FailedExecutable = &api.FailedExecutable{Hash: "bad"} }, "c-2", pending},
 	} {
 		in := outdated("c", "new")
 		for _, instance := range []string{"c-2", "c-3", "c-1"}[:tc.upgraded] {

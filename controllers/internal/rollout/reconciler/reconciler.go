@@ -89,7 +89,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 // watched is what a decision reads of the status.
 func watched(s *api.ClusterStatus) any {
 	return []any{
-		scope.Members(s), s.Rollout, s.Catalog, s.Reinit, s.LeavingInstance, s.FencedInstances, s.DivergedInstances,
+		scope.Members(s), s.Rollout, s.Catalog, s.Reinit, s.LeavingInstance, s.FencedInstances, s.DivergedInstances, s.DownInstances,
 		s.ReplicationBrokenInstances, meta.FindStatusCondition(s.Conditions, api.ConditionHibernated),
 	}
 }

@@ -88,8 +88,12 @@ var noHandoffChecks = []Bar{
 		}
 		return ""
 	}},
-	{unknownPeer, "the primary's lease is released, not just expired", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
-		return when(UnknownPeer(view, i.Name), unknownPeer)
+	{unknownPeer, "the primary's lease is released, or it has expired and the primary's Node is deleted", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+		if !UnknownPeer(view, i.Name) || health.HolderNodeDeleted(view) {
+			return ""
+		}
+		node := health.HolderNode(view)
+		return unknownPeer + when(node != "", " (if the primary's machine is off for good, run kubectl delete node "+node+")")
 	}},
 	{"cannot reach the API server", "it reaches the API server again", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(Partitioned(view, i), "cannot reach the API server")

@@ -17,7 +17,7 @@ func listed(view *plan.View, i *snapshot.Instance) bool {
 	return view.Cluster.Spec.NeverPromotes(i.Name) && i.Name != view.Status.CurrentPrimary
 }
 
-// disregarded reports whether a winner may lack what an instance holds, because neverPromote excludes it. Required
+// disregarded reports whether a winner may lack what an instance holds, because it is excluded. Required
 // durability allows that only if every commit has waited for an acknowledgement. Otherwise clients may have seen those
 // transactions succeed, even if no lapse is recorded yet.
 func disregarded(view *plan.View, name string) bool {

@@ -126,8 +126,8 @@ func replicationBlocker(view *plan.View, i *snapshot.Instance) string {
 	return ""
 }
 
-// BestReplica returns the eligible instance with the least lag among those that pass the filter may, or "". Instances
-// on cordoned nodes rank last. Instances of a different series than the primary rank next to last.
+// BestReplica returns the eligible instance with the least lag among those that pass the filter may, or "". Delayed
+// instances rank last, after those on cordoned nodes and those of a different series than the primary.
 func BestReplica(view *plan.View, may func(*snapshot.Instance) bool) string {
 	var best *snapshot.Instance
 	var least uint64
@@ -150,6 +150,8 @@ func BestReplica(view *plan.View, may func(*snapshot.Instance) bool) string {
 // betterTarget reports whether an instance is a better target of a switchover than another.
 func betterTarget(view *plan.View, i *snapshot.Instance, behind uint64, than *snapshot.Instance, least uint64) bool {
 	switch {
+	case i.Delayed() != than.Delayed():
+		return than.Delayed()
 	case i.Pod.Cordoned != than.Pod.Cordoned:
 		return than.Pod.Cordoned
 	case otherSeries(view, i) != otherSeries(view, than):

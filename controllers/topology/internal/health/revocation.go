@@ -80,7 +80,7 @@ func TooFewReplicas(view *plan.View, what string, confirms func(*snapshot.Instan
 }
 
 // unrevoked returns the potential ackers that a revocation cannot rely on. Every member and every Pod is a potential
-// acker: a clone may finish, and an instance that was removed may not know it. Only neverPromote excludes one.
+// acker: a clone may finish, and an instance that was removed may not know it. Only status.neverPromote excludes one.
 func unrevoked(view *plan.View, confirms func(*snapshot.Instance) bool) []string {
 	return view.Names(func(i *snapshot.Instance) bool {
 		if i.Name == view.Status.CurrentPrimary || view.Status.Excluded(i.Name) || !view.IsMember(i.Name) && i.Pod == nil {

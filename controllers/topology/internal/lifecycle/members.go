@@ -54,9 +54,9 @@ func scaleUp(p *plan.Plan) {
 	}
 	for n, name := range p.Status.InstanceNames {
 		// An instance that failed after being healthy does not block a new one, unless it is the last: the new one
-		// would probably fail the same way. That does not apply to faults in its own data.
+		// would probably fail the same way. That does not apply to faults in its own data or node, or to a delay.
 		i := p.Instance(name)
-		if last := n == len(p.Status.InstanceNames)-1; last && !i.Ready() && !badData(p, name) {
+		if last := n == len(p.Status.InstanceNames)-1; last && !i.Ready() && !badData(p, name) && !onLostNode(p, name) && !i.Delayed() {
 			return
 		}
 		if _, seen := p.Status.GTIDExecutedByInstance[name]; !seen || i != nil && i.Report != nil && i.Report.Provision != nil {

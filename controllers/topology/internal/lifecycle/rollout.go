@@ -38,6 +38,8 @@ func restartsLeft(p *plan.Plan) []string {
 	turn := func(name string) int {
 		message, _ := health.Problem(p.Instance(name))
 		switch r := p.Standing(name).Replica(); {
+		case onLostNode(p, name):
+			return 3
 		case r.Outside || needsDiskSpace(p, name) || servesNoWrites(p, name):
 			return 0
 		case name == p.Status.CurrentPrimary:
@@ -138,7 +140,7 @@ func anotherIsNotReady(p *plan.Plan, name string) string {
 	var away []string
 	for _, other := range p.Status.InstanceNames {
 		i, r := p.Instance(other), p.Standing(other).Replica()
-		if other == name || other == p.Status.CurrentPrimary || covers(i, this, r, restarted) || awaitsNewSeries(p, other) {
+		if other == name || other == p.Status.CurrentPrimary || covers(i, this, r, restarted) || awaitsNewSeries(p, other) || notAwaited(p, other, name) {
 			continue
 		}
 		if p.Discarding(other) || !outOfService(p, other) || r.Disconnected {

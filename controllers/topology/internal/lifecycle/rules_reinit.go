@@ -213,7 +213,7 @@ func anotherIsDown(p *plan.Plan, name string) string {
 // needsRepair reports whether an instance has a problem that does not resolve by itself.
 func needsRepair(p *plan.Plan, name string) bool {
 	message, _ := health.Problem(p.Instance(name))
-	return message != "" || outOfService(p, name)
+	return message != "" || outOfService(p, name) || p.Status.Down(name)
 }
 
 // outOfService reports whether an instance is out of service for a reason that no restart fixes.

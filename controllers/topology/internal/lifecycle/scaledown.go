@@ -61,7 +61,7 @@ func removalRank(p *plan.Plan, name, leaving string) int {
 		return 3
 	case slices.Contains(p.Status.ReplicationBrokenInstances, name):
 		return 2
-	case problem == api.ReasonServerDoesNotStart || r.NeedsRestart || r.Outside && !p.Fenced(name):
+	case problem == api.ReasonServerDoesNotStart || r.NeedsRestart || (r.Outside || p.Status.Down(name)) && !p.Fenced(name):
 		return 1
 	}
 	return 0

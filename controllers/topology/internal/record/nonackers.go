@@ -10,16 +10,24 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// recordNonAckers keeps an entry for each replica in failoverPolicy.neverPromote, and advances it until no acknowledged
-// commit depends on that replica. An entry goes at once when the spec no longer lists it, because the replica
+// recordNonAckers keeps an entry for each replica in failoverPolicy.neverPromote or with a lasting fault, and advances
+// it until no acknowledged commit depends on that replica. An entry can go at any time, because the replica
 // acknowledges only after it has seen that.
 func recordNonAckers(p *plan.Plan) {
 	var entries []api.NonAcker
 	for _, name := range p.Status.InstanceNames {
-		if !p.Cluster.Spec.NeverPromotes(name) || name == p.Status.CurrentPrimary {
+		if name == p.Status.CurrentPrimary {
 			continue
 		}
-		switch entry := p.Status.NonAcker(name); {
+		i, stored := p.InstanceOrEmpty(name), p.Status.NonAcker(name)
+		switch entry := withFault(p, i, stored); {
+		case entry.Fault == "" && !p.Cluster.Spec.NeverPromotes(name):
+		case entry.Fault == "" && stored.Fault != "" && !mayStopAcknowledging(p, name):
+		case entry.Fault != stored.Fault:
+			entries = append(entries, restarted(entry))
+			p.Recheck(time.Second)
+		case entry.Fault != "":
+			entries = append(entries, advanceFaulty(p, i, entry))
 		case entry.Instance != "":
 			entries = append(entries, advance(p, entry))
 		case mayStopAcknowledging(p, name):
@@ -27,6 +35,14 @@ func recordNonAckers(p *plan.Plan) {
 		}
 	}
 	p.Status.NeverPromote = entries
+}
+
+// restarted begins an unfinished exclusion again, because its steps depend on the fault.
+func restarted(entry api.NonAcker) api.NonAcker {
+	if entry.State == api.NonAckerStopped {
+		entry.State, entry.GTIDSet = api.NonAckerStopping, ""
+	}
+	return entry
 }
 
 // mayStopAcknowledging reports whether a replica has everything from before the current primary, or will clone it.
@@ -54,11 +70,18 @@ func advance(p *plan.Plan, entry api.NonAcker) api.NonAcker {
 	if entry.State != api.NonAckerStopped {
 		return entry
 	}
+	held, err := p.Snapshot.Timeline.Parse(entry.GTIDSet)
+	if err != nil {
+		return restarted(entry)
+	}
+	return excludeIfHeld(p, entry, held)
+}
+
+// excludeIfHeld completes an exclusion once enough other replicas hold everything that the replica may have acknowledged.
+func excludeIfHeld(p *plan.Plan, entry api.NonAcker, held gtid.Set) api.NonAcker {
 	// The commits that were acknowledged to earlier primaries may have reached no other replica yet.
 	inherited := p.ParseOrEmpty(p.Status.PromotionGTIDExecuted)
-	if held, err := p.Snapshot.Timeline.Parse(entry.GTIDSet); err != nil {
-		entry.State, entry.GTIDSet = api.NonAckerStopping, ""
-	} else if ackersHolding(p, held.Union(inherited)) >= health.CopiesNeeded(p.View) {
+	if ackersHolding(p, held.Union(inherited)) >= health.CopiesNeeded(p.View) {
 		entry.State, entry.GTIDSet = api.NonAckerExcluded, ""
 	} else {
 		p.Recheck(time.Second)
@@ -74,7 +97,7 @@ func confirms(i *snapshot.Instance, entry api.NonAcker) bool {
 // ackersHolding counts the replicas that hold a set and that later elections will rely on.
 func ackersHolding(p *plan.Plan, set gtid.Set) int {
 	return len(p.Names(func(i *snapshot.Instance) bool {
-		relied := p.IsMember(i.Name) && i.Name != p.Status.CurrentPrimary && !p.Cluster.Spec.NeverPromotes(i.Name)
+		relied := p.IsMember(i.Name) && i.Name != p.Status.CurrentPrimary && !p.Cluster.Spec.NeverPromotes(i.Name) && p.Status.NonAcker(i.Name).Instance == ""
 		return relied && health.Receiving(p.View, i) && i.Report.MySQL.Held().Contains(set)
 	}))
 }

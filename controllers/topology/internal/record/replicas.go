@@ -25,6 +25,8 @@ func Replicas(p *plan.Plan) {
 	recordDivergence(p)
 	recordKnown(p)
 	recordRewinds(p)
+	recordPlacements(p)
+	recordDown(p)
 	recordNonAckers(p)
 	p.Status.ReplicationBrokenInstances = p.Names(func(i *snapshot.Instance) bool { return health.Broken(p.View, i) })
 	recordErrors(p)

@@ -52,7 +52,6 @@ func (g *Guard) discardAndStart(ctx context.Context, threads func(context.Contex
 		return err
 	}
 	g.failedAt = nil
-	// Unlike a reset, this keeps a replication delay.
 	if err := g.useGTIDs(ctx); err != nil {
 		return err
 	}
@@ -62,8 +61,23 @@ func (g *Guard) discardAndStart(ctx context.Context, threads func(context.Contex
 	if err := g.StopReplica(ctx); err != nil {
 		return err
 	}
-	if err := g.Execute(ctx, g.Dialect().RelayLog.Reset); err != nil {
+	if err := g.reset(ctx); err != nil {
 		return err
 	}
 	return threads(ctx)
+}
+
+// reset deletes the relay log of a stopped channel, and restores the replication delay that the server drops with it.
+func (g *Guard) reset(ctx context.Context) error {
+	m, err := g.Server.Read(ctx)
+	if err != nil {
+		return err
+	}
+	if err := g.Execute(ctx, g.Dialect().RelayLog.Reset); err != nil {
+		return err
+	}
+	if r := m.Replication; r != nil && r.DelaySeconds > 0 {
+		return g.Execute(ctx, g.Dialect().Replication.SetDelay(r.DelaySeconds))
+	}
+	return nil
 }

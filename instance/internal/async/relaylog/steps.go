@@ -167,7 +167,7 @@ func (g *Guard) useGTIDs(ctx context.Context) error {
 	}
 	// Only a reset makes the server forget a received position whose transactions are gone.
 	if g.unusable(err) || !m.Unapplied().IsEmpty() {
-		if err = g.Execute(ctx, sql.Reset); err == nil {
+		if err = g.reset(ctx); err == nil {
 			err = g.Execute(ctx, sql.UseGTIDs)
 		}
 	}

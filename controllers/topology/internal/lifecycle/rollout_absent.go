@@ -1,0 +1,28 @@
+package lifecycle
+
+import "cnmsql.co/operator/controllers/topology/internal/plan"
+
+// onLostNode reports whether a replica is down and its Pod cannot be restarted, so that it must come last.
+func onLostNode(p *plan.Plan, name string) bool {
+	return p.Status.Down(name) && p.Instance(name).KubeletSilent()
+}
+
+// notAwaited reports whether the restart of an instance goes ahead although another replica is down, or lags by design.
+// Commits must not depend on the restarted one.
+func notAwaited(p *plan.Plan, other, restarted string) bool {
+	i, r := p.Instance(other), p.Standing(other).Replica()
+	delayed := i.Delayed()
+	switch {
+	case p.Cluster.Spec.NeverPromotes(other) && (delayed || r.Following && r.Lagging):
+		return true
+	case delayed && r.Following && r.Acknowledging:
+		return true
+	case delayed:
+	case !p.Status.Down(other):
+		return false
+	case restartRequested(p, p.Instance(restarted)) && restartOrder(p).Means(other) && !restartRequested(p, i):
+		// The same request has restarted it, which may be why it is down. A rollout checks that itself.
+		return false
+	}
+	return p.Cluster.Spec.NeverPromotes(other) || p.Standing(restarted).OutageWarning() == ""
+}
