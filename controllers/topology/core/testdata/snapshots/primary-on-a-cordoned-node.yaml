@@ -89,7 +89,7 @@ cluster:
     promotionGTIDExecuted: aaaaaaaa-0000-4000-8000-000000000001:1-50
     readyInstances: 3
     targetPrimary: c1-1
-fresh: false
+fresh: true
 instances:
 - age: 100ms
   asked: true
