@@ -99,7 +99,7 @@ func hungSingleInstanceRestartsOnRequest(t *testing.T, e *framework.Environment,
 		must(t, e.HangServer(t.Context(), named(key, old.Name)))
 		g.Eventually(func() bool { return framework.Ready(status(t, e, key)) }, readyWithin, "200ms").Should(BeFalse())
 		hung := time.Now()
-		plugin(t, e, key, "restart", key.Name)
+		plugin(t, e, key, "restart", key.Name, "--yes")
 		g.Eventually(func() ([]corev1.Pod, error) { return e.Pods(t.Context(), key) }, readyWithin, "200ms").ShouldNot(ContainElement(HaveField("UID", old.UID)))
 		g.Expect(w.Ledger.Acked(hung)).To(BeFalse(), "the request waited until the server was healthy again")
 	})
