@@ -66,6 +66,8 @@ const (
 	ReasonVolumeNotBound = "VolumeNotBound"
 	// ReasonServerDoesNotStart: mysqld or its container fails to start; the message has the last error.
 	ReasonServerDoesNotStart = "ServerDoesNotStart"
+	// ReasonServerHung: mysqld runs but makes no progress; the message has the evidence.
+	ReasonServerHung = "ServerHung"
 	// ReasonReplicationBroken: a replica stopped with an error, cannot connect to the primary, or needs purged binary
 	// logs.
 	ReasonReplicationBroken = "ReplicationBroken"
@@ -74,7 +76,7 @@ const (
 	// ReasonReadOnlyBypassed: a MariaDB account has the READ ONLY ADMIN privilege, so it can write on replicas and on a
 	// demoted primary.
 	ReasonReadOnlyBypassed = "ReadOnlyBypassed"
-	// ReasonPrimaryUnreachable: the operator or clients cannot reach the primary, but it is not known to have failed.
+	// ReasonPrimaryUnreachable: the operator or clients get no response from the primary, but it is not known to have failed.
 	ReasonPrimaryUnreachable = "PrimaryUnreachable"
 	// ReasonPrimaryFailed: the primary has failed, and no replica has been promoted yet.
 	ReasonPrimaryFailed = "PrimaryFailed"

@@ -85,7 +85,7 @@ func marked(st *api.ClusterStatus, name string) string {
 		{"primary", []string{st.CurrentPrimary}},
 		{"fenced", st.FencedInstances},
 		{"diverged", st.DivergedInstances},
-		{"not running", st.FailedInstances},
+		{"not running or hung", st.FailedInstances},
 		{"not replicating", st.ReplicationBrokenInstances},
 	} {
 		if slices.Contains(m.names, name) {

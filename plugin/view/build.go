@@ -356,7 +356,7 @@ func trouble(c *api.Cluster, name string) []string {
 		}
 	}
 	if slices.Contains(st.FailedInstances, name) {
-		out = append(out, "its Pod or mysqld is not running (see State and kubectl cnmsql logs "+c.Name+" "+name+")")
+		out = append(out, "its Pod or mysqld is down or hung (see State and kubectl cnmsql logs "+c.Name+" "+name+")")
 	}
 	return out
 }

@@ -43,7 +43,7 @@ func Problem(i *snapshot.Instance) (message, reason string) {
 		return fmt.Sprintf("%s: the server %s; %s", i.Name, loginRefused, repairState(a)), api.ReasonServerDoesNotStart
 	}
 	if hang := i.Report.Server.Hang; hang != "" && hang != protocol.HangDisk {
-		return fmt.Sprintf("%s: the server hangs: %s; its instance manager restarts it unless it recovers", i.Name, hang.Describe()), api.ReasonServerDoesNotStart
+		return fmt.Sprintf("%s: the server hangs: %s; its instance manager restarts it unless it recovers", i.Name, hang.Describe()), api.ReasonServerHung
 	}
 	if fault := serverProblem(i.Report.Server); fault != "" {
 		return fmt.Sprintf("%s: the server %s", i.Name, withRemedy(fault, i.Name, serverCause(i.Report.Server))), api.ReasonServerDoesNotStart

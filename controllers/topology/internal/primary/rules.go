@@ -146,7 +146,7 @@ var Rules = []Rule{
 	{
 		Code: "PrimaryOpening", Name: "the primary is not writable yet", apply: primaryNotWritable,
 		Does:   "Waits until the primary is writable.",
-		Phases: []api.Phase{api.PhaseFailingOver, api.PhaseSwitchover, api.PhaseProvisioning},
+		Phases: []api.Phase{api.PhaseFailingOver, api.PhaseSwitchover, api.PhaseProvisioning, api.PhaseDegraded},
 	},
 	// Switches over to the best replica before the Pod terminates, unless enableSwitchoverOnDrain is false.
 	{

@@ -75,6 +75,12 @@ func TestBusyPrimaryKeepsItsPodAndItsClients(t *testing.T) {
 	WantActions(t, d)
 }
 
+func TestHungOnlyInstanceIsReportedAsHung(t *testing.T) {
+	w := FailedOnlyInstance()
+	w.Inst(1).Report.Server = protocol.Server{State: protocol.ServerRunning, Hang: protocol.HangStopped}
+	Want(t, w.Decide(), HasPhase(api.PhaseDegraded, api.ReasonServerHung), HasEvent(api.ReasonServerHung))
+}
+
 func TestHungOnlyInstanceIsRestartedOnRequest(t *testing.T) {
 	w := FailedOnlyInstance().Annotate(api.AnnotationRestart, api.FormatRestart(nil, "2026-01-01T00:00:00Z"))
 	w.Inst(1).Report.Server = protocol.Server{State: protocol.ServerRunning, Hang: protocol.HangStopped}

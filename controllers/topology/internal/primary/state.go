@@ -131,9 +131,13 @@ func primaryNotWritable(p *plan.Plan) bool {
 		return false
 	}
 	MarkFailing(p)
-	if health.Busy(p.View) {
+	p.Recheck(v.Again)
+	switch problem, reason := health.Problem(p.Primary()); {
+	case reason == api.ReasonServerHung:
+		p.SetOutcome(api.PhaseDegraded, reason, "%s", problem)
+		return true
+	case health.Busy(p.View):
 		p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryUnreachable, "the primary %s: %s", p.Status.CurrentPrimary, v.Why)
-		p.Recheck(v.Again)
 		return true
 	}
 	phase := api.PhaseFailingOver
@@ -149,7 +153,6 @@ func primaryNotWritable(p *plan.Plan) bool {
 	} else {
 		p.Outcome.Message += ": " + v.Why
 	}
-	p.Recheck(v.Again)
 	return true
 }
 

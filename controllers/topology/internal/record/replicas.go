@@ -188,7 +188,7 @@ func warnProblems(p *plan.Plan) {
 		switch reason {
 		case api.ReasonForeignObject:
 			event = api.EventForeignObject
-		case api.ReasonSidecarNotReady:
+		case api.ReasonSidecarNotReady, api.ReasonServerHung:
 			event = reason
 		}
 		p.Warn(event, "%s", message)
@@ -198,7 +198,7 @@ func warnProblems(p *plan.Plan) {
 // problemReasons are the reasons of the condition Ready that describe the first failed instance.
 var problemReasons = []string{
 	api.ReasonVolumeNotBound, api.ReasonApplyFailed, api.ReasonForeignObject, api.ReasonImagePull,
-	api.ReasonPodUnschedulable, api.ReasonSecretMissing, api.ReasonServerDoesNotStart, api.ReasonSidecarNotReady,
+	api.ReasonPodUnschedulable, api.ReasonSecretMissing, api.ReasonServerDoesNotStart, api.ReasonSidecarNotReady, api.ReasonServerHung,
 }
 
 // problemChanged reports whether the stored status gives another reason for the problem of a failed instance. It has a

@@ -23,7 +23,7 @@ func (r *Reporter) addHang(out *protocol.Report) {
 		out.Server.Hang, out.Role.Doing = hang, "mysqld hangs: "+hang.Describe()
 	case out.MySQL != nil || !r.o.Server.Running():
 	case working:
-		out.Server.Busy, out.Role.Doing = true, "mysqld is too busy to respond"
+		out.Server.Busy, out.Role.Doing = true, "mysqld does not respond, and may be busy"
 	default:
 		out.Role.Doing = "mysqld does not respond"
 	}
