@@ -16,6 +16,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/provision"
 )
 
 // releasedLedger describes a store in testdata/released. record_test.go there has the history that it holds.
@@ -26,6 +27,8 @@ type releasedLedger struct {
 	// Middle is what the second primary had executed at MiddleTime, and End what it had executed at last.
 	MiddleTime  time.Time
 	Middle, End string
+	// Base is the ID of the differential backup, and Logical that of the logical one. Older stores have neither.
+	Base, Logical string
 }
 
 // Each store has a base backup and the chunks of two primaries, with one transaction that the failover lost.
@@ -65,9 +68,15 @@ func restoreReleased(t *testing.T, server flavor.Server, file string) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if c.target.Kind != protocol.TargetLatest {
+				mysqltest.Extended(t)
+			}
 			db, outcome := newTarget(t, protocol.Recovery{Store: store, Cluster: "shop", Target: c.target}, nil).recover(t, 0)
 			if got, want := executed(t, db), parse(t, c.gtids); !got.Equal(want) || !outcome.End.Equal(want) {
 				t.Errorf("executed %s, reported %s, want %s", got, outcome.End, want)
+			}
+			if ledger.Base != "" && outcome.BackupID != ledger.Base {
+				t.Errorf("restored the backup %s, want %s", outcome.BackupID, ledger.Base)
 			}
 			for query, want := range map[string]string{
 				"SELECT GROUP_CONCAT(IF(note = REPEAT('large', 2000000), 'large', LEFT(note, 50)) ORDER BY id) FROM shop.ledger": c.rows,
@@ -79,6 +88,17 @@ func restoreReleased(t *testing.T, server flavor.Server, file string) {
 			}
 		})
 	}
+	if ledger.Logical == "" {
+		return
+	}
+	t.Run("the logical backup", func(t *testing.T) {
+		mysqltest.Extended(t)
+		request := protocol.Recovery{Store: store, Cluster: "shop", Import: &protocol.DatabaseSelection{}}
+		db, _ := newImporter(t, request, provision.Database{Name: "app", Owner: provision.Account{User: "app", Password: "secret"}}).recover(t, 0)
+		if got := value(t, db, "SELECT GROUP_CONCAT(note) FROM shop.ledger"); got != "in the base" {
+			t.Errorf("imported %q", got)
+		}
+	})
 }
 
 // untar unpacks a .tar.gz file into a temporary directory.

@@ -13,15 +13,16 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/branch"
-	"cnmsql.co/operator/instance/internal/mysqltest"
+	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 var recordInto = flag.String("record", "", "the directory that takes the store and its ledger")
 
 // Two primaries archive in turn with the real archiver. The first archives a row that the second never receives.
-// MariaDB's store is encrypted.
+// MariaDB's store is encrypted. The latest base is a differential backup (format 3). On MySQL, the second primary reuses
+// the lost GTID (format 2).
 func TestRecordStore(t *testing.T) {
 	store := protocol.Store{Directory: filepath.Join(*recordInto, "store")}
 	check(t, os.MkdirAll(store.Directory, 0o750))
@@ -31,8 +32,15 @@ func TestRecordStore(t *testing.T) {
 	a := newSource(t, store, nil)
 	b := a.sibling(t, "second")
 	a.createShop(t)
-	a.session(t, insert("'in the base'"))
+	a.session(t, insert("'in the full backup'"))
 	a.backup(t, "first")
+	a.session(t, "UPDATE shop.ledger SET note = 'in the base'")
+	if r := a.differential(t, "daily"); r.BaseID != "first" {
+		t.Fatalf("the differential backup reports %+v", r)
+	}
+	if r := a.logicalBackup(t, "dump"); r.Failure != nil {
+		t.Fatal(r.Failure)
+	}
 	first := branch.Timeline{{Generation: 1, ServerID: uint32(a.Port)}}
 	a.session(t, insert("'first primary'"))
 	a.archiveAll(t, first, nil)
@@ -53,12 +61,17 @@ func TestRecordStore(t *testing.T) {
 	b.archiveAll(t, second, nil)
 	middle := b.point(t, "middle")
 	b.session(t, "DELETE FROM shop.ledger WHERE note = 'first primary'", "CREATE TABLE shop.later (id int PRIMARY KEY)", insert("'last'"))
-	end := b.point(t, "end")
-	if state := b.archiveAll(t, second, nil); !state.Recoverable || state.Disowned.Count() != 1 {
+	state := b.archiveAll(t, second, nil)
+	if !state.Recoverable || state.Disowned.Count() != 1 {
 		t.Fatalf("the archive reports %+v", state)
 	}
+	if mysqltest.IsMySQL(t) {
+		b.session(t, "SET gtid_next = '"+state.Disowned.String()+"'", "BEGIN", "COMMIT", "SET gtid_next = AUTOMATIC")
+	}
+	end := b.point(t, "end")
+	b.archiveAll(t, second, nil)
 	writeJSON(t, filepath.Join(*recordInto, "ledger.json"), map[string]any{
 		"version": mysqltest.Flavor(t).Version.String(), "encryptionKey": store.EncryptionKey,
-		"middleTime": middle.at, "middle": middle.gtids.String(), "end": end.gtids.String(),
+		"middleTime": middle.at, "middle": middle.gtids.String(), "end": end.gtids.String(), "base": "daily", "logical": "dump",
 	})
 }
