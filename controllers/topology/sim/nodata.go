@@ -18,7 +18,7 @@ import (
 const flushStatus FaultKind = "each replica logs an errant transaction without data"
 
 var noDataMutants = []Mutant{
-	{Name: "a transaction without data is not divergence", scene: []Fault{{Kind: flushStatus, At: time.Second, For: ForGood}}, change: func(r *Rules) {
+	{Name: "a transaction without data is not divergence", scene: flushedWhileHealthy, change: func(r *Rules) {
 		r.Core = func(s snapshot.Snapshot) core.Decision {
 			return core.Decide(withMySQL(s, func(m *protocol.MySQL) { m.WithoutData = gtid.Set{} }))
 		}
@@ -29,6 +29,9 @@ var noDataMutants = []Mutant{
 		}
 	}},
 }
+
+// The second fault keeps the run from ending before the operator has decided.
+var flushedWhileHealthy = []Fault{{Kind: flushStatus, At: time.Second, For: ForGood}, {Kind: KillOperator, At: 40 * time.Second}}
 
 var flushedInAFailover = []Fault{{Kind: LoseMachine, At: time.Second}, {Kind: flushStatus, At: 2 * time.Second, For: ForGood}}
 

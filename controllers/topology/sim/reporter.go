@@ -28,6 +28,7 @@ type outline struct {
 	relayLogLost, forked          bool
 	nonAcker, timeoutMillis       int64
 	config                        configOutline
+	withoutData                   uint64
 	following                     followingOutline
 	hang                          protocol.Hang
 	partition                     *protocol.Partition
@@ -164,6 +165,7 @@ func outlineOf(r *protocol.Report) outline {
 		o.sourceOn, o.replicaOn, o.waiting, o.clients = m.SemiSync.SourceEnabled, m.SemiSync.ReplicaEnabled, m.SemiSync.Waiting > 0, m.SemiSync.Clients
 		o.active, o.stalled, o.acknowledges, o.waitFor = m.SemiSync.SourceActive, m.SemiSync.Stalled, m.SemiSync.ReplicaActive, m.SemiSync.WaitFor
 		o.outsiders, o.relayLogLost, o.forked = len(m.SemiSync.Outsiders), m.RelayLogLost, m.Replication.Forked()
+		o.withoutData = m.WithoutData.Count()
 		o.blocked, o.timeoutMillis = m.SemiSync.Blocked, m.SemiSync.TimeoutMillis
 		if p := m.Replication; p != nil {
 			o.io, o.sql, o.connected, o.source = p.IORunning, p.SQLRunning, p.Connected, p.SourceHost

@@ -43,6 +43,8 @@ type withoutData struct {
 	last atomic.Pointer[removal]
 	// retry is set from a removal until the applier has been started again, or the removal is no longer reported.
 	retry atomic.Bool
+	// unskipped is the last position at which no skipped transaction was found.
+	unskipped atomic.Pointer[gtid.Set]
 }
 
 // removal is a restart of the binary log.
@@ -71,7 +73,7 @@ func (g *Guard) readData(ctx context.Context) (m *protocol.MySQL, hidden gtid.Se
 	} else {
 		w.retry.Store(false)
 	}
-	w.due.Store(!hidden.IsEmpty() || w.retry.Load() && applierFailed(m))
+	w.due.Store(!hidden.IsEmpty() || w.retry.Load() && applierFailed(m) || g.mayHaveSkipped(m))
 	return m, hidden, nil
 }
 
@@ -121,8 +123,11 @@ func (g *Guard) removeInBackground(ctx context.Context) error {
 		return err
 	}
 	return g.step(ctx, func(m *protocol.MySQL, b backlog) error {
-		if !applierFailed(m) || !w.retry.Swap(false) {
+		if !applierFailed(m) || g.mayHaveSkipped(m) || !w.retry.Swap(false) {
 			return nil
+		}
+		if err := g.refuseLocalWrite(ctx, m); err != nil {
+			return err
 		}
 		return g.startScanned(ctx, m, b, g.Server.StartReplicaSQL)
 	})
@@ -136,6 +141,9 @@ func (g *Guard) removeWithoutData(ctx context.Context) error {
 		return nil
 	}
 	m, hidden, err := g.readData(ctx)
+	if err == nil && g.mayHaveSkipped(m) {
+		err = g.refuseSkipped(ctx, m)
+	}
 	if err != nil || hidden.IsEmpty() {
 		return err
 	}
@@ -153,6 +161,9 @@ func (g *Guard) removeWithoutData(ctx context.Context) error {
 	}
 	if hidden.IsEmpty() || !m.Replicated.Contains(m.Executed) {
 		return errPositionChanged
+	}
+	if err := g.refuseSkipped(ctx, m); err != nil {
+		return err
 	}
 	if err := w.reading.Acquire(ctx, allReaders); err != nil {
 		return err
