@@ -87,6 +87,13 @@ func (b *bench) runStalls(ctx context.Context) (err error) {
 	if err := b.createClusters(ctx, slices.Concat(batches...)); err != nil {
 		return fmt.Errorf("setting up: %w", err)
 	}
+	keeping, stop := context.WithCancel(ctx)
+	kept := make(chan error)
+	go func() { kept <- b.e.Lab.KeepPodLogs(keeping, namespace, framework.OperatorNamespace) }()
+	defer func() {
+		stop()
+		err = errors.Join(err, <-kept)
+	}()
 	broken := map[client.ObjectKey]bool{}
 	for _, batch := range batches {
 		if batch = slices.DeleteFunc(batch, func(t *trial) bool { return broken[t.key] }); len(batch) == 0 {
