@@ -140,7 +140,7 @@ func (w *World) keptBack() content {
 	for n, i := range w.inst {
 		held := i.srv.contents()
 		errant := held.minus(&w.led.lineage)
-		if w.nodes[n].lost || !w.member(n) || w.disregarded(n) || !w.cutOff(n) && !w.dead(n) && !w.refuses(n) && !w.listed(n) && errant.empty() {
+		if w.nodes[n].lost || !w.member(n) || w.disregarded(n) || !w.cutOff(n) && !w.dead(n) && !w.refuses(n) && !w.unknownToHolder(n) && !w.listed(n) && errant.empty() {
 			continue
 		}
 		unmarked := w.cutOff(n) && !slices.Contains(w.api.cluster.c.Status.DivergedInstances, name(n))

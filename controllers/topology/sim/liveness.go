@@ -14,8 +14,9 @@ type excuse string
 const (
 	tooFew       excuse = "too few working instances reach each other and the API server"
 	needsReclone excuse = "the instances that are needed have diverged or have no data"
-	noOperator   excuse = "the operator reaches no instance that could take over"
+	noOperator   excuse = "the operator does not reach the instances that could take over"
 	commitLost   excuse = "no instance that could take over holds every commit that may have been acknowledged"
+	unknownPeer  excuse = "the instances that could take over are newer than the last contact with the lease holder"
 	ackersHidden excuse = "dataDurability is required, and too many potential ackers cannot be read"
 )
 
@@ -38,9 +39,12 @@ func (w *World) stallExcuse() excuse {
 	}{
 		{tooFew, func(n int) bool { return w.couldCommit(n, w.works) }},
 		{needsReclone, w.couldCommitAsItIs},
-		{noOperator, func(n int) bool { return !w.cutOff(n) }},
+		{noOperator, w.operatorCanMove},
 		{commitLost, w.holdsAcknowledged},
-		{ackersHidden, func(n int) bool { return n == current || !w.tooFewAckersKnown() }},
+		{unknownPeer, func(n int) bool { return !w.unknownToHolder(n) }},
+		{ackersHidden, func(n int) bool {
+			return n == current || !w.tooFewAckersKnown() && (w.net.both(n, current) || !w.ackersUnknown())
+		}},
 	} {
 		if candidates = slices.DeleteFunc(candidates, func(i *instance) bool { return !c.holds(i.n) }); len(candidates) == 0 {
 			return c.otherwise
@@ -80,6 +84,15 @@ func (w *World) couldCommitAsItIs(primary int) bool {
 	})
 }
 
+// operatorCanMove reports whether the operator reaches an instance. To replace a primary that is writable, it must also
+// reach the ackers: otherwise it cannot tell a partitioned replica from a dead one.
+func (w *World) operatorCanMove(to int) bool {
+	if from := w.primaryNow(); to == from || w.dead(from) || !w.inst[from].srv.accepting() {
+		return !w.cutOff(to)
+	}
+	return !w.cutOff(to) && w.couldCommit(to, func(n int) bool { return w.worksAsItIs(n) && (n == w.primaryNow() || !w.cutOff(n)) })
+}
+
 // holdsAcknowledged reports whether an instance holds every commit that a client may have seen succeed. That includes
 // all that enough ackers have received, because no one can tell whether their acknowledgements arrived.
 func (w *World) holdsAcknowledged(n int) bool {
@@ -87,9 +100,31 @@ func (w *World) holdsAcknowledged(n int) bool {
 	if w.cfg.Preferred {
 		must = must.minus(&w.led.forgotten)
 	}
+	if primary := w.primaryNow(); !w.dead(primary) && !w.unreadable(primary) {
+		must = must.plus(w.led.succeeded) // also without semi-sync
+	}
+	must = must.plus(w.mayHaveSucceeded(n))
 	held := s.contents()
 	missing := w.led.lineage.minus(&held)
 	return !w.lacksLapse(s) && !slices.ContainsFunc(missing.list(), func(id txn) bool { return must.has(id) || w.mayBeAcknowledged(id) })
+}
+
+// mayHaveSucceeded returns what a running primary shows as executed and cannot send to an instance, if it is not on
+// record that all its commits have waited. MariaDB shows the waiting ones too.
+func (w *World) mayHaveSucceeded(n int) (shown content) {
+	st, s := &w.api.cluster.c.Status, w.inst[w.primaryNow()].srv
+	waited := st.AcksBegan() && !lapsed(st) && (st.AutoReinit == nil || !st.AutoReinit.MayLapse)
+	if waited || w.dead(s.n) || w.net.both(n, s.n) || w.cutFromAPI(s.n) && w.unreadable(s.n) {
+		return shown
+	}
+	log := s.log
+	if !w.cfg.MariaDB && !w.unreadable(s.n) {
+		log = log[:len(log)-s.waiting]
+	}
+	for _, e := range log {
+		shown.add(e.id)
+	}
+	return shown
 }
 
 // mayBeAcknowledged reports whether a replica has a transaction, and too few others can show that they lack it.
@@ -111,8 +146,13 @@ func (w *World) mayBeAcknowledged(id txn) bool {
 // commit cannot be read, and neither can the primary.
 func (w *World) tooFewAckersKnown() bool {
 	n := w.primaryNow()
-	return (w.dead(n) || w.unreadable(n) || w.ruined(n)) && w.cfg.SemiSync > 0 && !w.cfg.Preferred &&
-		w.lost() > max(w.api.cluster.c.Status.Acknowledgements(), 1)
+	return (w.dead(n) || w.unreadable(n) || w.ruined(n)) && w.ackersUnknown()
+}
+
+// ackersUnknown reports whether only the primary can satisfy dataDurability: required. It cannot do that for a replica
+// that it does not reach: once it has stepped down, its blocked commits look like the acknowledged ones.
+func (w *World) ackersUnknown() bool {
+	return w.cfg.SemiSync > 0 && !w.cfg.Preferred && w.lost()-oneIf(w.unknown(w.primaryNow())) >= max(w.api.cluster.c.Status.Acknowledgements(), 1)
 }
 
 // committed records that a commit on the current primary has succeeded.

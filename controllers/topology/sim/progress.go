@@ -91,11 +91,13 @@ func (w *World) undrained(primary int) bool {
 func (w *World) lost() int {
 	n := 0
 	for i := range w.inst {
-		if (w.dead(i) || w.unreadable(i) || w.inst[i].srv.relayLogLost() || w.ruined(i)) && w.member(i) && !w.api.cluster.c.Status.Excluded(name(i)) {
-			n++
-		}
+		n += oneIf(w.unknown(i))
 	}
 	return n
+}
+
+func (w *World) unknown(i int) bool {
+	return (w.dead(i) || w.unreadable(i) || w.inst[i].srv.relayLogLost() || w.ruined(i)) && w.member(i) && !w.api.cluster.c.Status.Excluded(name(i))
 }
 
 // clean counts the replicas that have no errant transactions and can learn which instance is the primary.
@@ -200,7 +202,7 @@ func (w *World) excusedAlone() bool {
 
 // cannotServe reports whether an instance cannot be the primary, whatever it holds.
 func (w *World) cannotServe(n int) bool {
-	return w.dead(n) || w.cutOff(n) || w.refuses(n) || !w.member(n) || w.inst[n].srv.blank || w.ruined(n) || w.listed(n) && n != w.primaryNow()
+	return w.dead(n) || w.cutOff(n) || w.refuses(n) || w.unknownToHolder(n) || !w.member(n) || w.inst[n].srv.blank || w.ruined(n) || w.listed(n) && n != w.primaryNow()
 }
 
 // wouldReuse reports whether a diverged MariaDB instance holds a transaction of this one beyond the end of its log.

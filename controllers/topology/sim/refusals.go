@@ -70,12 +70,15 @@ func (w *World) losePlugins(n int) func() {
 	return func() { turn(false) }
 }
 
-// refuses reports whether an instance refuses every promotion, or does so until the user deletes a Node. The latter
-// happens if the lease holder is lost for good, and its last report predates the instance.
+// refuses reports whether an instance refuses every promotion.
 func (w *World) refuses(n int) bool {
-	holder, known := ordinal(api.HolderInstance(w.api.lease.holder)), w.api.cluster.c.Status.PrimaryKnows
-	if holder >= 0 && w.dead(holder) && !slices.Contains(w.deletedNodes, name(holder)) && len(known) > 0 && !slices.Contains(known, name(n)) {
-		return true
-	}
 	return w.nodes[n].unguarded || w.nodes[n].unplugged && w.api.cluster.c.SemiSyncEnabled()
+}
+
+// unknownToHolder reports whether the lease holder will never release its lease, and its last report predates an
+// instance. That instance is not promoted until the user deletes the holder's Node.
+func (w *World) unknownToHolder(n int) bool {
+	holder, known := ordinal(api.HolderInstance(w.api.lease.holder)), w.api.cluster.c.Status.PrimaryKnows
+	return holder >= 0 && (w.dead(holder) || w.cutFromAPI(holder)) && !slices.Contains(w.deletedNodes, name(holder)) &&
+		len(known) > 0 && !slices.Contains(known, name(n))
 }

@@ -5,6 +5,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // KeptCommits needs the stored transition, which says whether the promotion was lossless. That covers the commits of
@@ -39,7 +40,8 @@ func (j judge) WithinPrimary(name string) bool {
 }
 
 // MayLapse ends only with a report from a manager that has read the present spec. The manager enforces the timeout that
-// it knows, and a partitioned one's last report can be older than the timeout's change.
+// it knows, and a partitioned one's last report can be older than the timeout's change. A replica must
+// also hold what the primary has committed, because the operator may have missed a lapse under that spec.
 func (j judge) MayLapse(before bool) bool {
 	c := j.p.Cluster
 	if !c.SemiSyncEnabled() {
@@ -54,7 +56,10 @@ func (j judge) MayLapse(before bool) bool {
 		return before
 	}
 	r := j.p.Primary().Report
-	return r.Server.ConfigGeneration < c.Generation || !r.MySQL.SemiSync.SourceActive || r.MySQL.SemiSync.TimeoutMillis < api.LongestSemiSyncTimeout
+	replicated := j.p.Names(func(i *snapshot.Instance) bool {
+		return i.Name != j.p.Status.CurrentPrimary && i.Running() && !j.p.Status.Excluded(i.Name) && i.Report.MySQL.Held().Contains(r.MySQL.Executed)
+	})
+	return len(replicated) == 0 || r.Server.ConfigGeneration < c.Generation || !r.MySQL.SemiSync.SourceActive || r.MySQL.SemiSync.TimeoutMillis < api.LongestSemiSyncTimeout
 }
 
 func (s standing) needsPurged() bool {

@@ -27,9 +27,7 @@ func AckDoubt(view *plan.View) string {
 	if timeout := ackTimeout(view); timeout > 0 {
 		return fmt.Sprintf("%s may have fallen back to asynchronous commits after its semi-sync timeout (%s)", primary, timeout)
 	}
-	// The stored mayLapse does not yet cover a spec that the operator never saw.
-	stored := &view.Cluster.Status
-	if a := stored.AutoReinit; a != nil && a.MayLapse || view.Cluster.Generation > stored.ObservedGeneration+1 {
+	if mayHaveLapsed(view) {
 		return primary + " may have fallen back to asynchronous commits under the semi-sync timeout of an earlier spec"
 	}
 	if m := view.Cluster.Spec.MySQL; !mycnf.Sets(m.Parameters, m.AdditionalConfigFiles, "sync_relay_log") && m.SemiSync.RelayLogFlush == api.FlushBackground {
@@ -41,6 +39,13 @@ func AckDoubt(view *plan.View) string {
 		return strings.Join(names, ", ") + " may have acknowledged commits before flushing the relay log"
 	}
 	return ""
+}
+
+// mayHaveLapsed reports whether a spec may have let the primary commit without acknowledgements. The stored mayLapse does
+// not yet cover a spec that the operator never saw.
+func mayHaveLapsed(view *plan.View) bool {
+	stored := &view.Cluster.Status
+	return stored.AutoReinit != nil && stored.AutoReinit.MayLapse || view.Cluster.Generation > stored.ObservedGeneration+1
 }
 
 // ackTimeout is the primary's semi-sync timeout, or else the spec's; 0 if neither limits the wait. A partitioned primary

@@ -14,7 +14,7 @@ import (
 // Isolated reports whether a partition keeps the primary from committing, while enough replicas reach another one. It is
 // false if the primary may commit without them, because a failover would then lose commits that clients saw succeed.
 func Isolated(view *plan.View) bool {
-	if !view.SemiSync() || !view.Status.AcksBegan() || !anyPartitioned(view) || mayStopWaiting(view) {
+	if !view.SemiSync() || view.Status.SemiSync == nil || !anyPartitioned(view) || mayStopWaiting(view) {
 		return false
 	}
 	primary := view.InstanceOrEmpty(view.Status.CurrentPrimary).Report
@@ -41,13 +41,12 @@ func failingOver(view *plan.View) bool {
 // coversLapse reports whether a replica holds all that the primary committed without acknowledgements, and the primary
 // waits for them again. A lapse stays recorded while it has too few ackers.
 func coversLapse(view *plan.View, i *snapshot.Instance) bool {
-	if !Lapsed(view) {
-		return true
-	}
-	lapse, held := view.Status.SemiSync.Lapse, i.Report.MySQL.Held()
-	r := view.InstanceOrEmpty(view.Status.CurrentPrimary).Report
-	if r == nil || lapse.Outsiders || !held.Contains(view.ParseOrEmpty(lapse.Executed)) {
+	r, held := view.InstanceOrEmpty(view.Status.CurrentPrimary).Report, i.Report.MySQL.Held()
+	switch lapse := view.Status.SemiSync.Lapse; {
+	case Lapsed(view) && (r == nil || lapse.Outsiders || !held.Contains(view.ParseOrEmpty(lapse.Executed))):
 		return false
+	case !Lapsed(view) && view.Status.AcksBegan() && (!mayHaveLapsed(view) || ackTimeout(view) > 0): // mayStopWaiting judges a known timeout
+		return true
 	}
 	return failingOver(view) || r.AcksMissing() && held.Contains(r.MySQL.Executed)
 }

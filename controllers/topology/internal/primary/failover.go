@@ -165,6 +165,7 @@ func failOver(p *plan.Plan, why string) {
 // promoteWinner writes the transition to the winner of an election.
 func promoteWinner(p *plan.Plan, e election.Result, why string) {
 	old := p.Primary()
+	pauseFailback(p, e.Winner)
 	p.StartTransition(api.TransitionFailover, failoverCause(p), e.Winner, why)
 	p.Decision.Risk = e.Risk
 	p.Warn(api.EventFailoverStarted, "the primary %s has failed (%s); promoting %s: %s", p.Status.CurrentPrimary, why, e.Winner, e.Verdict)

@@ -15,9 +15,14 @@ func needsTwo(instances int, reaches map[int][]string) *World {
 	w := Healthy()
 	w.Cluster.Spec.Instances = int32(instances)
 	for n := 4; n <= instances; n++ {
-		w.Add(n)
+		i := w.Add(4) // there are four UUIDs
+		i.Name, i.Ordinal = w.Cluster.InstanceName(int32(n)), int32(n)
+		i.Report.Instance, i.Volumes[0].Name = i.Name, i.Name
+		w.Cluster.Status.InstanceNames = append(w.Cluster.Status.InstanceNames, i.Name)
 	}
+	w.Cluster.Status.LatestGeneratedNode = int32(instances)
 	w.Settle()
+	w.Cluster.Status.PrimaryKnows = w.Cluster.Status.InstanceNames
 	w.SemiSync(2, api.DurabilityRequired)
 	w.Cluster.Spec.MinSyncReplicas, w.Cluster.Status.SemiSync.Active = 2, true
 	r := w.Inst(1).Report
@@ -25,6 +30,11 @@ func needsTwo(instances int, reaches map[int][]string) *World {
 	for n, others := range reaches {
 		w.Inst(n).Report.Partition = &protocol.Partition{Generation: w.Cluster.Status.CurrentPrimaryGeneration, Reaches: others}
 	}
+	return w
+}
+
+func missedASpec(w *World) *World {
+	w.Cluster.Generation += 2
 	return w
 }
 
@@ -45,6 +55,7 @@ func TestPartialPartitionMovesThePrimaryToWhereItCanCommit(t *testing.T) {
 		"enough ackers are left":                 {needsTwo(4, map[int][]string{2: {"c1-3", "c1-4"}}), ""},
 		"the minority has unconfirmed commits":   {needsTwo(5, majority).Holds(1, "1:1-105", "").Holds(2, "1:1-105", ""), "c1-3"},
 		"the replicas hold an earlier lapse":     {commitsWait(Isolated().Lapse(3, "1:1-100")), "c1-2"},
+		"the operator may have missed a lapse":   {missedASpec(commitsWait(Isolated().Holds(1, "1:1-105", ""))), ""},
 		"the lapse may go on":                    {Isolated().Lapse(3, "1:1-100"), ""},
 		"the lapse went beyond what is recorded": {commitsWait(Isolated().Lapse(3, "1:1-100").Holds(1, "1:1-105", "")), ""},
 	} {
@@ -71,4 +82,19 @@ func TestCrashedPrimaryIsAwaitedOnceItsSuccessorKeepsRefusing(t *testing.T) {
 		tr.StartedAt.Time, role.PromotionRefused, role.PromotionRefusedAttempt = Now, "its watchdog process is not running", tr.Attempt
 		Want(t, w.Decide(), HasPhase(api.PhaseFailingOver, reason))
 	}
+}
+
+func TestRoleDoesNotReturnAtOnceToAPartitionedPrimary(t *testing.T) {
+	w := needsTwo(3, map[int][]string{2: {"c1-3"}})
+	w.Apply(w.Decide()).StepDown("1:1-100").Fresh = true
+	w.Apply(w.Decide()).RecordPromotion()
+	if st := w.Decide().Status; st.CurrentPrimary != "c1-3" || st.Failback == nil || st.Failback.Instance != "c1-1" {
+		t.Errorf("primary %s, failback %+v", st.CurrentPrimary, st.Failback)
+	}
+}
+
+func TestStatusNamesTheRemedyIfAnIsolatedPrimaryCannotBeReplaced(t *testing.T) {
+	w := commitsWait(Isolated())
+	w.Inst(3).Report.MySQL.RelayLogLost = true
+	Want(t, w.Decide(), HasCode("PrimaryHealthy"), HasMessage("dataDurability"))
 }

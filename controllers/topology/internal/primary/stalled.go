@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/election"
 	"cnmsql.co/operator/controllers/topology/internal/health"
@@ -46,7 +48,13 @@ func primaryStalled(p *plan.Plan) bool {
 		view = withoutPrimary(view)
 	}
 	e := election.Elect(view)
-	if e.Winner == "" && !e.Waits || e.Winner != "" && !hung && !health.WouldHaveAckers(p.View, e.Winner) {
+	if e.Winner == "" && !e.Waits {
+		if !hung {
+			p.AddWait("the primary is partitioned from its ackers, and is not replaced: " + e.Verdict)
+		}
+		return false
+	}
+	if e.Winner != "" && !hung && !health.WouldHaveAckers(p.View, e.Winner) {
 		p.Recheck(plan.PollInterval)
 		return false
 	}
@@ -58,6 +66,14 @@ func primaryStalled(p *plan.Plan) bool {
 		stopBeforeElection(p, failoverCause(p), why)
 	}
 	return true
+}
+
+// pauseFailback keeps the role from returning at once to an isolated primary. If that reaches its successor, it looks like
+// a healthy replica, but its commits would block again.
+func pauseFailback(p *plan.Plan, successor string) {
+	if old := p.Primary(); old != nil && p.Snapshot.Lease.Holder == "" && health.Isolated(p.View) && p.Instance(successor).Report.Partition == nil {
+		p.Status.Failback = &api.FailbackStatus{Instance: old.Name, Reason: "too few ackers reached it", Attempts: 1, EndedAt: metav1.NewTime(p.Snapshot.Now)}
+	}
 }
 
 // outlivesPartition reports whether an isolated primary needs to be stopped. One that has lost the API server too lets its

@@ -27,7 +27,9 @@ func CompleteTransition(p *plan.Plan) {
 	if p.Status.CurrentPrimary != t.To || p.Status.CurrentPrimaryGeneration != t.Generation {
 		return
 	}
-	p.Status.Failback = nil
+	if f := p.Status.Failback; f != nil && (t.Kind != api.TransitionFailover || f.Instance != t.From) {
+		p.Status.Failback = nil // but see pauseFailback
+	}
 	// The target recorded its promotion on the Cluster as it was then, so it knows all instances created so far.
 	p.Status.PrimaryKnows = slices.Clone(p.Status.InstanceNames)
 	from := t.StartedAt.Time
