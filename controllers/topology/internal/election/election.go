@@ -75,7 +75,21 @@ type Result struct {
 // Elect chooses the instance that holds every transaction of every other instance, eligible or not, since the last
 // acknowledged commit may exist only on an ineligible one; see disregarded for the exception. The snapshot must be
 // fresh: the GTID sets were read after the old primary could no longer write.
+//
+// An isolated primary counts as unreachable: no replica can get its last transactions, and none of them was
+// acknowledged. It resumes if it was stopped and no replica can take over after all.
 func Elect(view *plan.View) Result {
+	isolated := health.Isolated(view)
+	e := elect(view, !isolated)
+	if isolated && e.Winner == "" && !e.Waits {
+		if back := elect(view, true); back.Winner == view.Status.CurrentPrimary {
+			return back
+		}
+	}
+	return e
+}
+
+func elect(view *plan.View, withPrimary bool) Result {
 	e := Result{Reason: api.ReasonNoSafeCandidate}
 	known, problem := health.PrimaryHistory(view)
 	if problem != "" {
@@ -87,7 +101,7 @@ func Elect(view *plan.View) Result {
 	known = known.Union(confirmedOnExcluded(view))
 	for n := range view.Snapshot.Instances {
 		i := &view.Snapshot.Instances[n]
-		if !view.IsMember(i.Name) || i.Name == view.Status.CurrentPrimary && !primaryCounts(view, i) {
+		if !view.IsMember(i.Name) || i.Name == view.Status.CurrentPrimary && !(withPrimary && answers(i)) {
 			continue
 		}
 		c := consider(view, i, known)
@@ -127,11 +141,7 @@ func Elect(view *plan.View) Result {
 	return e
 }
 
-// primaryCounts reports whether the election compares the candidates with the old primary. An isolated one counts as
-// unreachable: no replica can get its last transactions, and none of them was acknowledged.
-func primaryCounts(view *plan.View, i *snapshot.Instance) bool {
-	return i.Running() && i.Joined() && !health.Isolated(view)
-}
+func answers(i *snapshot.Instance) bool { return i.Running() && i.Joined() }
 
 // measure counts the transactions of a set that each candidate lacks. A candidate that exceeds the loss limits keeps
 // the count that its verdict shows.

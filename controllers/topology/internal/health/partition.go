@@ -29,7 +29,7 @@ func Isolated(view *plan.View) bool {
 		need = max(need, AckCount(view)) // the operator cannot lower its count
 	}
 	return len(left) < need && slices.ContainsFunc(view.Status.InstanceNames, func(name string) bool {
-		return WouldHaveAckers(view, name) && coversLapse(view, view.Instance(name))
+		return WouldHaveAckers(view, name) && mayAcknowledge(view, view.Instance(name)) && coversLapse(view, view.Instance(name))
 	})
 }
 

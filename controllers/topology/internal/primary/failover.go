@@ -155,6 +155,10 @@ func failOver(p *plan.Plan, why string) {
 	}
 	if e.Winner == p.Status.CurrentPrimary {
 		p.Status.PrimaryTransition, p.Status.TargetPrimary = nil, e.Winner
+		if o := p.Status.PrimaryOpening; o != nil {
+			// It could not become writable during the transition, so its time for that starts now.
+			p.Status.PrimaryOpening = &api.PrimaryOpening{Server: o.Server, Since: p.Now()}
+		}
 		p.Event(api.EventPrimaryRecovered, "%s came back and resumes as primary: %s", e.Winner, e.Verdict)
 		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s came back and resumes as primary", e.Winner)
 		return

@@ -98,3 +98,12 @@ func TestStatusNamesTheRemedyIfAnIsolatedPrimaryCannotBeReplaced(t *testing.T) {
 	w.Inst(3).Report.MySQL.RelayLogLost = true
 	Want(t, w.Decide(), HasCode("PrimaryHealthy"), HasMessage("dataDurability"))
 }
+
+func TestIsolatedPrimaryGetsTimeToResumeIfNoSuccessorIsLeft(t *testing.T) {
+	w := Isolated()
+	FailingFor(w, time.Minute)
+	w.Apply(w.Decide()).StepDown("1:1-100").DiskSpace(0, 2, 3).Fresh = true
+	d := w.Decide()
+	Want(t, d, HasEvent(api.EventPrimaryRecovered))
+	Want(t, w.Apply(d).Decide(), HasCode("PrimaryOpening"))
+}
