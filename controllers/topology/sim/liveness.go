@@ -15,6 +15,7 @@ const (
 	tooFew       excuse = "too few working instances reach each other and the API server"
 	needsReclone excuse = "the instances that are needed have diverged or have no data"
 	noOperator   excuse = "the operator does not reach the instances that could take over"
+	countStays   excuse = "a replica has failed, and the primary cannot be told to wait for fewer"
 	commitLost   excuse = "no instance that could take over holds every commit that may have been acknowledged"
 	unknownPeer  excuse = "the instances that could take over are newer than the last contact with the lease holder"
 	ackersHidden excuse = "dataDurability is required, and too many potential ackers cannot be read"
@@ -40,6 +41,7 @@ func (w *World) stallExcuse() excuse {
 		{tooFew, func(n int) bool { return w.couldCommit(n, w.works) }},
 		{needsReclone, w.couldCommitAsItIs},
 		{noOperator, w.operatorCanMove},
+		{countStays, func(int) bool { return !w.cannotLowerCount() }},
 		{commitLost, w.holdsAcknowledged},
 		{unknownPeer, func(n int) bool { return !w.unknownToHolder(n) }},
 		{ackersHidden, func(n int) bool {
@@ -91,6 +93,15 @@ func (w *World) operatorCanMove(to int) bool {
 		return !w.cutOff(to)
 	}
 	return !w.cutOff(to) && w.couldCommit(to, func(n int) bool { return w.worksAsItIs(n) && (n == w.primaryNow() || !w.cutOff(n)) })
+}
+
+// cannotLowerCount reports whether a writable primary reaches every usable replica but waits for more, and a partition
+// from the operator or the API server keeps it from lowering that number.
+func (w *World) cannotLowerCount() bool {
+	n := w.primaryNow()
+	s := w.inst[n].srv
+	return w.cutOff(n) && s.accepting() && s.waitFor > max(w.clean(n), 1) &&
+		!slices.ContainsFunc(w.inst, func(i *instance) bool { return w.isClean(i.n) && !w.listed(i.n) && !w.net.both(n, i.n) })
 }
 
 // holdsAcknowledged reports whether an instance holds every commit that a client may have seen succeed. That includes

@@ -67,7 +67,7 @@ func (w *World) needed(primary int) int {
 	switch {
 	case ackTimeout(w.api.cluster.c) < progressTimeout/2:
 		return 0
-	case w.cfg.Preferred && w.net.both(w.net.operator, primary):
+	case w.cfg.Preferred && !w.cutOff(primary):
 		return min(w.cfg.SemiSync, 1)
 	}
 	return w.cfg.SemiSync
