@@ -54,7 +54,7 @@ func TestPartialPartitionMovesThePrimaryToWhereItCanCommit(t *testing.T) {
 		"no instance reaches two others":         {needsTwo(3, map[int][]string{2: nil}), ""},
 		"enough ackers are left":                 {needsTwo(4, map[int][]string{2: {"c1-3", "c1-4"}}), ""},
 		"the minority has unconfirmed commits":   {needsTwo(5, majority).Holds(1, "1:1-105", "").Holds(2, "1:1-105", ""), "c1-3"},
-		"the replicas hold an earlier lapse":     {commitsWait(Isolated().Lapse(3, "1:1-100")), "c1-2"},
+		"the replicas hold an earlier lapse":     {commitsWait(Isolated().SemiSync(1, api.DurabilityPreferred).Lapse(3, "1:1-100")), "c1-2"},
 		"the operator may have missed a lapse":   {missedASpec(commitsWait(Isolated().Holds(1, "1:1-105", ""))), ""},
 		"the lapse may go on":                    {Isolated().Lapse(3, "1:1-100"), ""},
 		"the lapse went beyond what is recorded": {commitsWait(Isolated().Lapse(3, "1:1-100").Holds(1, "1:1-105", "")), ""},
@@ -85,10 +85,10 @@ func TestCrashedPrimaryIsAwaitedOnceItsSuccessorKeepsRefusing(t *testing.T) {
 }
 
 func TestRoleDoesNotReturnAtOnceToAPartitionedPrimary(t *testing.T) {
-	w := needsTwo(3, map[int][]string{2: {"c1-3"}})
+	w := needsTwo(3, map[int][]string{3: {"c1-2"}})
 	w.Apply(w.Decide()).StepDown("1:1-100").Fresh = true
 	w.Apply(w.Decide()).RecordPromotion()
-	if st := w.Decide().Status; st.CurrentPrimary != "c1-3" || st.Failback == nil || st.Failback.Instance != "c1-1" {
+	if st := w.Decide().Status; st.CurrentPrimary != "c1-2" || st.Failback == nil || st.Failback.Instance != "c1-1" {
 		t.Errorf("primary %s, failback %+v", st.CurrentPrimary, st.Failback)
 	}
 }
