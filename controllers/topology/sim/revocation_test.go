@@ -62,7 +62,8 @@ func TestNoRevocationWhileAnyoneReachesThePrimary(t *testing.T) {
 		for seed := range uint64(5) {
 			closed := func(w *World) bool { return !w.inst[0].srv.accepting() }
 			w, took := runUntil(t, Config{Instances: 3, SemiSync: 1, Revoking: true}, seed, faults, time.Minute, closed)
-			if closed(w) || w.revocations.Started > 0 {
+			// A primary that no acker reaches steps down instead.
+			if closed(w) != (w.clean(0) == 0 && !w.net.apiDown) || w.revocations.Started > 0 {
 				t.Errorf("%s, seed %d: read-only %t after %s; %+v", name, seed, closed(w), took, w.revocations)
 			}
 		}
