@@ -166,6 +166,9 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	m.server = mysql.Open(mysql.Options{
 		Dialect: c.Dialect, Socket: c.paths().Socket(), User: api.AccountControl, KeepUsers: []string{api.AccountReplication},
 		Password: m.data.controlPassword, OtherPasswords: func() []string { return m.data.keyring.Candidates(api.BuiltinControl) },
+		Dial: func(ctx context.Context, network, socket string) (net.Conn, error) {
+			return m.supervisor.Dial(ctx, network, socket)
+		},
 		RowsOnly:  c.usesGroup(),
 		Kill:      func() { m.supervisor.Kill() },
 		MayOpen:   func() error { return m.mode.mayOpen() },

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -35,6 +36,8 @@ type Options struct {
 	Dialect *flavor.Dialect
 	// Socket is the path of the server's Unix socket.
 	Socket string
+	// Dial connects to it; nil for a plain connection.
+	Dial func(ctx context.Context, network, socket string) (net.Conn, error)
 	// User is the account to log in as. Password is called before each new connection. If it fails or the server
 	// rejects its result, the last password that worked is used.
 	User     string
@@ -144,7 +147,7 @@ func open(o Options, several bool, l *login, session map[string]string) *sql.DB 
 func (o Options) config(session map[string]string) *driver.Config {
 	c := driver.NewConfig()
 	c.Net, c.Addr, c.User = "unix", o.Socket, o.User
-	c.Timeout = o.Timeout
+	c.Timeout, c.DialFunc = o.Timeout, o.Dial
 	c.Logger = &driver.NopLogger{}
 	c.Params = map[string]string{"autocommit": "1"} // the manager sends no COMMIT
 	if !o.ServerSession {
