@@ -66,7 +66,8 @@ func (s snapshot) fullBecause() string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.reports)) {
 		if !s.reports[name].Can(protocol.CapabilityBaseFormats) {
-			return fmt.Sprintf("instance %s runs an earlier instance manager, which could not open the archive afterwards; finish the rollout", name)
+			return fmt.Sprintf("instance %s runs an earlier instance manager, which could not open the archive afterwards; "+
+				"run: kubectl cnmsql restart %s", name, s.cluster.Name)
 		}
 	}
 	return ""
