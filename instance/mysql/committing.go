@@ -17,7 +17,9 @@ func Committing(ctx context.Context, s *Server) ([]uint64, error) {
 	}
 	var ids []uint64
 	for _, c := range list {
-		if (s.sessions.IsClient(c) || c.User == s.d.Sessions.ApplierUser) && (c.State == "waiting for handler commit" || c.State == "Commit") {
+		// Group Replication's applier module never leaves the command Connect, and shows a commit while it is idle.
+		applies := c.User == s.d.Sessions.ApplierUser && c.Command != "Connect"
+		if (s.sessions.IsClient(c) || applies) && (c.State == "waiting for handler commit" || c.State == "Commit") {
 			ids = append(ids, c.ID)
 		}
 	}

@@ -65,6 +65,8 @@ func shouldCommit(r *protocol.Report) bool {
 	switch m := r.MySQL; {
 	case r.NoRoom() != "":
 		return false
+	case r.Group() != nil && !r.Group().Joined():
+		return !m.Unapplied().IsEmpty() // a restart of the group waits for this backlog
 	case r.Membership != nil:
 		// A client's transaction gets its GTID after the group has agreed on it. A secondary may wait for the others.
 		return r.Group().Serves() && m.Group.Primary() == r.Instance && (m.Closed() || !m.Committing.IsEmpty())

@@ -39,7 +39,8 @@ var Rules = []primary.Rule{
 		"Waits for the group to change its primary; aborts the switchover if it cannot finish.",
 		api.PhaseSwitchover),
 	// The group is electing, has lost its majority, or is unreachable. Only a primary that is known to have failed
-	// loses its label. One that the other members still follow and -rw does not route to is replaced as below.
+	// loses its label. One that the other members still follow and -rw does not route to is replaced as below. So is
+	// one that they have elected and the operator cannot reach.
 	primary.NewRule("NoAgreedView", "no majority reports the same primary", noAgreedView,
 		"Waits for the group; removes the label of a primary that is known to have failed.",
 		api.PhaseFailingOver, api.PhaseDegraded, api.PhaseBlocked, api.PhaseProvisioning, api.PhaseUpgrading, api.PhaseSwitchover),

@@ -10,10 +10,9 @@ func TestWritesResumeWhileASingleFaultLasts(t *testing.T) {
 		for a := range 2 {
 			p := Plan{Config: Config{Instances: 3}, Faults: []Fault{{Kind: kind, A: a, Lasts: true}}}
 			r := mustHold(t, p)
-			if r.Resumed != 1 || r.Helped > 0 || r.Stall > 20*time.Second && kind != CutAPI {
+			if r.Resumed != 1 || r.Helped > 0 || r.Stall > 30*time.Second && kind != CutAPI {
 				t.Errorf("%s%+v", p, r)
 			}
-			t.Logf("%s (%d): %s", kind, a, r.Stall)
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 
 const (
 	// Writes resume within resumeAlone of a single fault, and within resumeAfterMany of the last change otherwise. The
-	// former covers nodeGrace and a switchover, the latter also a Pod's grace period.
-	resumeAlone     = time.Minute
+	// former covers the restart of a group of two with a hung server, the latter also a Pod's grace period.
+	resumeAlone     = 90 * time.Second
 	resumeAfterMany = 4 * time.Minute
 	// steadyFor is how long writes must then go on. It exceeds nodeGrace, and the longest pause between two joins.
 	steadyFor = time.Minute
