@@ -86,20 +86,33 @@ func (p *pass) hasDonor(members []protocol.Report) bool {
 	if slices.ContainsFunc(members, func(r protocol.Report) bool { return held.Contains(r.MySQL.Purged) }) {
 		return true
 	}
-	for _, m := range members[0].Group().Members {
-		answered := slices.ContainsFunc(members, func(r protocol.Report) bool { return r.Instance == m.Instance })
-		if m.State == api.MemberOnline && !answered {
-			p.d.Why = "waiting for " + m.Instance + ", because the other members have purged binary logs that this server needs"
-			return false
-		}
+	if name := unanswered(members); name != "" {
+		p.d.Why = "waiting for " + name + ", because the other members have purged binary logs that this server needs"
+		return false
 	}
 	p.d.Why = "all members have purged binary logs that this server needs; re-clone it with kubectl cnmsql reinit"
 	p.problem(protocol.JoinPurged, p.d.Why)
 	return false
 }
 
+// unanswered names an ONLINE member that is missing from the members' reports; empty for none.
+func unanswered(members []protocol.Report) string {
+	for _, m := range members[0].Group().Members {
+		if m.State == api.MemberOnline && !slices.ContainsFunc(members, func(r protocol.Report) bool { return r.Instance == m.Instance }) {
+			return m.Instance
+		}
+	}
+	return ""
+}
+
 func (p *pass) join(members []protocol.Report) {
 	if n := p.m.join.count; n > 0 {
+		if name := unanswered(members); name != "" {
+			// After each join the group would expel one of the two, which may be its primary.
+			p.d.Why = "not rejoining the group while its member " + name + " is unreachable from this instance"
+			p.problem(protocol.JoinFailed, p.d.Why)
+			return
+		}
 		if pause := doubled(firstRejoin, lastRejoin, n); !p.m.server.stopped.reached(pause, p.f.Now) {
 			p.d.Why = fmt.Sprintf("rejoining the group after a pause of %s", pause)
 			return

@@ -182,5 +182,11 @@ func reportTarget(p *plan.Plan, to string) {
 		text += " without " + strings.Join(without, ", ")
 	}
 	p.SetOutcome(phase, api.ReasonGroupBootstrapping, "%s", text)
+	// No other instance may take its place: it can still run the attempt.
+	at := p.Status.TargetPrimaryTimestamp
+	if _, idle := stopped(p.View, to); idle && at != nil && p.Snapshot.Now.Sub(at.Time) >= StartTimeout {
+		p.Block(api.ReasonQuorumLost, "%s has not started the group; restore its access to the API server, "+
+			"or turn its node off and run kubectl cnmsql group recover %s", to, p.Cluster.Name)
+	}
 	p.Recheck(plan.PollInterval)
 }

@@ -26,3 +26,22 @@ func TestRandomLastingSchedulesHold(t *testing.T) {
 		t.Error(&total)
 	}
 }
+
+func TestAPreferredPrimaryThatCannotReachOneMemberDoesNotFlap(t *testing.T) {
+	for seed := range uint64(5) {
+		mustHold(t, Plan{Config: Config{Instances: 4, Preferred: 2}, Seed: seed, Faults: []Fault{{Kind: CutPair, B: 2, Lasts: true}}})
+	}
+}
+
+func TestARestartWhoseTargetLosesTheAPIServerIsReported(t *testing.T) {
+	for seed := range uint64(3) {
+		p := Plan{Config: Config{Instances: 3}, Seed: seed, Faults: []Fault{
+			{Kind: KillAll},
+			{Kind: PowerOff, A: 2, For: 40 * time.Second},
+			{Kind: CutAPI, At: 35 * time.Second, Lasts: true},
+		}}
+		if r := mustHold(t, p); r.Blocked != 1 {
+			t.Errorf("%s%+v", p, r)
+		}
+	}
+}
