@@ -189,7 +189,7 @@ func (l *live) explained(args ...string) view.Explained {
 func TestExplainShowsRuleAndSuccessorAndOnlyReads(t *testing.T) {
 	l := newLive(t)
 	text := l.must("explain", "c1")
-	for _, want := range []string{"the primary is healthy", "\nIf c1-1 ", "rule 9 PrimaryFailed (the primary has failed)", "c1-2       yes       0        elected"} {
+	for _, want := range []string{"the primary is healthy", "\nIf c1-1 ", "rule 10 PrimaryFailed (the primary has failed)", "c1-2       yes       0        elected"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in:\n%s", want, text)
 		}

@@ -97,6 +97,7 @@ func (s standing) Replica() plan.Replica {
 		Lagging:       health.Lagging(view, i),
 		Acknowledging: !view.SemiSync() || view.Cluster.Spec.NeverPromotes(s.name) || i.Running() && i.Report.MySQL.SemiSync.ReplicaActive,
 		NeedsPurged:   s.needsPurged(),
+		FailoverNote:  health.ExclusionNote(view, s.name),
 		NeedsRestart:  health.CannotAcknowledge(view, i),
 	}
 }

@@ -19,12 +19,15 @@ var modeReaders = strings.Fields(`
 	controllers/internal/rollout/step.go
 	controllers/internal/rollout/trial.go
 	controllers/lease/act.go
+	controllers/objects/pdb.go
 	controllers/objects/pod.go
 	controllers/objects/rbac.go
 	controllers/objects/services.go
 	controllers/semisync/reconciler.go
 	controllers/topology/explain/mode.go
+	controllers/topology/internal/catchup/checkpoint.go
 	controllers/topology/internal/decide/mode.go
+	controllers/topology/internal/plan/plan.go
 	controllers/topology/internal/quorum/recover.go
 	controllers/topology/observe.go
 	instance/internal/config/input.go

@@ -135,7 +135,7 @@ func shortfalls(p *plan.Plan) (why []string, scalingOnly bool) {
 		i := p.Instance(name)
 		_, seen := p.Status.GTIDExecutedByInstance[name]
 		if text := shortfall(p, name, i, !seen); text != "" {
-			why = append(why, text+health.ExclusionNote(p.View, name))
+			why = append(why, text+p.Standing(name).Replica().FailoverNote)
 			scalingOnly = scalingOnly && (!seen || name == p.Status.LeavingInstance || n == len(p.Status.InstanceNames)-1 && neverReady(p, i))
 		}
 	}

@@ -71,6 +71,8 @@ type Replica struct {
 	Acknowledging bool
 	// NeedsRestart is set when it cannot acknowledge commits until it is restarted.
 	NeedsRestart bool
+	// FailoverNote is set while it is down and a failover depends on it. It is the remedy, to append to a message.
+	FailoverNote string
 	// Outside is set when it is known to take no part in a group, so that stopping it affects nothing.
 	Outside bool
 	// Counted is set while it counts toward a group's majority. That outlasts a crash by some seconds.

@@ -85,7 +85,7 @@ var Rules = []Rule{
 	// waiting for failoverDelay or failoverPolicy.minTimeBetweenFailovers.
 	{
 		Code: "SwitchoverRunning", Name: "a switchover is running", apply: switchoverRunning,
-		Does:   "Waits for the handoff; retries the switchover later if it is slow, and aborts it or fails over if it cannot finish.",
+		Does:   "Waits for the handoff; retries later if it is slow, and aborts or fails over if it cannot finish.",
 		Phases: []api.Phase{api.PhaseSwitchover, api.PhaseFailingOver, api.PhaseBlocked},
 	},
 	// Waits for the promotion, and elects again if the winner cannot finish. If the old primary must stop first, waits
