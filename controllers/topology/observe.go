@@ -163,7 +163,7 @@ func (r *Reconciler) storageClasses(ctx context.Context) *storagev1.StorageClass
 }
 
 // sight returns what is known from an instance's manager. If the instance was queried and did not answer in time, the
-// process state from its stream still counts, but the facts read from mysqld do not.
+// process state from its stream still counts, but the facts read from mysqld do not. A slow primary keeps its clients.
 func (r *Reconciler) sight(cluster types.NamespacedName, pod *corev1.Pod, asked *answers) facts.Sight {
 	seen := r.Instances.Look(cluster, pod.Name)
 	s := facts.Sight{Report: seen.Report, Last: seen.Last, Age: seen.Age, Asked: seen.Asked, Silence: seen.Silence, Unread: seen.Unread}
@@ -175,7 +175,7 @@ func (r *Reconciler) sight(cluster types.NamespacedName, pod *corev1.Pod, asked 
 	}
 	if s.Report != nil && s.Report.MySQL != nil {
 		partial := *s.Report
-		partial.MySQL = nil
+		partial.MySQL, partial.Server.Busy = nil, !partial.Hung()
 		s.Report = &partial
 	}
 	return s

@@ -399,7 +399,7 @@ func (m *manager) configured() any {
 
 func (m *manager) control(ctx context.Context) *server.Listener {
 	c := &server.Control{
-		Cluster: m.Cluster, Reporter: m.reporter, Done: ctx.Done(), Pauser: m.pauser, Preflight: preflight{m},
+		Cluster: m.Cluster, Reporter: m.reporter, Done: ctx.Done(), Pauser: m.pauser, Preflight: &preflight{m: m},
 		Passwords: m.data.keyring, CopyPasswords: m.data.keyring, Errant: m.errantLogs(), SourceAccess: m.sourceAccess,
 		Binlogs: m.archiving, Copies: m.copies.handler(), Queries: m.queries, Accounts: &server.Accounts{Apply: m.logins.apply, Refused: declared.ErrBusy},
 	}

@@ -2,16 +2,29 @@ package manager
 
 import (
 	"context"
+	"sync/atomic"
+	"time"
 
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 // preflight implements server.Preflight.
-type preflight struct{ m *manager }
+type preflight struct {
+	m    *manager
+	last atomic.Pointer[preflightResult]
+}
+
+type preflightResult struct {
+	protocol.Preflight
+	at time.Time
+}
+
+// preflightLasts is how long a result stands in for a failed check. One slow query must not end the wait for a long write.
+const preflightLasts = 10 * time.Second
 
 // Read returns nil unless the server is writable and responds in time. The rest of the report matters more.
-func (p preflight) Read(ctx context.Context) *protocol.Preflight {
+func (p *preflight) Read(ctx context.Context) *protocol.Preflight {
 	c := p.m.watcher.Cluster()
 	if c == nil || !p.m.reporter.Report().MySQL.Writable() {
 		return nil
@@ -25,7 +38,11 @@ func (p preflight) Read(ctx context.Context) *protocol.Preflight {
 	}
 	if err != nil {
 		p.m.log.V(1).Info("cannot check what would prolong a switchover", "error", err.Error())
+		if last := p.last.Load(); last != nil && time.Since(last.at) < preflightLasts {
+			return &last.Preflight
+		}
 		return nil
 	}
+	p.last.Store(&preflightResult{out, time.Now()})
 	return &out
 }

@@ -59,7 +59,7 @@ func primaryStalled(p *plan.Plan) bool {
 		return false
 	}
 	MarkFailing(p)
-	if hung && p.RequestedPrimary() == "" && max(p.Snapshot.Now.Sub(p.Status.PrimaryFailingSince.Time), 0) < hang.ReplaceAfter(p.Cluster) {
+	if hung && p.RequestedPrimary() == "" && health.FailureTimeout(p.View)-health.TimeLeft(p.View) < hang.ReplaceAfter(p.Cluster) {
 		p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryFailed, "the primary %s: %s; it is replaced unless it recovers", name, why)
 		p.Recheck(stalledRecheck)
 	} else if !awaitsUserLimits(p, why) {

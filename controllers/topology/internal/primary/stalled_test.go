@@ -73,6 +73,11 @@ func TestBusyPrimaryKeepsItsPodAndItsClients(t *testing.T) {
 	d := w.Decide()
 	Want(t, d, HasPhase(api.PhaseDegraded, api.ReasonPrimaryUnreachable))
 	WantActions(t, d)
+
+	w.Apply(d).ReportHang(1, protocol.HangDisk).Inst(1).Report.Server.Busy = false
+	if d = w.Decide(); d.Status.PrimaryTransition != nil || HasAction(d, plan.DeletePod) {
+		t.Errorf("a brief hang after a busy time: %s", d.Status.PhaseReason)
+	}
 }
 
 func TestHungOnlyInstanceIsReportedAsHung(t *testing.T) {

@@ -65,6 +65,9 @@ func trackServerStarts(p *plan.Plan) {
 	case i.Report.Server.State == protocol.ServerRunning:
 		run = i.Pod.UID + " " + i.Report.Boot + " " + i.Report.Server.Since.UTC().Format(time.RFC3339Nano)
 	}
+	if health.Busy(p.View) {
+		run += " busy" // that time does not count towards the shorter timeouts
+	}
 	switch o := p.Status.PrimaryOpening; {
 	case o == nil:
 		p.Status.PrimaryOpening = &api.PrimaryOpening{Server: run, Since: *p.Status.PrimaryFailingSince}

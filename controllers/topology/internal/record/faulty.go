@@ -24,7 +24,7 @@ func faultOf(p *plan.Plan, i *snapshot.Instance) api.NonAckerFault {
 		return api.NonAckerDiverged
 	case outrun && capable:
 		return api.NonAckerBinlogsPurged
-	case p.Status.Down(i.Name) && (capable && hasVolumeLock(i) || runsNowhere(p, i)):
+	case p.Status.Down(i.Name) && (capable && hasVolumeLock(i) && !i.Report.Hung() || runsNowhere(p, i)):
 		return api.NonAckerDown
 	}
 	return ""

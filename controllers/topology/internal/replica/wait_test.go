@@ -26,6 +26,15 @@ func TestDemotionWithoutAStandbyDoesNotWait(t *testing.T) {
 	g.Expect(w.Decide().Refresh).To(gomega.BeTrue())
 }
 
+func TestSlowPreflightDoesNotMeanThatThereIsNoStandby(t *testing.T) {
+	g, w := gomega.NewWithT(t), demotionRequested(nil)
+	w.Inst(1).Report.Preflight = nil
+	w.Settle()
+	g.Expect(w.Cluster.Status.Replica).To(gomega.BeNil())
+	w.Now = w.Now.Add(time.Minute)
+	g.Expect(w.Decide().Status.Replica).NotTo(gomega.BeNil())
+}
+
 func TestDemotionWaitsForTheStandby(t *testing.T) {
 	catchUp := func(w *World) { r := w.Inst(1).Report; r.Preflight.Standby = new(r.MySQL.Executed) }
 	for name, tc := range map[string]struct {

@@ -287,9 +287,9 @@ func (r *Reporter) Fresh(ctx context.Context) protocol.Report {
 	report := r.Report()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.readAt < started {
+	if r.readAt < started && report.MySQL != nil {
 		// State that was read before the request must not be returned as fresh.
-		report.MySQL = nil
+		report.MySQL, report.Server.Busy = nil, !report.Hung()
 	}
 	return report
 }
