@@ -38,6 +38,8 @@ type Finder struct {
 type job struct {
 	// own are the GTIDs to examine, and executed is what the server had then.
 	own, executed gtid.Set
+	// continues is true if the result of the previous search still holds. A MariaDB position's does not.
+	continues bool
 	// waited ends with the search, or after searchWait.
 	waited   <-chan struct{}
 	cancel   func()
@@ -74,7 +76,7 @@ func (f *Finder) Read(ctx context.Context, read func(context.Context) (*protocol
 	if !m.Closed() || own.IsEmpty() {
 		return m, nil
 	}
-	if found := f.await(ctx, own, m.Executed, f.findOwn); found != nil {
+	if found := f.await(ctx, &job{own: own, executed: m.Executed, continues: true}, f.findOwn); found != nil {
 		m.WithoutData = found.Intersect(own)
 	}
 	return m, nil
@@ -106,7 +108,7 @@ func (f *Finder) PositionBefore(ctx context.Context, m *protocol.MySQL) (positio
 		f.Forget()
 		return position, false
 	}
-	found := f.await(ctx, own, m.Executed, func(ctx context.Context, _ gtid.Set, add func(gtid.Set)) error {
+	found := f.await(ctx, &job{own: own, executed: m.Executed}, func(ctx context.Context, _ gtid.Set, add func(gtid.Set)) error {
 		t := tail{server: server, own: own, applied: applied}
 		if err := (search{t.skips, t.visit}).run(ctx, f.Dir); err != nil || t.hasData {
 			return err
@@ -160,11 +162,11 @@ func (t *tail) visit(e entry) bool {
 // find examines the wanted GTIDs, and passes its result to add, at once or in parts.
 type find func(ctx context.Context, want gtid.Set, add func(gtid.Set)) error
 
-// await returns what has been found for own; nil if nothing.
-func (f *Finder) await(ctx context.Context, own, executed gtid.Set, do find) *gtid.Set {
+// await returns what has been found for a job; nil if nothing.
+func (f *Finder) await(ctx context.Context, next *job, do find) *gtid.Set {
 	f.mu.Lock()
-	if f.last == nil || !f.last.own.Contains(own) {
-		f.last = f.start(ctx, &job{own: own, executed: executed}, do)
+	if f.last == nil || !f.last.own.Contains(next.own) {
+		f.last = f.start(ctx, next, do)
 	}
 	j := f.last
 	f.mu.Unlock()
@@ -181,8 +183,7 @@ func (f *Finder) await(ctx context.Context, own, executed gtid.Set, do find) *gt
 func (f *Finder) start(ctx context.Context, j *job, do find) *job {
 	want := j.own
 	if last := f.last; last != nil {
-		// A MariaDB position cannot be split, so its search starts over.
-		if rest := j.own.Minus(last.own); !rest.Equal(j.own) {
+		if rest := j.own.Minus(last.own); j.continues && !rest.Equal(j.own) {
 			if j.found = last.found; last.complete {
 				want = rest
 			}

@@ -170,3 +170,17 @@ func TestThePrimaryCommitsOnlyGTIDsThatHaveDataNowhere(t *testing.T) {
 	g.Expect(err).NotTo(gomega.HaveOccurred())
 	g.Expect(r.fetch(t.Context(), "primary", want)).To(gomega.ConsistOf(gomega.HaveField("Commit", original[0].Commit)))
 }
+
+func TestAWriteInAnotherDomainEndsAnEarlierResult(t *testing.T) {
+	var f Finder
+	flush, _ := gtid.ParseAny("0-2-5")
+	withWrite, _ := gtid.ParseAny("0-2-5,1-2-1")
+	found := f.await(t.Context(), &job{own: flush}, func(_ context.Context, want gtid.Set, add func(gtid.Set)) error {
+		add(want)
+		return nil
+	})
+	hasData := func(context.Context, gtid.Set, func(gtid.Set)) error { return nil }
+	if still := f.await(t.Context(), &job{own: withWrite}, hasData); still != nil {
+		t.Errorf("%v is still reported as %v", found, still)
+	}
+}
