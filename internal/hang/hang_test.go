@@ -94,3 +94,11 @@ func TestKillDue(t *testing.T) {
 		}
 	}
 }
+
+func TestStalledDiskDoesNotCostAGroupItsMajority(t *testing.T) {
+	for members, spared := range map[int]bool{2: true, 3: false} {
+		if got := KeepsMajority(Verdict{Hang: protocol.HangDisk}, &protocol.Group{Members: make([]protocol.GroupMember, members)}); got != spared {
+			t.Errorf("%d members: %t", members, got)
+		}
+	}
+}

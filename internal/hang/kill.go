@@ -37,6 +37,12 @@ func KillDue(v Verdict, cluster *api.Cluster, instance string, kills int) bool {
 	return v.For >= RestartAfter<<min(kills, maxDoublings)
 }
 
+// KeepsMajority reports whether a server must be spared although KillDue is true. With a stalled disk it still votes, and
+// a group of two would lose its majority. group is its own view, or nil.
+func KeepsMajority(v Verdict, group *protocol.Group) bool {
+	return v.Hang == protocol.HangDisk && group != nil && len(group.Members) < 3
+}
+
 // changesRole reports whether a change of primary waits for this instance. Another one can then take over.
 func changesRole(c *api.Cluster, instance string) bool {
 	t := c.Status.PendingTransition()

@@ -3,6 +3,8 @@ package hangwatch
 import (
 	"fmt"
 	"os"
+	"strconv"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -15,9 +17,7 @@ const sectorBytes = 512
 // protocol.Volume.Hangs covers it, later.
 type disk struct {
 	statFile string
-	// known is true if the previous sample read writes and sectors.
-	known           bool
-	writes, sectors uint64
+	last     counters
 }
 
 func openDisks(volumes []string) []disk {
@@ -31,20 +31,39 @@ func openDisks(volumes []string) []disk {
 	return disks
 }
 
+// counters are the fields of a block device's stat file. Older kernels lack the last ones.
+type counters [17]uint64
+
+// The positions of the completed requests of each kind, the written sectors and the requests in flight.
+const (
+	reads    = 0
+	writes   = 4
+	sectors  = 6
+	inFlight = 8
+	discards = 11
+	flushes  = 15
+)
+
+// read returns zeros for a device without I/O accounting.
+func (d *disk) read() (c counters) {
+	text, _ := os.ReadFile(d.statFile)
+	fields := strings.Fields(string(text))
+	for n := range min(len(fields), len(c)) {
+		c[n], _ = strconv.ParseUint(fields[n], 10, 64)
+	}
+	return c
+}
+
 // sample reads the device. pending is true while the manager's test write has not returned.
 func (d *disk) sample(pending bool) hang.Disk {
-	before := *d
-	var other, inFlight uint64
-	text, err := os.ReadFile(d.statFile)
-	if err == nil {
-		_, err = fmt.Sscan(string(text), &other, &other, &other, &other, &d.writes, &other, &d.sectors, &other, &inFlight)
-	}
-	// A device without I/O accounting stays at zero.
-	if d.known = err == nil && d.writes > 0; !d.known || !before.known {
+	was, is := d.last, d.read()
+	if d.last = is; was[writes] == 0 || is[writes] == 0 {
 		return hang.Disk{}
 	}
+	// A write may be queued behind other requests. A frozen file system serves reads too, but has no queue.
+	queued := is[inFlight] > 0 && (is[reads] != was[reads] || is[discards] != was[discards] || is[flushes] != was[flushes])
 	return hang.Disk{
-		Stalled: pending && d.writes == before.writes, InFlight: inFlight > 0,
-		Written: (d.sectors - min(before.sectors, d.sectors)) * sectorBytes,
+		Stalled: pending && is[writes] == was[writes] && !queued, InFlight: is[inFlight] > 0,
+		Written: (is[sectors] - min(was[sectors], is[sectors])) * sectorBytes,
 	}
 }

@@ -105,7 +105,9 @@ func (w *Watcher) follow(ctx context.Context, pid int, disks []disk) {
 			w.noteWrite(s)
 			v := judge.Observe(s)
 			w.publish(v.Hang, v.Hang == "" && s.At-workedAt < hang.IdleAfter)
-			w.killIfDue(v, p, s.At)
+			if !hang.KeepsMajority(v, r.Group()) {
+				w.killIfDue(v, p, s.At)
+			}
 		}
 		clock.Sleep(ctx, hang.Every)
 	}

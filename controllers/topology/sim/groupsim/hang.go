@@ -36,7 +36,8 @@ func (m *manager) watchHang() {
 		s.hang = v.Hang
 		s.changed()
 	}
-	if !m.w.rules.sparesHung && hang.KillDue(v, m.cluster, m.i.name, m.hangKills) {
+	spared := m.w.rules.sparesHung || s.answers() && hang.KeepsMajority(v, s.read().Group)
+	if !spared && hang.KillDue(v, m.cluster, m.i.name, m.hangKills) {
 		m.say("kills the hung mysqld: %s", v.Hang)
 		m.hangKills++
 		m.i.killServer()
