@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -23,9 +24,10 @@ func (f Facts) unaccounted() []string {
 // count suffices, or if commits could not get that many acknowledgements.
 func (d *Decision) outnumbering(f Facts, primary *protocol.Report, ackers []string) int32 {
 	c := f.Cluster
+	dialect, _ := flavor.DialectOf(flavor.Flavor(c.Spec.Flavor))
 	need := count(f.unaccounted()) + 1
 	switch {
-	case need <= max(f.configured(), 1) || c.Spec.Flavor == api.FlavorMariaDB:
+	case need <= max(f.configured(), 1) || dialect.OrDefault().OneAck:
 		return 0
 	case c.AckCount() >= int(need):
 		// When the primary fails, its replicas disconnect one by one. The election needs the count to outlast that.

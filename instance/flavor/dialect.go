@@ -82,6 +82,8 @@ type Capabilities struct {
 	// KillEndsAckWait: killing a connection ends its wait for a semi-sync acknowledgement. That may report success to
 	// other clients of the same commit group.
 	KillEndsAckWait bool
+	// OneAck: a commit cannot wait for more than one semi-sync acknowledgement.
+	OneAck bool
 	// EarlyStopHangs reports whether a server that gets SIGTERM during startup can hang instead of exiting.
 	EarlyStopHangs bool
 	// Stamps: heartbeat writes can be numbered under HeartbeatSource, apart from the server's own transactions.

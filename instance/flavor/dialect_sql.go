@@ -95,6 +95,13 @@ type SessionsSQL struct {
 	ApplierUser string
 	// WaitingForRows returns the ids of sessions that wait for a row lock.
 	WaitingForRows string
+	// Active returns id, user, command, state, statement and age of each working session, and whether its transaction is
+	// large.
+	Active string
+	// SetVariable sets a user variable. ReplicaVariable reads it from a recently used session of an account that also
+	// reads the binary log.
+	SetVariable     func(name, value string) string
+	ReplicaVariable func(name string) string
 	// RefusedWriters returns the ids of network sessions in which a recent statement failed on read_only.
 	RefusedWriters string
 	// BriefLocks limits the session's lock waits to a second.

@@ -13,7 +13,7 @@ import (
 var mariadbDialect = Dialect{
 	Name:         "MariaDB",
 	Flavor:       MariaDB,
-	Capabilities: Capabilities{KillEndsAckWait: true, EarlyStopHangs: true},
+	Capabilities: Capabilities{KillEndsAckWait: true, OneAck: true, EarlyStopHangs: true},
 	Programs:     mariadbPrograms,
 	Options:      mariadbOptions,
 	Errors:       mariadbErrors,

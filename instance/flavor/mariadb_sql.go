@@ -125,12 +125,13 @@ func mariadbChangeSource(to Source, _ bool) string {
 }
 
 var mariadbSessions = SessionsSQL{
-	ID:             mysqlSessions.ID,
-	IDAndServer:    mysqlSessions.IDAndServer,
-	List:           mysqlSessions.List,
-	Kill:           mysqlSessions.Kill,
-	ServerUsers:    mysqlSessions.ServerUsers,
-	ApplierUser:    mysqlSessions.ApplierUser,
+	ID:          mysqlSessions.ID,
+	IDAndServer: mysqlSessions.IDAndServer,
+	List:        mysqlSessions.List,
+	Kill:        mysqlSessions.Kill,
+	ServerUsers: mysqlSessions.ServerUsers,
+	ApplierUser: mysqlSessions.ApplierUser,
+	Active:      activeSessions, SetVariable: setUserVariable, ReplicaVariable: replicaVariable,
 	WaitingForRows: mysqlSessions.WaitingForRows,
 	// It finds none unless performance_schema and its consumer events_statements_history are on.
 	RefusedWriters: mysqlSessions.RefusedWriters,

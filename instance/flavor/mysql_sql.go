@@ -154,12 +154,13 @@ func mysqlChangeSource(to Source, reposition bool) string {
 }
 
 var mysqlSessions = SessionsSQL{
-	ID:             "SELECT CONNECTION_ID()",
-	IDAndServer:    "SELECT CONNECTION_ID(), @@global.server_id",
-	List:           "SHOW PROCESSLIST",
-	Kill:           func(id uint64) string { return "KILL " + strconv.FormatUint(id, 10) },
-	ServerUsers:    []string{"system user", "event_scheduler", "unauthenticated user"},
-	ApplierUser:    "system user",
+	ID:          "SELECT CONNECTION_ID()",
+	IDAndServer: "SELECT CONNECTION_ID(), @@global.server_id",
+	List:        "SHOW PROCESSLIST",
+	Kill:        func(id uint64) string { return "KILL " + strconv.FormatUint(id, 10) },
+	ServerUsers: []string{"system user", "event_scheduler", "unauthenticated user"},
+	ApplierUser: "system user",
+	Active:      activeSessions, SetVariable: setUserVariable, ReplicaVariable: replicaVariable,
 	WaitingForRows: "SELECT trx_mysql_thread_id FROM information_schema.innodb_trx WHERE trx_state = 'LOCK WAIT'",
 	// 1290 is also the error for what other options forbid.
 	RefusedWriters: `SELECT DISTINCT t.PROCESSLIST_ID

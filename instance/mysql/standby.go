@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 )
 
@@ -24,19 +23,14 @@ func ShowProgress(ctx context.Context, s *Server, source *sql.Conn, standby stri
 	if err != nil {
 		return err
 	}
-	return run(ctx, source, "SET @"+progressVariable(standby)+" = "+flavor.Quote(m.Executed.Position().String()))
+	return run(ctx, source, s.d.Sessions.SetVariable(progressVariable(standby), m.Executed.Position().String()))
 }
 
 // StandbyProgress returns what a standby has shown on this server in the last seconds, or nil. Only an account that reads
 // the binary log counts.
 func StandbyProgress(ctx context.Context, s *Server, standby string) (*gtid.Set, error) {
 	var text sql.NullString
-	// #nosec G202 -- the name is a hash
-	err := s.db.QueryRowContext(ctx, `SELECT v.VARIABLE_VALUE FROM performance_schema.user_variables_by_thread v
- JOIN performance_schema.threads t USING (THREAD_ID) JOIN information_schema.PROCESSLIST p ON p.ID = t.PROCESSLIST_ID
- WHERE v.VARIABLE_NAME = `+flavor.Quote(progressVariable(standby))+` AND p.TIME < 10
- AND p.USER IN (SELECT USER FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%')
- ORDER BY p.TIME LIMIT 1`).Scan(&text)
+	err := s.db.QueryRowContext(ctx, s.d.Sessions.ReplicaVariable(progressVariable(standby))).Scan(&text)
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil, nil
 	}

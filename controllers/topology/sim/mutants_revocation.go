@@ -49,6 +49,7 @@ func backWith(more ...Fault) []Fault {
 // only prolongs the run.
 var blockedForLong = []Fault{
 	{Kind: CutInstances, B: 1, At: time.Second, For: 80 * time.Second}, {Kind: CutInstances, B: 2, At: time.Second, For: 80 * time.Second},
+	{Kind: CutInstances, A: 1, B: 2, At: time.Second, For: 56 * time.Second}, // or the primary would step down
 	{Kind: Isolate, At: 58 * time.Second, For: 20 * time.Second},
 }
 

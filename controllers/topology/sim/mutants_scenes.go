@@ -81,6 +81,7 @@ func acknowledgedOutside(lasts, cut time.Duration) []Fault {
 	return []Fault{
 		{Kind: AdmitOutsider, A: 0, At: time.Second, For: lasts},
 		{Kind: CutInstances, A: 0, B: 1, At: cut, For: 40 * time.Second}, {Kind: CutInstances, A: 0, B: 2, At: cut, For: 40 * time.Second},
+		{Kind: CutInstances, A: 1, B: 2, At: cut, For: 40*time.Second - cut}, // or the primary would step down
 		{Kind: LoseMachine, A: 0, At: 40 * time.Second},
 	}
 }

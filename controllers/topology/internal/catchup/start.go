@@ -7,6 +7,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 )
 
@@ -61,10 +62,11 @@ func ackersBehind(view *plan.View, cause api.TransitionCause, to *snapshot.Insta
 	if leaves := cause == api.CauseCordoned || cause == api.CauseRestart; !leaves && !view.Cluster.Spec.NeverPromotes(view.Status.CurrentPrimary) {
 		needed--
 	}
+	dialect, _ := flavor.DialectOf(flavor.Flavor(view.Cluster.Spec.Flavor))
 	var behind []string
 	for _, name := range view.Names(func(i *snapshot.Instance) bool { return i.Name != to.Name && acknowledges(view, i) }) {
 		m := view.Instance(name).Report.MySQL
-		if m.Executed.Contains(set) || view.Cluster.Spec.Flavor != api.FlavorMariaDB && m.Held().Contains(set) {
+		if m.Executed.Contains(set) || dialect.OrDefault().KeepsRelayLog && m.Held().Contains(set) {
 			needed--
 		} else {
 			behind = append(behind, name)

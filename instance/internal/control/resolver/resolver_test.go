@@ -83,7 +83,7 @@ func TestTheRememberedAddressIsUsedOnlyIfDNSFails(t *testing.T) {
 				f.dns.Store(&tc.dns)
 				time.Sleep(2 * refreshKnown)
 				began := time.Now()
-				got, err := f.resolve(t.Context(), peer)
+				got, err := f.Resolve(t.Context(), peer)
 				g.Expect(got).To(Equal(tc.want))
 				g.Expect(err != nil).To(Equal(tc.want == nil))
 				g.Expect(time.Since(began)).To(Equal(tc.took))
@@ -105,7 +105,7 @@ func TestAddressesAreRefreshedInTheBackground(t *testing.T) {
 			time.Sleep(step.within)
 			synctest.Wait()
 			f.dns.Store(new(fails(errors.New("down"))))
-			g.Expect(f.resolve(t.Context(), peer)).To(ConsistOf(step.address))
+			g.Expect(f.Resolve(t.Context(), peer)).To(ConsistOf(step.address))
 		}
 	})
 }
