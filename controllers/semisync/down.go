@@ -3,7 +3,6 @@ package semisync
 import (
 	"slices"
 
-	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
 )
