@@ -82,7 +82,21 @@ func (t *trial) moveTo(ctx context.Context, node string) error {
 	return err
 }
 
+// bypassDNS saves the lookups of the writers' connection attempts, which would compete with the failovers for CPU.
+func (t *trial) bypassDNS(ctx context.Context) error {
+	service := &corev1.Service{}
+	if err := t.b.e.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: t.side.service}, service); err != nil {
+		return err
+	}
+	addresses := map[string]string{service.Name: service.Spec.ClusterIP}
+	t.side.db.Resolve = func(host string) string { return addresses[host] }
+	return nil
+}
+
 func (t *trial) startWriter(ctx context.Context) error {
+	if err := t.bypassDNS(ctx); err != nil {
+		return err
+	}
 	running, cancel := context.WithCancel(ctx)
 	a := &application{table: "service", ledger: framework.NewLedger(), every: stallWriteEvery}
 	t.w = &writers{service: a, cancel: cancel}
@@ -114,7 +128,8 @@ func (t *trial) disturb(ctx context.Context) error {
 		return err
 	}
 	t.begin = begin
-	if !t.way.keepsPrimary {
+	// Polling the API server while writes are stopped would slow the failover down.
+	if err = t.w.awaitWrites(ctx, time.Now().Add(time.Second)); err == nil && !t.way.keepsPrimary {
 		_, err = t.b.e.AwaitPrimary(ctx, t.key, t.primary, calmWithin)
 	}
 	if err == nil {
