@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-const mysqlReadGlobals = "SELECT " + mysqlGlobals
+const mysqlReadGlobals = "SELECT @@global.gtid_owned AS owned, " + mysqlGlobals
 
 const mysqlGlobals = `@@global.server_uuid AS uuid, @@global.read_only AS ro, @@global.super_read_only AS sro, @@global.offline_mode AS offline,
  @@global.gtid_executed AS executed, @@global.gtid_purged AS purged`
 
 // mysqlReadFacts reads the executed set before the received set, so that a transaction that is applied in between is
 // in at least one of them. For the same reason, it reads the owned set first.
-const mysqlReadFacts = "SELECT @@global.gtid_owned AS owned, " + mysqlGlobals + `;
+const mysqlReadFacts = mysqlReadGlobals + `;
 SELECT SERVICE_STATE AS state, RECEIVED_TRANSACTION_SET AS received, COUNT_RECEIVED_HEARTBEATS AS beats,
  LAST_QUEUED_TRANSACTION AS queued, QUEUEING_TRANSACTION <> '' AS queueing,
  LEAST(

@@ -18,6 +18,6 @@ func TestASourceSeesTheProgressOfItsStandby(t *testing.T) {
 		return set != nil && set.Contains(written.Position()), err
 	}).WithTimeout(replicaWait).Should(gomega.BeTrue())
 	g.Expect(mysql.StandbyProgress(t.Context(), a.server, "another")).To(gomega.BeNil())
-	g.Expect(preflight{a.manager}.Read(t.Context())).NotTo(gomega.BeNil())
-	g.Expect(preflight{b.manager}.Read(t.Context())).To(gomega.BeNil())
+	g.Expect((&preflight{m: a.manager}).Read(t.Context())).NotTo(gomega.BeNil())
+	g.Expect((&preflight{m: b.manager}).Read(t.Context())).To(gomega.BeNil())
 }

@@ -72,18 +72,18 @@ func (f *Reader) Read(ctx context.Context, names flavor.SemiSync, variables stri
 
 // ReadWith returns the global variables of a flavor with GTID sets, and the results of further statements.
 func (f *Reader) ReadWith(ctx context.Context, statements string) (*protocol.MySQL, [][]map[string]string, error) {
-	results, err := f.query(ctx, "SELECT @@global.gtid_owned AS owned LIMIT 1; "+f.Dialect.Facts.Globals+"; "+statements)
+	results, err := f.query(ctx, f.Dialect.Facts.Globals+"; "+statements)
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(results) < 2 || len(results[0]) != 1 || len(results[1]) != 1 {
-		return nil, nil, fmt.Errorf("unexpected number of rows in %d result sets", len(results))
+	if len(results[0]) != 1 {
+		return nil, nil, fmt.Errorf("unexpected number of rows: %d", len(results[0]))
 	}
-	m, err := Globals(f.Dialect, results[1][0])
+	m, err := Globals(f.Dialect, results[0][0])
 	if err == nil && !m.ReadOnly {
 		m.Committing, err = parseOwned(results[0][0]["owned"])
 	}
-	return m, results[2:], err
+	return m, results[1:], err
 }
 
 func (f *Reader) query(ctx context.Context, statements string) ([][]map[string]string, error) {
