@@ -80,6 +80,9 @@ func TestADrainedNodeLosesNothing(t *testing.T) {
 		_, err := e.Kubectl(t.Context(), "drain", drained.Spec.NodeName, "--ignore-daemonsets", "--delete-emptydir-data",
 			"--pod-selector", api.LabelCluster+"="+key.Name, "--timeout", "3m")
 		must(t, err)
+		// The Pod stops after its handoff, which can be before the successor has recorded its promotion.
+		_, err = e.AwaitPrimary(t.Context(), key, drained.Name, readyWithin)
+		must(t, err)
 		after := status(t, e, key).Status
 		if after.CurrentPrimary == drained.Name || after.CurrentPrimaryGeneration != before.CurrentPrimaryGeneration+1 {
 			t.Errorf("the primary is %s in generation %d; before %s in %d", after.CurrentPrimary, after.CurrentPrimaryGeneration, before.CurrentPrimary, before.CurrentPrimaryGeneration)
