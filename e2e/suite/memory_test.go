@@ -43,7 +43,9 @@ func TestALoadNearTheMemoryLimit(t *testing.T) {
 		"performance_schema_digests_size": "100", "performance_schema_max_table_instances": "400", "performance_schema_max_thread_instances": "300",
 	}
 	c.Spec.Backup = framework.Archiving(newBucket(t, c.Namespace, c.Name).Store())
-	key := create(t, e, c)
+	// On a lab in memory, the files of a local-path volume would count towards the limit.
+	framework.InstallCSI(t)
+	key := create(t, e, framework.OnCSI(c, 2))
 	explainFailure(t, e, key)
 	ready(t, e, key)
 	becomesTrue(t, e, key, api.ConditionRecoverable)
