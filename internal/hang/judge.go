@@ -15,9 +15,9 @@ const (
 
 	// EvidentAfter is the timeout of the hangs that the kernel shows: a stopped process and a stalled disk.
 	EvidentAfter = 3500 * time.Millisecond
-	// IdleAfter is the timeout of the other hangs while the process does nothing. ActiveAfter applies while it computes or
-	// reads, but writes nothing.
-	IdleAfter   = 10 * time.Second
+	// IdleAfter is the timeout of the other hangs while the process does nothing.
+	IdleAfter = 10 * time.Second
+	// ActiveAfter applies while it computes or reads, but writes nothing.
 	ActiveAfter = 2 * time.Minute
 
 	// slowestFlush is the rate, in bytes a second, at which a device is assumed to flush its write cache. It completes

@@ -113,14 +113,17 @@ func (w *World) strike(f Fault) (repair func()) {
 		// The instance does not exist yet.
 		return nil
 	}
-	i := w.inst[f.A]
 	w.say("FAULT", "%s (%s)", f.Kind, name(f.A))
 	w.noteFlows()
 	defer w.brokenFlows()
 	if l, _ := lastingOf(f.Kind); l.strike != nil {
 		return l.strike(w, f)
 	}
-	switch f.Kind {
+	return w.strikeByKind(f)
+}
+
+func (w *World) strikeByKind(f Fault) (repair func()) {
+	switch i := w.inst[f.A]; f.Kind {
 	case KillServer:
 		i.serverDied()
 	case DamageFiles:

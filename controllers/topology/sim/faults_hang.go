@@ -92,7 +92,7 @@ func (i *instance) exitsLate(exit func()) bool {
 	if !s.diskStalled() || !s.p.alive && !s.lingers {
 		return false
 	}
-	s.kill(0)
+	s.kill()
 	i.mgr.p.kill()
 	i.watchdog.kill()
 	i.armed = false

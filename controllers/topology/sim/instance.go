@@ -116,7 +116,7 @@ func (m *manager) hold(takes time.Duration) {
 	m.w.after(m.p, takes, func() {
 		if s.p.alive && s.p.boot == boot {
 			m.say("the server has stopped, and is kept stopped")
-			s.kill(0)
+			s.kill()
 		}
 		m.publish(m.decision)
 		m.wake()
@@ -140,7 +140,7 @@ func (i *instance) serverDied() {
 	if !i.srv.p.alive {
 		return
 	}
-	i.srv.kill(0)
+	i.srv.kill()
 	i.mgr.config.restarts++
 	if i.mgr.config.unanswered {
 		i.mgr.config.failedStarts++
@@ -464,7 +464,7 @@ func (m *manager) until(deadline time.Duration, so func() bool, then func()) {
 func (i *instance) stopServer() {
 	i.w.say(name(i.n), "the server is stopped")
 	i.srv.flushAtStop()
-	i.srv.kill(0)
+	i.srv.kill()
 	i.mgr.wake()
 	deadline := i.mgr.now() + pace.HandoffBound
 	i.mgr.until(deadline, func() bool { return !i.mgr.leaseHolder.state.Mine() }, func() {

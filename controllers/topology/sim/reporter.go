@@ -91,13 +91,8 @@ func (m *manager) draft() protocol.Report {
 		r.Role.Name = role.None
 	}
 	r.Role.Attempt, r.Capabilities, r.PrimaryContact = noAttempt, revokes, m.probe.contact()
-	r.Volumes = spacious
+	r.Volumes = s.volumes()
 	r.Stopping, r.Rewind = m.stopping, s.rewind
-	if s.full {
-		r.Volumes = full
-	} else if s.noRoom() {
-		r.Volumes = hanging
-	}
 	if m.cluster != nil {
 		r.Role.Generation = m.cluster.c.Status.CurrentPrimaryGeneration
 		if t := m.cluster.c.Status.PrimaryTransition; t != nil {
@@ -123,16 +118,7 @@ func (m *manager) draft() protocol.Report {
 		r.Server.State = protocol.ServerStarting
 	default:
 		r.Server.State, r.Server.Since = protocol.ServerRunning, s.readySince
-		if !s.p.paused {
-			r.MySQL = s.facts()
-			if waited := s.blockedFor(); waited >= time.Second {
-				r.Heartbeat = &protocol.Heartbeat{WaitingMillis: waited.Milliseconds()}
-			}
-			m.watchAcks(r.MySQL)
-			r.MySQL = m.timeouts.InForce(r.MySQL)
-			r.MySQL.SemiSync.Stalled, r.MySQL.SemiSync.Blocked = m.stalled, m.blocked
-			r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.lapseUnrecorded()
-		}
+		m.addFacts(&r)
 	}
 	if s.p.alive || s.lingers {
 		r.Server.Hang = m.hang.hang
@@ -229,4 +215,28 @@ func (m *manager) noticed() {
 		m.publish(m.decision)
 		m.wake()
 	})
+}
+
+// addFacts adds the state of a running server, if it responds.
+func (m *manager) addFacts(r *protocol.Report) {
+	if s := m.srv(); !s.p.paused {
+		r.MySQL = s.facts()
+		if waited := s.blockedFor(); waited >= time.Second {
+			r.Heartbeat = &protocol.Heartbeat{WaitingMillis: waited.Milliseconds()}
+		}
+		m.watchAcks(r.MySQL)
+		r.MySQL = m.timeouts.InForce(r.MySQL)
+		r.MySQL.SemiSync.Stalled, r.MySQL.SemiSync.Blocked = m.stalled, m.blocked
+		r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.lapseUnrecorded()
+	}
+}
+
+func (s *server) volumes() []protocol.Volume {
+	switch {
+	case s.full:
+		return full
+	case s.noRoom():
+		return hanging
+	}
+	return spacious
 }

@@ -229,9 +229,9 @@ func (s *server) empty() {
 }
 
 // kill kills only the server's process.
-func (s *server) kill(lost int) {
+func (s *server) kill() {
 	if s.p.alive {
-		s.crash(lost)
+		s.crash(0)
 		s.lingers = s.hangs || s.diskStalled()
 	}
 }

@@ -2,6 +2,7 @@ package logincache
 
 import (
 	"net/netip"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -44,7 +45,7 @@ func TestClientsWithoutTLSCanLogIn(t *testing.T) {
 		"CREATE USER stale IDENTIFIED BY 'a' PASSWORD EXPIRE", "CREATE USER hourly IDENTIFIED BY 'a' WITH MAX_CONNECTIONS_PER_HOUR 1")
 	usable := []Login{{"app", "a"}, {"twin", "a"}, {"net", "a"}, {"shadowed", "a"}}
 	others := []Login{{"app", "next"}, {"changed", "a"}, {"shut", "a"}, {"secured", "a"}, {"stale", "a"}, {"hourly", "a"}, {"missing", "a"}}
-	logins, started := append(others, usable...), time.Now()
+	logins, started := slices.Concat(others, usable), time.Now()
 	f := New(Options{
 		Server: s.SQL, Accounts: declared.New(declared.Options{Server: s.SQL}), Socket: s.Socket, Log: logr.Discard(),
 		Addresses: []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:" + strconv.Itoa(s.Port))},
