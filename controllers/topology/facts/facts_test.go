@@ -271,7 +271,7 @@ func TestSnapshotHasPVCUIDsOwnersAndGracePeriods(t *testing.T) {
 	pod.DeletionTimestamp, pod.DeletionGracePeriodSeconds = new(metav1.NewTime(start)), new(int64(1800))
 	claim.UID = "uid-of-claim"
 	i := snapshotAt(start, aCluster(), pod, claim).Instances[0]
-	if !i.Pod.Terminating || i.Pod.GraceSeconds != 1800 || i.Volumes[0].UID != "uid-of-claim" || !i.Volumes[0].Ours {
+	if !i.Pod.Terminating || i.Pod.GraceSeconds != 1800 || !i.Pod.GraceEnds.Equal(start) || i.Volumes[0].UID != "uid-of-claim" || !i.Volumes[0].Ours {
 		t.Errorf("%+v, %+v", i.Pod, i.Volumes)
 	}
 	if i.Volumes[0].Former {

@@ -31,6 +31,9 @@ func podFacts(pod *corev1.Pod, template string, w *timeouts) *snapshot.Pod {
 	if grace := pod.DeletionGracePeriodSeconds; grace != nil {
 		p.GraceSeconds = *grace
 	}
+	if p.Terminating {
+		p.GraceEnds = pod.DeletionTimestamp.Time
+	}
 	if pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded {
 		p.Ended = string(pod.Status.Phase)
 		if pod.Status.Reason != "" {

@@ -222,5 +222,9 @@ func (w *World) createPod(i int, from *stored) bool {
 
 // deletePod starts the termination of the Pod with this UID.
 func (w *World) deletePod(i int, uid string) {
-	w.api.patchPod(i, uid, func(p *podObject) { p.terminating = true })
+	w.api.patchPod(i, uid, func(p *podObject) {
+		if !p.terminating {
+			p.terminating, p.graceEnds = true, epoch.Add(w.t+grace)
+		}
+	})
 }

@@ -54,6 +54,7 @@ type podObject struct {
 	instance    int
 	uid         string
 	terminating bool
+	graceEnds   time.Time
 	ready       bool
 	running     bool
 	// ended identifies the manager process whose container exited last.

@@ -127,6 +127,9 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) snapshot.I
 	}
 	in.Pod = &snapshot.Pod{UID: pod.uid, Terminating: pod.terminating, Ready: pod.ready, Running: pod.running, Role: pod.role, Routable: pod.routable, RoleGeneration: pod.generation, Cordoned: o.cordoned[i]}
 	in.Pod.NeverPromote = pod.neverPromote
+	if pod.terminating {
+		in.Pod.GraceSeconds, in.Pod.GraceEnds = int64(grace/time.Second), pod.graceEnds
+	}
 	if pod.ended != "" {
 		in.Pod.EndedBoots = []string{pod.ended}
 	}

@@ -88,6 +88,8 @@ type Pod struct {
 	Terminating bool   `json:"terminating,omitempty"`
 	// GraceSeconds is the total grace period of a Terminating Pod.
 	GraceSeconds int64 `json:"graceSeconds,omitempty"`
+	// GraceEnds is when that period ends.
+	GraceEnds time.Time `json:"graceEnds,omitzero"`
 	// Ended is the phase of a Pod that is Failed or Succeeded.
 	Ended string `json:"ended,omitempty"`
 	// Ready is the Pod's condition, never that of its containers.

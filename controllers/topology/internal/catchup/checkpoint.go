@@ -58,10 +58,11 @@ func Check(p *plan.Plan, last *api.GTIDCheckpoint, since time.Time, lacks func(g
 }
 
 // longWrite returns the write on the primary that is worth waiting for, or nil. One that began more than RelaxAfter into
-// the wait is not: a series of them would never end.
+// the wait is not: a series of them would never end. Nor is one on a stopping primary: the target would have no time
+// to apply it.
 func longWrite(view *plan.View, since time.Time) *protocol.LongWrite {
 	r := view.Primary().Report
-	if r.Preflight == nil || r.Preflight.LongWrite == nil || !r.MySQL.SemiSync.CanAcknowledge() {
+	if r.Preflight == nil || r.Preflight.LongWrite == nil || !r.MySQL.SemiSync.CanAcknowledge() || view.Primary().Stopping() {
 		return nil
 	}
 	w := r.Preflight.LongWrite

@@ -59,7 +59,7 @@ func ackersBehind(view *plan.View, cause api.TransitionCause, to *snapshot.Insta
 	if view.Cluster.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired {
 		needed = view.Cluster.AckCount()
 	}
-	if leaves := cause == api.CauseCordoned || cause == api.CauseRestart; !leaves && !view.Cluster.Spec.NeverPromotes(view.Status.CurrentPrimary) {
+	if leaves := cause == api.CauseCordoned || cause == api.CauseRestart || cause == api.CauseStopping; !leaves && !view.Cluster.Spec.NeverPromotes(view.Status.CurrentPrimary) {
 		needed--
 	}
 	dialect, _ := flavor.DialectOf(flavor.Flavor(view.Cluster.Spec.Flavor))

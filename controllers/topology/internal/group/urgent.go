@@ -4,6 +4,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/catchup"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/internal/primary"
@@ -23,7 +24,7 @@ func primaryStopping(p *plan.Plan) bool {
 		return true // its kubelet may never learn of the deletion
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonInstancesNotReady, "the primary %s is being stopped%s", i.Name, afterLeaving(p))
-	if to := urgentTarget(p, anySecondary); to != "" && p.SwitchoverOnDrain() {
+	if to := urgentTarget(p, anySecondary); to != "" && p.SwitchoverOnDrain() && !catchup.DelaysEviction(p, p.Instance(to)) {
 		startSwitchover(p, departureCause(p, api.CauseStopping), to, "the primary's Pod is being stopped")
 	}
 	return true

@@ -47,8 +47,7 @@ func Handover(p *plan.Plan) string {
 	return why
 }
 
-// primaryStopping switches over when the primary's Pod is being stopped. It does not wait for a replica to catch up:
-// the primary's manager steps down by itself after smartShutdownTimeout, and the failover that follows may be blocked.
+// primaryStopping switches over when the primary's Pod is being stopped.
 func primaryStopping(p *plan.Plan) bool {
 	i := p.Primary()
 	if i == nil || !i.Stopping() || !p.SwitchoverOnDrain() || p.Pending() != nil || !i.Leads(p.Status) {
@@ -56,7 +55,7 @@ func primaryStopping(p *plan.Plan) bool {
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonInstancesNotReady, "%s is being stopped, and no replica can take over", i.Name)
 	p.Recheck(time.Second)
-	if to := election.BestReplica(p.View, nil); to != "" {
+	if to := election.BestReplica(p.View, nil); to != "" && !catchup.DelaysEviction(p, p.Instance(to)) {
 		p.StartTransition(api.TransitionSwitchover, api.CauseStopping, to, "the primary's Pod is being stopped")
 		p.Event(api.EventSwitchoverStarted, "switching over from %s to %s because the primary's Pod is being stopped", i.Name, to)
 		ReportSwitchover(p, p.Status.PrimaryTransition)

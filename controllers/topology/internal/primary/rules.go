@@ -148,7 +148,8 @@ var Rules = []Rule{
 		Does:   "Waits until the primary is writable.",
 		Phases: []api.Phase{api.PhaseFailingOver, api.PhaseSwitchover, api.PhaseProvisioning, api.PhaseDegraded},
 	},
-	// Switches over to the best replica before the Pod terminates, unless enableSwitchoverOnDrain is false.
+	// Switches over to the best replica before the Pod terminates, unless enableSwitchoverOnDrain is false. The replica
+	// may first catch up, within smartShutdownTimeout.
 	{
 		Code: "PrimaryStopping", Name: "the primary's Pod is being stopped", apply: primaryStopping,
 		Does:   "Switches over to the best replica, unless enableSwitchoverOnDrain is false.",

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/snapshot"
@@ -142,7 +143,9 @@ func (a *apiServer) patchPod(i *instance, change func(*snapshot.Pod)) {
 // deletePod starts the termination of an instance's Pod, or shortens its grace period.
 func (a *apiServer) deletePod(i *instance, graceSeconds int64) {
 	if i.pod != nil && (!i.pod.Terminating || graceSeconds < i.pod.GraceSeconds) {
-		a.patchPod(i, func(p *snapshot.Pod) { p.Terminating, p.GraceSeconds = true, graceSeconds })
+		a.patchPod(i, func(p *snapshot.Pod) {
+			p.Terminating, p.GraceSeconds, p.GraceEnds = true, graceSeconds, i.w.date().Add(time.Duration(graceSeconds)*time.Second)
+		})
 	}
 }
 
