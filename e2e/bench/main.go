@@ -63,7 +63,7 @@ func startFailover(ctx context.Context) error {
 	chosenSides := flag.String("sides", "", "which `sides` to measure (default all): "+strings.Join(sides, ","))
 	flag.StringVar(&o.results, "results", "", "the `file` to which every result is added at once; only the runs that it lacks are measured (default: a new one in dist/bench-failover)")
 	flag.BoolVar(&o.targets, "targets", false, "measure only what the targets of fencing by acknowledgements need")
-	flag.BoolVar(&o.stalls, "stalls", false, "measure hangs, partial partitions and switchovers after slow statements, on four Clusters at once")
+	flag.BoolVar(&o.stalls, "stalls", false, "measure hangs, partial partitions and switchovers after slow statements, on both flavors")
 	flag.Parse()
 	knownWays, knownSides := ways, sides
 	if o.stalls {

@@ -61,9 +61,11 @@ func (o *options) missingTrials(t *table) (batches [][]*trial) {
 					}
 				}
 			}
-			size := max(1, len(batch))
+			size := 2 // the two fencings of a flavor, whose failovers begin at different times
 			if together[0].planned {
 				size = 1
+			} else if together[0].keepsPrimary {
+				size = max(1, len(batch))
 			}
 			batches = slices.AppendSeq(batches, slices.Chunk(batch, size))
 		}

@@ -37,6 +37,7 @@ var stallWays = [][]stallWay{
 	{{name: "api", inject: (*trial).failNode, node: cutFrom("api")}},
 	{{name: "switchover", inject: (*trial).promote, planned: true}},
 	{{name: "alter", prepare: (*trial).alter, inject: (*trial).promote, planned: true, lease: plannedTarget, acks: plannedTarget}},
+	{{name: "evict", prepare: (*trial).alter, inject: (*trial).deletePrimary, planned: true}},
 	{{name: "huge", prepare: (*trial).commitHuge, inject: (*trial).promote, planned: true, lease: plannedTarget, acks: plannedTarget}},
 }
 
@@ -127,6 +128,11 @@ func (t *trial) leaveOneAcker(ctx context.Context) error {
 
 func (t *trial) promote(ctx context.Context) error {
 	_, err := t.b.e.Plugin(ctx, namespace, "promote", t.key.Name, t.replicas[0])
+	return err
+}
+
+func (t *trial) deletePrimary(ctx context.Context) error {
+	_, err := t.b.e.Kubectl(ctx, "-n", namespace, "delete", "pod", t.primary, "--wait=false")
 	return err
 }
 
