@@ -46,6 +46,7 @@ type Options struct {
 
 // record is what the volume keeps.
 type record struct {
+	// History is negated on a replica that was reset alone, so that it matches no primary's.
 	History int64 `json:"history,omitempty"`
 	// Cleared is true for a replica that has forgotten its GTIDs. It belongs to the history that it replicates next.
 	Cleared bool `json:"cleared,omitempty"`
@@ -95,7 +96,7 @@ func (t *Tracker) update(ctx context.Context, m *protocol.MySQL, primary, known 
 	}
 	r := &t.record
 	if primary {
-		r.History, r.Cleared = max(r.History, first), false
+		r.History, r.Cleared = max(r.History, -r.History, first), false
 	}
 	if r.Anchor != (logFile{}) {
 		// On MariaDB, clearing a replica's position is a step of its own.
@@ -204,8 +205,20 @@ func (t *Tracker) adopt(ctx context.Context) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	// A primary with an older manager reports none, and starts with the first when it is upgraded.
-	t.record.History = max(primary.History, first)
-	t.record.Cleared = t.record.Cleared && m.Executed.IsEmpty()
+	t.record.join(max(primary.History, first), m)
+}
+
+// join gives a new or cleared replica the history that it replicates.
+func (r *record) join(history int64, m *protocol.MySQL) {
+	switch {
+	case r.Cleared && m.Executed.IsEmpty():
+		// The primary may yet be reset too.
+	case r.Cleared && max(r.History, -r.History) == history && m.Purged.IsEmpty() && m.Replicated.IsEmpty():
+		// It has kept its data, and would apply the forgotten transactions again at its next connection.
+		r.History, r.Cleared = -history, false
+	default:
+		r.History, r.Cleared = history, false
+	}
 }
 
 func (t *Tracker) load() error {

@@ -131,3 +131,28 @@ func TestResetOfThePrimaryLeavesItsReplicaInAnotherHistory(t *testing.T) {
 	g.Expect(a.state(t).History).To(gomega.BeNumerically(">", second))
 	g.Expect(b.state(t).History).To(gomega.Equal(a.state(t).History))
 }
+
+func TestAReplicaThatIsResetAloneLeavesTheHistory(t *testing.T) {
+	mysqltest.Extended(t)
+	mysqltest.OnlyMySQL(t, "a reset while replication runs")
+	g, ctx, pki := gomega.NewWithT(t), t.Context(), mysqltest.NewPKI(t)
+	a := &instance{Server: mysqltest.Start(t, "a", mysqltest.Options{PKI: pki})}
+	b := &instance{Server: mysqltest.Start(t, "b", mysqltest.Options{PKI: pki}), primary: a}
+	g.Expect(a.SQL.OpenWrites(ctx)).To(gomega.Succeed())
+	a.Exec(t, "CREATE DATABASE app", "CREATE TABLE app.t (id INT AUTO_INCREMENT PRIMARY KEY)")
+	g.Expect(b.Follow(ctx, a.Source(pki.Issue(t, "cnmsql-replication")))).To(gomega.Succeed())
+	g.Eventually(func() bool { return b.state(t).Executed.Equal(a.state(t).Executed) }).WithTimeout(waitTimeout).Should(gomega.BeTrue())
+	sameHistory := func() bool { return b.state(t).SameHistory(a.state(t)) }
+
+	for _, number := range []string{"100", "200"} {
+		b.Exec(t, "RESET BINARY LOGS AND GTIDS TO "+number)
+		a.commit(t, 1)
+		g.Eventually(sameHistory).WithTimeout(waitTimeout).Should(gomega.BeFalse())
+	}
+
+	t.Log("it stays in the history if its GTIDs are put back")
+	b.Exec(t, "RESET BINARY LOGS AND GTIDS TO 300")
+	g.Expect(b.state(t).History).To(gomega.BeZero())
+	b.Exec(t, "SET GLOBAL gtid_purged = '"+a.state(t).Executed.String()+"'")
+	g.Expect(b.state(t).History).To(gomega.BeEquivalentTo(first))
+}
