@@ -56,6 +56,8 @@ func TestAFlushOnEachReplicaStopsNeitherWritesNorTheArchive(t *testing.T) {
 		c.putBase(store, one, executed)
 	}
 
+	// mysqldump 8.0.33 logs a FLUSH TABLES.
+	c.client("mysqldump", two.paths().Socket(), "root", "root-secret", nil, "--single-transaction", "--databases", "d")
 	two.flush()
 	three.flush()
 	converge(one, one.commit("INSERT INTO d.t VALUES (1)"))
