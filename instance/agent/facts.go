@@ -26,7 +26,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 		Generation:     s.CurrentPrimaryGeneration,
 		Diverged:       slices.Contains(s.DivergedInstances, instance),
 		Leaving:        s.Leaves(instance),
-		Awaited:        s.TargetPrimary == instance && s.CatchUp.Awaits(api.CauseAsked, instance),
+		Awaited:        s.TargetPrimary == instance && s.CatchUp.Awaits(api.CauseAsked, instance) || s.CatchUp.Awaits(api.CauseStopping, instance),
 		Fenced:         slices.Contains(s.FencedInstances, instance),
 		FenceAsked:     slices.Contains(api.ParseFencing(c.Annotations[api.AnnotationFencing]), instance),
 		AckCount:       c.AckCount(),

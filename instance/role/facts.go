@@ -232,7 +232,7 @@ type Intent struct {
 	Rewound bool
 	// Leaving is true if a scale-down is removing or has removed this instance. Its held set must stop growing.
 	Leaving bool
-	// Awaited is set while a switchover that the user requested waits for this instance to catch up.
+	// Awaited is set while a requested switchover or a stopping primary waits for this instance to catch up.
 	Awaited bool
 	// Fenced is true if the user took this instance out of service. Its mysqld must be stopped.
 	Fenced bool

@@ -40,3 +40,13 @@ func TestHowLongAnEvictedPrimaryServes(t *testing.T) {
 		g.Expect(took).To(BeNumerically("~", tc.serves, time.Second), name)
 	}
 }
+
+func TestAnEvictedPrimaryThatAnswersLateHasNotFailed(t *testing.T) {
+	c, g := loaded(t), NewWithT(t)
+	c.evict(1800)
+	r := c.Instances[0].Report
+	r.MySQL, r.Server.Busy, r.Lease.Held = nil, true, true
+	d := c.decide()
+	g.Expect(d.Status.Phase).To(Equal(api.PhaseDegraded))
+	g.Expect(d.Actions).To(BeEmpty())
+}

@@ -140,11 +140,11 @@ func reportsDown(_ *plan.View, i *snapshot.Instance) Verdict {
 	return Verdict{}
 }
 
-func reportsRefusal(_ *plan.View, i *snapshot.Instance) Verdict {
+func reportsRefusal(view *plan.View, i *snapshot.Instance) Verdict {
 	switch {
 	case i.Report.Role.ResumeRefused != "":
 		return Verdict{Failed, i.Report.Role.ResumeRefused, 0}
-	case i.Stopping():
+	case i.Stopping() && !Busy(view):
 		return Verdict{Failed, "its Pod is being stopped and it has stepped down", 0}
 	}
 	return Verdict{}
