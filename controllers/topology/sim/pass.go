@@ -138,7 +138,7 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) snapshot.I
 	if s.report == nil || s.report.MySQL == nil {
 		in.Unread = now - s.read
 	}
-	if s.report == nil && s.last != nil && o.w.cfg.Revoking {
+	if s.report == nil && s.last != nil {
 		in.LastReport, in.Unread = s.last, max(in.Unread, now-s.reached)
 	}
 	if s.report != nil {

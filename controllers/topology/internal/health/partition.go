@@ -26,11 +26,26 @@ func Isolated(view *plan.View) bool {
 	})
 	need := MinAckers(view.Cluster)
 	if primary == nil {
-		need = max(need, AckCount(view)) // the operator cannot lower its count
+		need = max(need, AckCount(view), lastWaitCount(view, left)) // the operator cannot lower its count
 	}
 	return len(left) < need && slices.ContainsFunc(view.Status.InstanceNames, func(name string) bool {
 		return WouldHaveAckers(view, name) && mayAcknowledge(view, view.Instance(name)) && coversLapse(view, view.Instance(name))
 	})
+}
+
+// lastWaitCount is how many acknowledgements an unreachable primary last waited for. A request to wait for fewer may never
+// have arrived. If it did, the replicas that are left have confirmed commits, so this is 0 unless they can pass those on.
+func lastWaitCount(view *plan.View, left []string) int {
+	r := view.InstanceOrEmpty(view.Status.CurrentPrimary).LastReport
+	if r == nil || r.MySQL == nil || slices.ContainsFunc(left, func(name string) bool { return !bridges(view, view.Instance(name)) }) {
+		return 0
+	}
+	return r.MySQL.SemiSync.WaitFor
+}
+
+// bridges reports whether a replica is reached by one that cannot connect to the primary.
+func bridges(view *plan.View, i *snapshot.Instance) bool {
+	return len(view.Names(func(other *snapshot.Instance) bool { return partitioned(view, other) && linked(view, other, i) })) > 0
 }
 
 func failingOver(view *plan.View) bool {
@@ -88,10 +103,7 @@ func LacksAckers(view *plan.View, name string) bool {
 // WithIsolatedPrimary reports whether a replica is on the side of an isolated primary. There are too few of those to
 // have acknowledged a commit by themselves, and no other replica can get their last transactions.
 func WithIsolatedPrimary(view *plan.View, i *snapshot.Instance) bool {
-	if !LacksAckers(view, i.Name) || !mayAcknowledge(view, i) || partitioned(view, i) {
-		return false
-	}
-	return len(view.Names(func(other *snapshot.Instance) bool { return partitioned(view, other) && linked(view, other, i) })) == 0
+	return LacksAckers(view, i.Name) && mayAcknowledge(view, i) && !partitioned(view, i) && !bridges(view, i)
 }
 
 func anyPartitioned(view *plan.View) bool {

@@ -57,7 +57,7 @@ func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
 	// A sidecar that fails here may fail in every Pod, and must not cause one switchover after another.
 	bySidecar := i.Pod.TroubleReason == api.ReasonSidecarNotReady
 	to := election.BestReplica(p.View, func(i *snapshot.Instance) bool { return i.Pod.Ready && (!bySidecar || !i.Pod.SidecarUnstable) })
-	if to == "" {
+	if to == "" && !onlyElectable(p, i) {
 		return false
 	}
 	if h := FailoverCooldown(p); h.Active() && !p.Fenced(i.Name) {
@@ -66,7 +66,7 @@ func replaceUnroutable(p *plan.Plan, i *snapshot.Instance) bool {
 		return true
 	}
 	held := p.Snapshot.Lease.HeldBy(i.Name)
-	if !held && !health.HasRecorded(p.View, to) {
+	if !held && to != "" && !health.HasRecorded(p.View, to) {
 		p.Outcome.Message += fmt.Sprintf("; it will be stopped once %s has received its last recorded transactions", to)
 		p.Recheck(plan.PollInterval)
 		return true
@@ -141,4 +141,14 @@ func stopRunning(p *plan.Plan, t *api.PrimaryTransition) {
 	default:
 		failOver(p, t.Reason)
 	}
+}
+
+// onlyElectable reports whether an unreachable primary has lost its lease, and a replica that is partitioned from it could
+// take over. Such a replica is no switchover target.
+func onlyElectable(p *plan.Plan, i *snapshot.Instance) bool {
+	if i.Report != nil || !p.Snapshot.Lease.Free() {
+		return false
+	}
+	e := election.Elect(p.Stored())
+	return e.Winner != "" || e.Waits
 }
