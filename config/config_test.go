@@ -37,9 +37,9 @@ func TestSamplesAreValidClusters(t *testing.T) {
 }
 
 // kubectl apply stores the whole manifest in an annotation, and an object's annotations are limited to 256 KiB in
-// total.
+// total. The limit leaves room for new fields.
 func TestEveryCRDFitsIntoTheAnnotationOfApply(t *testing.T) {
-	const limit = 256 << 10
+	const limit = 200_000
 	files, err := filepath.Glob("crd/bases/*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("CRDs %v, %v", files, err)
@@ -49,8 +49,8 @@ func TestEveryCRDFitsIntoTheAnnotationOfApply(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(raw) > limit*9/10 {
-			t.Errorf("%s has %d bytes as JSON; kubectl apply takes less than %d", file, len(raw), limit)
+		if len(raw) >= limit {
+			t.Errorf("%s has %d bytes as JSON; the limit is %d: see crd/trim.awk", file, len(raw), limit)
 		}
 	}
 }

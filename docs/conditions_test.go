@@ -97,3 +97,25 @@ func TestTheConditionsPageListsEveryConditionReasonAndEvent(t *testing.T) {
 		generated(t, "conditions.md", strings.ToLower(kind)+"s", out.String())
 	}
 }
+
+// Some constants have a value that differs from their Go name. Users see only the value.
+func TestProseNamesReasonsByTheirValues(t *testing.T) {
+	constant := regexp.MustCompile(`\b(?:Condition|Reason|Event|Phase)(\w+)(?: +\w+)? += "(\w+)"`)
+	valueOf, values := map[string]string{}, map[string]bool{}
+	for _, file := range glob(t, "../api/v1alpha1/*.go") {
+		for _, m := range constant.FindAllStringSubmatch(read(t, file), -1) {
+			valueOf[m[1]], values[m[2]] = m[2], true
+		}
+	}
+	if len(values) == 0 {
+		t.Fatal("found no constants")
+	}
+	for _, page := range append(glob(t, "*.md"), glob(t, "../*.md")...) {
+		text := read(t, page)
+		for name, value := range valueOf {
+			if !values[name] && strings.Contains(text, codeList(name)) {
+				t.Errorf("%s names %s, but its value is %s", page, name, value)
+			}
+		}
+	}
+}

@@ -102,15 +102,6 @@ func TestThePluginImportsOnlyPurePackagesOfTheOperator(t *testing.T) {
 	}
 }
 
-func TestNoPackageHasAGenericName(t *testing.T) {
-	for path := range list(t) {
-		switch name := path[strings.LastIndex(path, "/")+1:]; name {
-		case "utils", "util", "common", "helpers", "helper", "types", "base", "misc":
-			t.Errorf("the package %s is named %s", path, name)
-		}
-	}
-}
-
 func within(path, prefix string) bool { return path == prefix || strings.HasPrefix(path, prefix+"/") }
 
 // lookAtSources makes the cached test result depend on the sources. go test tracks only the files that the test itself

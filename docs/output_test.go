@@ -79,7 +79,7 @@ func demoOptions(t *testing.T, s snapshot.Snapshot) cmd.Options {
 func pluginOutput(t *testing.T, o cmd.Options, args ...string) string {
 	t.Helper()
 	var out strings.Builder
-	o.Out, o.Err, o.Size = &out, &out, func() (int, int) { return maxColumns, 50 }
+	o.Out, o.Err, o.Size = &out, &out, func() (int, int) { return 120, 50 }
 	root := cmd.New(o)
 	root.SetArgs(args)
 	must(t, root.ExecuteContext(t.Context()))

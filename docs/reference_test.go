@@ -2,8 +2,11 @@ package docs
 
 import (
 	"fmt"
+	"go/ast"
+	"go/token"
 	"os"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -18,6 +21,7 @@ func TestTheReferenceListsEveryField(t *testing.T) {
 	listed := map[reflect.Type]string{
 		reflect.TypeFor[api.ObjectStore](): "", reflect.TypeFor[api.VolumeStore](): "", reflect.TypeFor[api.JobTemplate](): "",
 	}
+	comments := fieldComments(t)
 	for _, table := range []struct {
 		name, plural, part string
 		of                 reflect.Type
@@ -36,7 +40,7 @@ func TestTheReferenceListsEveryField(t *testing.T) {
 		{"DatabaseUser spec", "databaseusers", "spec", reflect.TypeFor[api.DatabaseUserSpec](), 4},
 		{"DatabaseUser status", "databaseusers", "status", reflect.TypeFor[api.DatabaseUserStatus](), 4},
 	} {
-		r := reference{t: t, listed: listed}
+		r := reference{t: t, listed: listed, comments: comments}
 		r.fields(table.part, table.of, schemaOf(t, table.plural).Properties[table.part])
 		if len(r.rows) < table.least {
 			t.Errorf("%d fields of %s: does this test still look at anything?", len(r.rows), table.name)
@@ -70,6 +74,27 @@ type reference struct {
 	rows []string
 	// listed has the first path of each large type that several fields share.
 	listed map[reflect.Type]string
+	// comments describe the status fields whose description the CRD leaves out.
+	comments map[string]string
+}
+
+// fieldComments maps Type.Field to the field's doc comment, without its markers.
+func fieldComments(t *testing.T) map[string]string {
+	t.Helper()
+	comments, marker, owner := map[string]string{}, regexp.MustCompile(`(?m)^\+.*`), ""
+	for _, file := range parseSources(t, token.NewFileSet(), "api/v1alpha1") {
+		for node := range ast.Preorder(file) {
+			switch n := node.(type) {
+			case *ast.TypeSpec:
+				owner = n.Name.Name
+			case *ast.Field:
+				if n.Tag != nil && len(n.Names) == 1 {
+					comments[owner+"."+n.Names[0].Name] = strings.TrimSpace(marker.ReplaceAllString(n.Doc.Text(), ""))
+				}
+			}
+		}
+	}
+	return comments
 }
 
 // fields walks through a type and its schema. Kubernetes' own types are named, not expanded.
@@ -84,6 +109,9 @@ func (r *reference) fields(path string, of reflect.Type, schema apiextensions.JS
 		if !is {
 			r.t.Errorf("the schema has no %s.%s", path, name)
 			continue
+		}
+		if properties.Description == "" && strings.HasPrefix(path, "status.") {
+			properties.Description = r.comments[of.Name()+"."+field.Name]
 		}
 		r.field(path+"."+name, field.Type, properties)
 	}

@@ -1,15 +1,19 @@
 # Shortens the Cluster CRD that controller-gen wrote; make manifests runs this.
 #
-# kubectl apply stores a manifest in an annotation of at most 256 KiB. Kubernetes' descriptions of the fields inside
-# containers, volumes, claim templates and placement rules would exceed that, so they are removed. The types and
-# validations all stay.
+# kubectl apply stores a manifest in an annotation of at most 256 KiB. So this removes the descriptions of the fields
+# inside Kubernetes' own types, and inside the status records that are the operator's working state. The types and
+# validations all stay, and docs/reference.md describes every status field.
 
 BEGIN {
-  split("sidecars volumes pvcTemplate topologySpreadConstraints nodeAffinity podAffinity podAntiAffinity additionalPodAffinity additionalPodAntiAffinity", names)
-  for (i in names) trimmed[names[i]] = 1
+  split("sidecars volumes pvcTemplate topologySpreadConstraints nodeAffinity podAffinity podAntiAffinity additionalPodAffinity additionalPodAntiAffinity" \
+    " env envFrom podSecurityContext securityContext volumeMounts resources tolerations imagePullSecrets", names)
+  for (i in names) trimmed["spec:", names[i] ":"] = 1
+  split("conditions autoReinit catchUp primaryTransition rollout semiSync nonAckers placements", names)
+  for (i in names) trimmed["status:", names[i] ":"] = 1
 }
 
 { indent = match($0, /[^ ]/) - 1 }
+indent == 10 { part = $1 }
 
 # The further lines of a description that is being removed.
 skipping && (indent < 0 || indent > skipping) { next }
@@ -20,7 +24,7 @@ root && indent >= 0 && indent <= root { root = 0 }
 # The description of the field itself is ours and stays. No field inside is named "description".
 root && indent > root + 2 && $1 == "description:" { skipping = indent; next }
 
-!root && NF == 1 && $1 ~ /:$/ && (substr($1, 1, length($1) - 1) in trimmed) { root = indent }
+!root && NF == 1 && ((part, $1) in trimmed) { root = indent }
 
 { print }
 

@@ -528,40 +528,17 @@ spec:
                   tolerations:
                     description: Tolerations are passed to the Pods.
                     items:
-                      description: |-
-                        The pod this Toleration is attached to tolerates any taint that matches
-                        the triple <key,value,effect> using the matching operator <operator>.
                       properties:
                         effect:
-                          description: |-
-                            Effect indicates the taint effect to match. Empty means match all taint effects.
-                            When specified, allowed values are NoSchedule, PreferNoSchedule and NoExecute.
                           type: string
                         key:
-                          description: |-
-                            Key is the taint key that the toleration applies to. Empty means match all taint keys.
-                            If the key is empty, operator must be Exists; this combination means to match all values and all keys.
                           type: string
                         operator:
-                          description: |-
-                            Operator represents a key's relationship to the value.
-                            Valid operators are Exists, Equal, Lt, and Gt. Defaults to Equal.
-                            Exists is equivalent to wildcard for value, so that a pod can
-                            tolerate all taints of a particular category.
-                            Lt and Gt perform numeric comparisons (requires feature gate TaintTolerationComparisonOperators).
                           type: string
                         tolerationSeconds:
-                          description: |-
-                            TolerationSeconds represents the period of time the toleration (which must be
-                            of effect NoExecute, otherwise this field is ignored) tolerates the taint. By default,
-                            it is not set, which means tolerate the taint forever (do not evict). Zero and
-                            negative values will be treated as 0 (evict immediately) by the system.
                           format: int64
                           type: integer
                         value:
-                          description: |-
-                            Value is the taint value the toleration matches to.
-                            If the operator is Exists, the value should be empty, otherwise just a regular string.
                           type: string
                       type: object
                     type: array
@@ -1093,28 +1070,11 @@ spec:
                           a mysqld of its own. Default: a request of 100m CPU.'
                         properties:
                           claims:
-                            description: |-
-                              Claims lists the names of resources, defined in spec.resourceClaims,
-                              that are used by this container.
-
-                              This field depends on the
-                              DynamicResourceAllocation feature gate.
-
-                              This field is immutable. It can only be set for containers.
                             items:
-                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
                               properties:
                                 name:
-                                  description: |-
-                                    Name must match the name of one entry in pod.spec.resourceClaims of
-                                    the Pod where this field is used. It makes that resource available
-                                    inside a container.
                                   type: string
                                 request:
-                                  description: |-
-                                    Request is the name chosen for a request in the referenced claim.
-                                    If empty, everything from the claim is made available, otherwise
-                                    only the result of this request.
                                   type: string
                               required:
                               - name
@@ -1130,9 +1090,6 @@ spec:
                               - type: string
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
-                            description: |-
-                              Limits describes the maximum amount of compute resources allowed.
-                              More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
                             type: object
                           requests:
                             additionalProperties:
@@ -1141,11 +1098,6 @@ spec:
                               - type: string
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
-                            description: |-
-                              Requests describes the minimum amount of compute resources required.
-                              If Requests is omitted for a container, it defaults to Limits if that is explicitly specified,
-                              otherwise to an implementation-defined value. Requests cannot exceed Limits.
-                              More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
                             type: object
                         type: object
                       scratch:
@@ -1169,40 +1121,17 @@ spec:
                       tolerations:
                         description: Tolerations are passed to the Job's Pod.
                         items:
-                          description: |-
-                            The pod this Toleration is attached to tolerates any taint that matches
-                            the triple <key,value,effect> using the matching operator <operator>.
                           properties:
                             effect:
-                              description: |-
-                                Effect indicates the taint effect to match. Empty means match all taint effects.
-                                When specified, allowed values are NoSchedule, PreferNoSchedule and NoExecute.
                               type: string
                             key:
-                              description: |-
-                                Key is the taint key that the toleration applies to. Empty means match all taint keys.
-                                If the key is empty, operator must be Exists; this combination means to match all values and all keys.
                               type: string
                             operator:
-                              description: |-
-                                Operator represents a key's relationship to the value.
-                                Valid operators are Exists, Equal, Lt, and Gt. Defaults to Equal.
-                                Exists is equivalent to wildcard for value, so that a pod can
-                                tolerate all taints of a particular category.
-                                Lt and Gt perform numeric comparisons (requires feature gate TaintTolerationComparisonOperators).
                               type: string
                             tolerationSeconds:
-                              description: |-
-                                TolerationSeconds represents the period of time the toleration (which must be
-                                of effect NoExecute, otherwise this field is ignored) tolerates the taint. By default,
-                                it is not set, which means tolerate the taint forever (do not evict). Zero and
-                                negative values will be treated as 0 (evict immediately) by the system.
                               format: int64
                               type: integer
                             value:
-                              description: |-
-                                Value is the taint value the toleration matches to.
-                                If the operator is Exists, the value should be empty, otherwise just a regular string.
                               type: string
                           type: object
                         type: array
@@ -2028,102 +1957,46 @@ spec:
                 description: Env is added to the server's container. Names that start
                   with CNMSQL_ or MYSQL are rejected.
                 items:
-                  description: EnvVar represents an environment variable present in
-                    a Container.
                   properties:
                     name:
-                      description: |-
-                        Name of the environment variable.
-                        May consist of any printable ASCII characters except '='.
                       type: string
                     value:
-                      description: |-
-                        Variable references $(VAR_NAME) are expanded
-                        using the previously defined environment variables in the container and
-                        any service environment variables. If a variable cannot be resolved,
-                        the reference in the input string will be unchanged. Double $$ are reduced
-                        to a single $, which allows for escaping the $(VAR_NAME) syntax: i.e.
-                        "$$(VAR_NAME)" will produce the string literal "$(VAR_NAME)".
-                        Escaped references will never be expanded, regardless of whether the variable
-                        exists or not.
-                        Defaults to "".
                       type: string
                     valueFrom:
-                      description: Source for the environment variable's value. Cannot
-                        be used if value is not empty.
                       properties:
                         configMapKeyRef:
-                          description: Selects a key of a ConfigMap.
                           properties:
                             key:
-                              description: |-
-                                The key to select from the ConfigMap's Data field.
-                                Keys in the BinaryData field are not currently propagated to container env vars.
                               type: string
                             name:
                               default: ""
-                              description: |-
-                                Name of the referent.
-                                This field is effectively required, but due to backwards compatibility is
-                                allowed to be empty. Instances of this type with an empty value here are
-                                almost certainly wrong.
-                                More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
                               type: string
                             optional:
-                              description: Specify whether the ConfigMap or its key
-                                must be defined
                               type: boolean
                           required:
                           - key
                           type: object
                           x-kubernetes-map-type: atomic
                         fieldRef:
-                          description: |-
-                            Selects a field of the pod: supports metadata.name, metadata.namespace, `metadata.labels['<KEY>']`, `metadata.annotations['<KEY>']`,
-                            spec.nodeName, spec.serviceAccountName, status.hostIP, status.podIP, status.podIPs.
                           properties:
                             apiVersion:
-                              description: Version of the schema the FieldPath is
-                                written in terms of, defaults to "v1".
                               type: string
                             fieldPath:
-                              description: Path of the field to select in the specified
-                                API version.
                               type: string
                           required:
                           - fieldPath
                           type: object
                           x-kubernetes-map-type: atomic
                         fileKeyRef:
-                          description: |-
-                            FileKeyRef selects a key of the env file.
-                            Requires the EnvFiles feature gate to be enabled.
                           properties:
                             key:
-                              description: |-
-                                The key within the env file. An invalid key will prevent the pod from starting.
-                                The keys defined within a source may consist of any printable ASCII characters except '='.
-                                During Alpha stage of the EnvFiles feature gate, the key size is limited to 128 characters.
                               type: string
                             optional:
                               default: false
-                              description: |-
-                                Specify whether the file or its key must be defined. If the file or key
-                                does not exist, then the env var is not published.
-                                If optional is set to true and the specified key does not exist,
-                                the environment variable will not be set in the Pod's containers.
-
-                                If optional is set to false and the specified key does not exist,
-                                an error will be returned during Pod creation.
                               type: boolean
                             path:
-                              description: |-
-                                The path within the volume from which to select the file.
-                                Must be relative and may not contain the '..' path or start with '..'.
                               type: string
                             volumeName:
-                              description: The name of the volume mount containing
-                                the env file.
                               type: string
                           required:
                           - key
@@ -2132,48 +2005,29 @@ spec:
                           type: object
                           x-kubernetes-map-type: atomic
                         resourceFieldRef:
-                          description: |-
-                            Selects a resource of the container: only resources limits and requests
-                            (limits.cpu, limits.memory, limits.ephemeral-storage, requests.cpu, requests.memory and requests.ephemeral-storage) are currently supported.
                           properties:
                             containerName:
-                              description: 'Container name: required for volumes,
-                                optional for env vars'
                               type: string
                             divisor:
                               anyOf:
                               - type: integer
                               - type: string
-                              description: Specifies the output format of the exposed
-                                resources, defaults to "1"
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             resource:
-                              description: 'Required: resource to select'
                               type: string
                           required:
                           - resource
                           type: object
                           x-kubernetes-map-type: atomic
                         secretKeyRef:
-                          description: Selects a key of a secret in the pod's namespace
                           properties:
                             key:
-                              description: The key of the secret to select from.  Must
-                                be a valid secret key.
                               type: string
                             name:
                               default: ""
-                              description: |-
-                                Name of the referent.
-                                This field is effectively required, but due to backwards compatibility is
-                                allowed to be empty. Instances of this type with an empty value here are
-                                almost certainly wrong.
-                                More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
                               type: string
                             optional:
-                              description: Specify whether the Secret or its key must
-                                be defined
                               type: boolean
                           required:
                           - key
@@ -2191,45 +2045,24 @@ spec:
               envFrom:
                 description: EnvFrom is added to the server's container.
                 items:
-                  description: EnvFromSource represents the source of a set of ConfigMaps
-                    or Secrets
                   properties:
                     configMapRef:
-                      description: The ConfigMap to select from
                       properties:
                         name:
                           default: ""
-                          description: |-
-                            Name of the referent.
-                            This field is effectively required, but due to backwards compatibility is
-                            allowed to be empty. Instances of this type with an empty value here are
-                            almost certainly wrong.
-                            More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
                           type: string
                         optional:
-                          description: Specify whether the ConfigMap must be defined
                           type: boolean
                       type: object
                       x-kubernetes-map-type: atomic
                     prefix:
-                      description: |-
-                        Optional text to prepend to the name of each environment variable.
-                        May consist of any printable ASCII characters except '='.
                       type: string
                     secretRef:
-                      description: The Secret to select from
                       properties:
                         name:
                           default: ""
-                          description: |-
-                            Name of the referent.
-                            This field is effectively required, but due to backwards compatibility is
-                            allowed to be empty. Instances of this type with an empty value here are
-                            almost certainly wrong.
-                            More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
                           type: string
                         optional:
-                          description: Specify whether the Secret must be defined
                           type: boolean
                       type: object
                       x-kubernetes-map-type: atomic
@@ -2810,18 +2643,9 @@ spec:
                 description: ImagePullSecrets name the Secrets for pulling images,
                   in the Cluster's namespace.
                 items:
-                  description: |-
-                    LocalObjectReference contains enough information to let you locate the
-                    referenced object inside the same namespace.
                   properties:
                     name:
                       default: ""
-                      description: |-
-                        Name of the referent.
-                        This field is effectively required, but due to backwards compatibility is
-                        allowed to be empty. Instances of this type with an empty value here are
-                        almost certainly wrong.
-                        More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
                       type: string
                   type: object
                   x-kubernetes-map-type: atomic
@@ -3538,191 +3362,63 @@ spec:
                   Default: non-root (uid and gid 999), RuntimeDefault seccomp.'
                 properties:
                   appArmorProfile:
-                    description: |-
-                      appArmorProfile is the AppArmor options to use by the containers in this pod.
-                      Note that this field cannot be set when spec.os.name is windows.
                     properties:
                       localhostProfile:
-                        description: |-
-                          localhostProfile indicates a profile loaded on the node that should be used.
-                          The profile must be preconfigured on the node to work.
-                          Must match the loaded name of the profile.
-                          Must be set if and only if type is "Localhost".
                         type: string
                       type:
-                        description: |-
-                          type indicates which kind of AppArmor profile will be applied.
-                          Valid options are:
-                            Localhost - a profile pre-loaded on the node.
-                            RuntimeDefault - the container runtime's default profile.
-                            Unconfined - no AppArmor enforcement.
                         type: string
                     required:
                     - type
                     type: object
                   fsGroup:
-                    description: |-
-                      A special supplemental group that applies to all containers in a pod.
-                      Some volume types allow the Kubelet to change the ownership of that volume
-                      to be owned by the pod:
-
-                      1. The owning GID will be the FSGroup
-                      2. The setgid bit is set (new files created in the volume will be owned by FSGroup)
-                      3. The permission bits are OR'd with rw-rw----
-
-                      If unset, the Kubelet will not modify the ownership and permissions of any volume.
-                      Note that this field cannot be set when spec.os.name is windows.
                     format: int64
                     type: integer
                   fsGroupChangePolicy:
-                    description: |-
-                      fsGroupChangePolicy defines behavior of changing ownership and permission of the volume
-                      before being exposed inside Pod. This field will only apply to
-                      volume types which support fsGroup based ownership(and permissions).
-                      It will have no effect on ephemeral volume types such as: secret, configmaps
-                      and emptydir.
-                      Valid values are "OnRootMismatch" and "Always". If not specified, "Always" is used.
-                      Note that this field cannot be set when spec.os.name is windows.
                     type: string
                   runAsGroup:
-                    description: |-
-                      The GID to run the entrypoint of the container process.
-                      Uses runtime default if unset.
-                      May also be set in SecurityContext.  If set in both SecurityContext and
-                      PodSecurityContext, the value specified in SecurityContext takes precedence
-                      for that container.
-                      Note that this field cannot be set when spec.os.name is windows.
                     format: int64
                     type: integer
                   runAsNonRoot:
-                    description: |-
-                      Indicates that the container must run as a non-root user.
-                      If true, the Kubelet will validate the image at runtime to ensure that it
-                      does not run as UID 0 (root) and fail to start the container if it does.
-                      If unset or false, no such validation will be performed.
-                      May also be set in SecurityContext.  If set in both SecurityContext and
-                      PodSecurityContext, the value specified in SecurityContext takes precedence.
                     type: boolean
                   runAsUser:
-                    description: |-
-                      The UID to run the entrypoint of the container process.
-                      Defaults to user specified in image metadata if unspecified.
-                      May also be set in SecurityContext.  If set in both SecurityContext and
-                      PodSecurityContext, the value specified in SecurityContext takes precedence
-                      for that container.
-                      Note that this field cannot be set when spec.os.name is windows.
                     format: int64
                     type: integer
                   seLinuxChangePolicy:
-                    description: |-
-                      seLinuxChangePolicy defines how the container's SELinux label is applied to all volumes used by the Pod.
-                      It has no effect on nodes that do not support SELinux or to volumes does not support SELinux.
-                      Valid values are "MountOption" and "Recursive".
-
-                      "Recursive" means relabeling of all files on all Pod volumes by the container runtime.
-                      This may be slow for large volumes, but allows mixing privileged and unprivileged Pods sharing the same volume on the same node.
-
-                      "MountOption" mounts all eligible Pod volumes with `-o context` mount option.
-                      This requires all Pods that share the same volume to use the same SELinux label.
-                      It is not possible to share the same volume among privileged and unprivileged Pods.
-                      Eligible volumes are in-tree FibreChannel and iSCSI volumes, and all CSI volumes
-                      whose CSI driver announces SELinux support by setting spec.seLinuxMount: true in their
-                      CSIDriver instance. Other volumes are always re-labelled recursively.
-
-                      If not specified, "MountOption" is used.
-
-                      This field affects only Pods that have SELinux label set, either in PodSecurityContext or in SecurityContext of all containers.
-
-                      All Pods that use the same volume should use the same seLinuxChangePolicy, otherwise some pods can get stuck in ContainerCreating state.
-                      Note that this field cannot be set when spec.os.name is windows.
                     type: string
                   seLinuxOptions:
-                    description: |-
-                      The SELinux context to be applied to all containers.
-                      If unspecified, the container runtime will allocate a random SELinux context for each
-                      container.  May also be set in SecurityContext.  If set in
-                      both SecurityContext and PodSecurityContext, the value specified in SecurityContext
-                      takes precedence for that container.
-                      Note that this field cannot be set when spec.os.name is windows.
                     properties:
                       level:
-                        description: Level is SELinux level label that applies to
-                          the container.
                         type: string
                       role:
-                        description: Role is a SELinux role label that applies to
-                          the container.
                         type: string
                       type:
-                        description: Type is a SELinux type label that applies to
-                          the container.
                         type: string
                       user:
-                        description: User is a SELinux user label that applies to
-                          the container.
                         type: string
                     type: object
                   seccompProfile:
-                    description: |-
-                      The seccomp options to use by the containers in this pod.
-                      Note that this field cannot be set when spec.os.name is windows.
                     properties:
                       localhostProfile:
-                        description: |-
-                          localhostProfile indicates a profile defined in a file on the node should be used.
-                          The profile must be preconfigured on the node to work.
-                          Must be a descending path, relative to the kubelet's configured seccomp profile location.
-                          Must be set if type is "Localhost". Must NOT be set for any other type.
                         type: string
                       type:
-                        description: |-
-                          type indicates which kind of seccomp profile will be applied.
-                          Valid options are:
-
-                          Localhost - a profile defined in a file on the node should be used.
-                          RuntimeDefault - the container runtime default profile should be used.
-                          Unconfined - no profile should be applied.
                         type: string
                     required:
                     - type
                     type: object
                   supplementalGroups:
-                    description: |-
-                      A list of groups applied to the first process run in each container, in
-                      addition to the container's primary GID and fsGroup (if specified).  If
-                      the SupplementalGroupsPolicy feature is enabled, the
-                      supplementalGroupsPolicy field determines whether these are in addition
-                      to or instead of any group memberships defined in the container image.
-                      If unspecified, no additional groups are added, though group memberships
-                      defined in the container image may still be used, depending on the
-                      supplementalGroupsPolicy field.
-                      Note that this field cannot be set when spec.os.name is windows.
                     items:
                       format: int64
                       type: integer
                     type: array
                     x-kubernetes-list-type: atomic
                   supplementalGroupsPolicy:
-                    description: |-
-                      Defines how supplemental groups of the first container processes are calculated.
-                      Valid values are "Merge" and "Strict". If not specified, "Merge" is used.
-                      (Alpha) Using the field requires the SupplementalGroupsPolicy feature gate to be enabled
-                      and the container runtime must implement support for this feature.
-                      Note that this field cannot be set when spec.os.name is windows.
                     type: string
                   sysctls:
-                    description: |-
-                      Sysctls hold a list of namespaced sysctls used for the pod. Pods with unsupported
-                      sysctls (by the container runtime) might fail to launch.
-                      Note that this field cannot be set when spec.os.name is windows.
                     items:
-                      description: Sysctl defines a kernel parameter to be set
                       properties:
                         name:
-                          description: Name of a property to set
                           type: string
                         value:
-                          description: Value of a property to set
                           type: string
                       required:
                       - name
@@ -3731,35 +3427,14 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   windowsOptions:
-                    description: |-
-                      The Windows specific settings applied to all containers.
-                      If unspecified, the options within a container's SecurityContext will be used.
-                      If set in both SecurityContext and PodSecurityContext, the value specified in SecurityContext takes precedence.
-                      Note that this field cannot be set when spec.os.name is linux.
                     properties:
                       gmsaCredentialSpec:
-                        description: |-
-                          GMSACredentialSpec is where the GMSA admission webhook
-                          (https://github.com/kubernetes-sigs/windows-gmsa) inlines the contents of the
-                          GMSA credential spec named by the GMSACredentialSpecName field.
                         type: string
                       gmsaCredentialSpecName:
-                        description: GMSACredentialSpecName is the name of the GMSA
-                          credential spec to use.
                         type: string
                       hostProcess:
-                        description: |-
-                          HostProcess determines if a container should be run as a 'Host Process' container.
-                          All of a Pod's containers must have the same effective HostProcess value
-                          (it is not allowed to have a mix of HostProcess containers and non-HostProcess containers).
-                          In addition, if HostProcess is true then HostNetwork must also be set to true.
                         type: boolean
                       runAsUserName:
-                        description: |-
-                          The UserName in Windows to run the entrypoint of the container process.
-                          Defaults to the user specified in image metadata if unspecified.
-                          May also be set in PodSecurityContext. If set in both SecurityContext and
-                          PodSecurityContext, the value specified in SecurityContext takes precedence.
                         type: string
                     type: object
                 type: object
@@ -3942,28 +3617,11 @@ spec:
                   request.
                 properties:
                   claims:
-                    description: |-
-                      Claims lists the names of resources, defined in spec.resourceClaims,
-                      that are used by this container.
-
-                      This field depends on the
-                      DynamicResourceAllocation feature gate.
-
-                      This field is immutable. It can only be set for containers.
                     items:
-                      description: ResourceClaim references one entry in PodSpec.ResourceClaims.
                       properties:
                         name:
-                          description: |-
-                            Name must match the name of one entry in pod.spec.resourceClaims of
-                            the Pod where this field is used. It makes that resource available
-                            inside a container.
                           type: string
                         request:
-                          description: |-
-                            Request is the name chosen for a request in the referenced claim.
-                            If empty, everything from the claim is made available, otherwise
-                            only the result of this request.
                           type: string
                       required:
                       - name
@@ -3979,9 +3637,6 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Limits describes the maximum amount of compute resources allowed.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
                     type: object
                   requests:
                     additionalProperties:
@@ -3990,11 +3645,6 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Requests describes the minimum amount of compute resources required.
-                      If Requests is omitted for a container, it defaults to Limits if that is explicitly specified,
-                      otherwise to an implementation-defined value. Requests cannot exceed Limits.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
                     type: object
                 type: object
               rootPasswordSecret:
@@ -4021,188 +3671,72 @@ spec:
                   Default: no privileges, read-only root file system.'
                 properties:
                   allowPrivilegeEscalation:
-                    description: |-
-                      AllowPrivilegeEscalation controls whether a process can gain more
-                      privileges than its parent process. This bool directly controls if
-                      the no_new_privs flag will be set on the container process.
-                      AllowPrivilegeEscalation is true always when the container is:
-                      1) run as Privileged
-                      2) has CAP_SYS_ADMIN
-                      Note that this field cannot be set when spec.os.name is windows.
                     type: boolean
                   appArmorProfile:
-                    description: |-
-                      appArmorProfile is the AppArmor options to use by this container. If set, this profile
-                      overrides the pod's appArmorProfile.
-                      Note that this field cannot be set when spec.os.name is windows.
                     properties:
                       localhostProfile:
-                        description: |-
-                          localhostProfile indicates a profile loaded on the node that should be used.
-                          The profile must be preconfigured on the node to work.
-                          Must match the loaded name of the profile.
-                          Must be set if and only if type is "Localhost".
                         type: string
                       type:
-                        description: |-
-                          type indicates which kind of AppArmor profile will be applied.
-                          Valid options are:
-                            Localhost - a profile pre-loaded on the node.
-                            RuntimeDefault - the container runtime's default profile.
-                            Unconfined - no AppArmor enforcement.
                         type: string
                     required:
                     - type
                     type: object
                   capabilities:
-                    description: |-
-                      The capabilities to add/drop when running containers.
-                      Defaults to the default set of capabilities granted by the container runtime.
-                      Note that this field cannot be set when spec.os.name is windows.
                     properties:
                       add:
-                        description: Added capabilities
                         items:
-                          description: Capability represent POSIX capabilities type
                           type: string
                         type: array
                         x-kubernetes-list-type: atomic
                       drop:
-                        description: Removed capabilities
                         items:
-                          description: Capability represent POSIX capabilities type
                           type: string
                         type: array
                         x-kubernetes-list-type: atomic
                     type: object
                   privileged:
-                    description: |-
-                      Run container in privileged mode.
-                      Processes in privileged containers are essentially equivalent to root on the host.
-                      Defaults to false.
-                      Note that this field cannot be set when spec.os.name is windows.
                     type: boolean
                   procMount:
-                    description: |-
-                      procMount denotes the type of proc mount to use for the containers.
-                      The default value is Default which uses the container runtime defaults for
-                      readonly paths and masked paths.
-                      Note that this field cannot be set when spec.os.name is windows.
                     type: string
                   readOnlyRootFilesystem:
-                    description: |-
-                      Whether this container has a read-only root filesystem.
-                      Default is false.
-                      Note that this field cannot be set when spec.os.name is windows.
                     type: boolean
                   runAsGroup:
-                    description: |-
-                      The GID to run the entrypoint of the container process.
-                      Uses runtime default if unset.
-                      May also be set in PodSecurityContext.  If set in both SecurityContext and
-                      PodSecurityContext, the value specified in SecurityContext takes precedence.
-                      Note that this field cannot be set when spec.os.name is windows.
                     format: int64
                     type: integer
                   runAsNonRoot:
-                    description: |-
-                      Indicates that the container must run as a non-root user.
-                      If true, the Kubelet will validate the image at runtime to ensure that it
-                      does not run as UID 0 (root) and fail to start the container if it does.
-                      If unset or false, no such validation will be performed.
-                      May also be set in PodSecurityContext.  If set in both SecurityContext and
-                      PodSecurityContext, the value specified in SecurityContext takes precedence.
                     type: boolean
                   runAsUser:
-                    description: |-
-                      The UID to run the entrypoint of the container process.
-                      Defaults to user specified in image metadata if unspecified.
-                      May also be set in PodSecurityContext.  If set in both SecurityContext and
-                      PodSecurityContext, the value specified in SecurityContext takes precedence.
-                      Note that this field cannot be set when spec.os.name is windows.
                     format: int64
                     type: integer
                   seLinuxOptions:
-                    description: |-
-                      The SELinux context to be applied to the container.
-                      If unspecified, the container runtime will allocate a random SELinux context for each
-                      container.  May also be set in PodSecurityContext.  If set in both SecurityContext and
-                      PodSecurityContext, the value specified in SecurityContext takes precedence.
-                      Note that this field cannot be set when spec.os.name is windows.
                     properties:
                       level:
-                        description: Level is SELinux level label that applies to
-                          the container.
                         type: string
                       role:
-                        description: Role is a SELinux role label that applies to
-                          the container.
                         type: string
                       type:
-                        description: Type is a SELinux type label that applies to
-                          the container.
                         type: string
                       user:
-                        description: User is a SELinux user label that applies to
-                          the container.
                         type: string
                     type: object
                   seccompProfile:
-                    description: |-
-                      The seccomp options to use by this container. If seccomp options are
-                      provided at both the pod & container level, the container options
-                      override the pod options.
-                      Note that this field cannot be set when spec.os.name is windows.
                     properties:
                       localhostProfile:
-                        description: |-
-                          localhostProfile indicates a profile defined in a file on the node should be used.
-                          The profile must be preconfigured on the node to work.
-                          Must be a descending path, relative to the kubelet's configured seccomp profile location.
-                          Must be set if type is "Localhost". Must NOT be set for any other type.
                         type: string
                       type:
-                        description: |-
-                          type indicates which kind of seccomp profile will be applied.
-                          Valid options are:
-
-                          Localhost - a profile defined in a file on the node should be used.
-                          RuntimeDefault - the container runtime default profile should be used.
-                          Unconfined - no profile should be applied.
                         type: string
                     required:
                     - type
                     type: object
                   windowsOptions:
-                    description: |-
-                      The Windows specific settings applied to all containers.
-                      If unspecified, the options from the PodSecurityContext will be used.
-                      If set in both SecurityContext and PodSecurityContext, the value specified in SecurityContext takes precedence.
-                      Note that this field cannot be set when spec.os.name is linux.
                     properties:
                       gmsaCredentialSpec:
-                        description: |-
-                          GMSACredentialSpec is where the GMSA admission webhook
-                          (https://github.com/kubernetes-sigs/windows-gmsa) inlines the contents of the
-                          GMSA credential spec named by the GMSACredentialSpecName field.
                         type: string
                       gmsaCredentialSpecName:
-                        description: GMSACredentialSpecName is the name of the GMSA
-                          credential spec to use.
                         type: string
                       hostProcess:
-                        description: |-
-                          HostProcess determines if a container should be run as a 'Host Process' container.
-                          All of a Pod's containers must have the same effective HostProcess value
-                          (it is not allowed to have a mix of HostProcess containers and non-HostProcess containers).
-                          In addition, if HostProcess is true then HostNetwork must also be set to true.
                         type: boolean
                       runAsUserName:
-                        description: |-
-                          The UserName in Windows to run the entrypoint of the container process.
-                          Defaults to the user specified in image metadata if unspecified.
-                          May also be set in PodSecurityContext. If set in both SecurityContext and
-                          PodSecurityContext, the value specified in SecurityContext takes precedence.
                         type: string
                     type: object
                 type: object
@@ -5216,72 +4750,25 @@ spec:
                 description: VolumeMounts mount spec.volumes in the server's container.
                   They cannot cover the operator's paths.
                 items:
-                  description: VolumeMount describes a mounting of a Volume within
-                    a container.
                   properties:
                     bindMountOptions:
-                      description: |-
-                        bindMountOptions is the list of additional bind mount options to apply when
-                        mounting this volume into the container. Allowed values are noexec,
-                        nodev, and nosuid. These are Linux mount options and have no effect on
-                        Windows nodes.
-                        This field is not supported with image volumes.
-                        This is an alpha field and requires enabling the VolumeBindMountOptions feature gate.
                       items:
                         type: string
                       type: array
                       x-kubernetes-list-type: set
                     mountPath:
-                      description: Path within the container at which the volume should
-                        be mounted.
                       type: string
                     mountPropagation:
-                      description: |-
-                        mountPropagation determines how mounts are propagated from the host
-                        to container and the other way around.
-                        When not set, MountPropagationNone is used.
-                        This field is beta in 1.10.
-                        When RecursiveReadOnly is set to IfPossible or to Enabled, MountPropagation must be None or unspecified
-                        (which defaults to None).
                       type: string
                     name:
-                      description: This must match the Name of a Volume.
                       type: string
                     readOnly:
-                      description: |-
-                        Mounted read-only if true, read-write otherwise (false or unspecified).
-                        Defaults to false.
                       type: boolean
                     recursiveReadOnly:
-                      description: |-
-                        RecursiveReadOnly specifies whether read-only mounts should be handled
-                        recursively.
-
-                        If ReadOnly is false, this field has no meaning and must be unspecified.
-
-                        If ReadOnly is true, and this field is set to Disabled, the mount is not made
-                        recursively read-only.  If this field is set to IfPossible, the mount is made
-                        recursively read-only, if it is supported by the container runtime.  If this
-                        field is set to Enabled, the mount is made recursively read-only if it is
-                        supported by the container runtime, otherwise the pod will not be started and
-                        an error will be generated to indicate the reason.
-
-                        If this field is set to IfPossible or Enabled, MountPropagation must be set to
-                        None (or be unspecified, which defaults to None).
-
-                        If this field is not specified, it is treated as an equivalent of Disabled.
                       type: string
                     subPath:
-                      description: |-
-                        Path within the volume from which the container's volume should be mounted.
-                        Defaults to "" (volume's root).
                       type: string
                     subPathExpr:
-                      description: |-
-                        Expanded path within the volume from which the container's volume should be mounted.
-                        Behaves similarly to SubPath but environment variable references $(VAR_NAME) are expanded using the container's environment.
-                        Defaults to "" (volume's root).
-                        SubPathExpr and SubPath are mutually exclusive.
                       type: string
                   required:
                   - mountPath
@@ -6274,45 +5761,27 @@ spec:
                   checkedVolumes:
                     additionalProperties:
                       type: string
-                    description: |-
-                      CheckedVolumes maps instances to the UIDs of their data PVCs, if those are known to hold no acknowledged commit
-                      that the primary lacks. No other data is discarded automatically.
                     type: object
                   generation:
-                    description: Generation is the currentPrimaryGeneration that checkedVolumes
-                      refers to.
                     format: int64
                     type: integer
                   history:
-                    description: History is that primary's GTID numbering, which changes
-                      with a reset of its binary log.
                     format: int64
                     type: integer
                   mayLapse:
-                    description: |-
-                      MayLapse is true from a semiSync.timeoutMillis below the default until the primary reports the default again. No
-                      failover counts as lossless meanwhile, because an unreachable primary may not have followed the change.
                     type: boolean
                   promotionGTIDExecuted:
-                    description: PromotionGTIDExecuted is what that primary was promoted
-                      with. Its successor must have all of it.
                     type: string
                   repairs:
-                    description: Repairs lists the replicas that have a listed fault,
-                      or were re-cloned automatically in the last 24 hours.
                     items:
-                      description: Repair is the automatic re-clone of one instance.
                       properties:
                         attempts:
-                          description: Attempts are the starts of its automatic re-clones
-                            in the last 24 hours.
                           items:
                             format: date-time
                             type: string
                           type: array
                           x-kubernetes-list-type: atomic
                         cause:
-                          description: Cause is its fault.
                           enum:
                           - diverged
                           - binlogsPurged
@@ -6320,26 +5789,16 @@ spec:
                           - nodeDeleted
                           type: string
                         errant:
-                          description: Errant is the copy of its errant transactions.
                           properties:
                             file:
-                              description: File is the binary log in the holder's
-                                container; absent unless something was saved.
                               type: string
                             gtidSet:
-                              description: GTIDSet holds the transactions to save.
                               type: string
                             holder:
-                              description: Holder is the instance on whose volume
-                                they are saved.
                               type: string
                             problem:
-                              description: Problem is why some or all of the transactions
-                                were not saved.
                               type: string
                             requestedAt:
-                              description: RequestedAt is when the operator requested
-                                the copy.
                               format: date-time
                               type: string
                           required:
@@ -6348,23 +5807,15 @@ spec:
                           - requestedAt
                           type: object
                         instance:
-                          description: Instance is the faulty replica.
                           type: string
                         message:
-                          description: Message explains the state.
                           type: string
                         rule:
-                          description: Rule is the code of the rule that delays or
-                            refuses the re-clone.
                           type: string
                         since:
-                          description: Since is when the fault was first observed.
-                            The delay starts then.
                           format: date-time
                           type: string
                         state:
-                          description: State is Delayed, Pending, Recloning, Ended,
-                            Refused or GaveUp.
                           type: string
                       required:
                       - cause
@@ -6551,16 +6002,11 @@ spec:
                   refreshed after 3 s, then at growing intervals of up to 30 s.
                 properties:
                   applied:
-                    description: Applied is the instance's count of executed transactions,
-                      from which the next applyRate is computed.
                     properties:
                       at:
-                        description: At is when it was read, by the clock of the server's
-                          node.
                         format: date-time
                         type: string
                       count:
-                        description: Count is the number of transactions.
                         format: int64
                         type: integer
                     required:
@@ -6568,14 +6014,9 @@ spec:
                     - count
                     type: object
                   applyRate:
-                    description: ApplyRate is how many transactions per second it
-                      applied since the previous update; absent before the first.
                     format: int64
                     type: integer
                   cause:
-                    description: |-
-                      Cause is what triggered the switchover that waits for the instance while the primary stays writable. It is absent
-                      if the instance is already being promoted; writes are then blocked.
                     enum:
                     - bootstrap
                     - asked
@@ -6590,37 +6031,25 @@ spec:
                     - statusLost
                     type: string
                   checkpoint:
-                    description: Checkpoint is what the instance must apply before
-                      writes stop.
                     properties:
                       at:
-                        description: At is when the operator read it.
                         format: date-time
                         type: string
                       gtidSet:
-                        description: GTIDSet is the primary's executed GTID set or
-                          position.
                         type: string
                     required:
                     - at
                     - gtidSet
                     type: object
                   commitRate:
-                    description: |-
-                      CommitRate is how many transactions per second the primary committed in that time; absent if unknown, or if
-                      writes are blocked.
                     format: int64
                     type: integer
                   committed:
-                    description: Committed is the same for the primary.
                     properties:
                       at:
-                        description: At is when it was read, by the clock of the server's
-                          node.
                         format: date-time
                         type: string
                       count:
-                        description: Count is the number of transactions.
                         format: int64
                         type: integer
                     required:
@@ -6628,38 +6057,26 @@ spec:
                     - count
                     type: object
                   instance:
-                    description: Instance is the instance that is catching up.
                     type: string
                   interruptedAt:
-                    description: InterruptedAt is when that last happened.
                     format: date-time
                     type: string
                   interruptions:
-                    description: Interruptions is how often the switchover stopped
-                      writes for too long, so that the primary resumed.
                     format: int32
                     type: integer
                   secondsBehind:
-                    description: SecondsBehind is the lag that its server reports;
-                      absent if unknown.
                     format: int64
                     type: integer
                   secondsLeft:
-                    description: SecondsLeft is how long catching up takes at these
-                      rates; absent if they are unknown or the gap is not closing.
                     format: int64
                     type: integer
                   since:
-                    description: Since is when the wait began.
                     format: date-time
                     type: string
                   transactions:
-                    description: Transactions is how many transactions the instance
-                      has left to apply.
                     format: int64
                     type: integer
                   updatedAt:
-                    description: UpdatedAt is when the other fields were measured.
                     format: date-time
                     type: string
                 required:
@@ -6684,49 +6101,29 @@ spec:
                 description: Conditions are Ready, Progressing, Degraded, FailoverBlocked,
                   and conditions for individual features.
                 items:
-                  description: Condition contains details for one aspect of the current
-                    state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
-                        This field may not be empty.
                       maxLength: 1024
                       minLength: 1
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       type: string
                     status:
-                      description: status of the condition, one of True, False, Unknown.
                       enum:
                       - "True"
                       - "False"
                       - Unknown
                       type: string
                     type:
-                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                       type: string
@@ -7471,21 +6868,14 @@ spec:
                 description: Placements are the nodes of the instances' Pods, in the
                   mode async. A deleted Pod is listed until the next one runs.
                 items:
-                  description: Placement is the node of a Pod. It outlives the Pod,
-                    whose server may keep running on an unreachable node.
                   properties:
                     instance:
-                      description: Instance is the Pod's name.
                       type: string
                     node:
-                      description: Node is the node's name.
                       type: string
                     podUID:
-                      description: PodUID is the Pod's UID.
                       type: string
                     stopped:
-                      description: Stopped is true if the Pod was seen to stop for
-                        good.
                       type: boolean
                   required:
                   - instance
@@ -7551,11 +6941,8 @@ spec:
                   There is at most one.
                 properties:
                   attempt:
-                    description: Attempt is a unique ID. A handoff recorded for another
-                      attempt is ignored.
                     type: string
                   cause:
-                    description: Cause is what triggered the transition.
                     enum:
                     - bootstrap
                     - asked
@@ -7570,69 +6957,43 @@ spec:
                     - statusLost
                     type: string
                   deadline:
-                    description: Deadline is when the transition is aborted if it
-                      has not completed.
                     format: date-time
                     type: string
                   electedGTIDSet:
-                    description: |-
-                      ElectedGTIDSet is what the target of a failover held when it was chosen. The target refuses the promotion if it
-                      has lost any of it since, as after a crash of its node.
                     type: string
                   from:
-                    description: From is the old primary; empty for the first promotion.
                     type: string
                   generation:
-                    description: Generation is the next value of currentPrimaryGeneration.
                     format: int64
                     type: integer
                   interruptions:
-                    description: Interruptions is how often that has happened.
                     format: int32
                     type: integer
                   kind:
-                    description: TransitionKind is the kind of a change of primary.
                     enum:
                     - bootstrap
                     - switchover
                     - failover
                     type: string
                   lossless:
-                    description: |-
-                      Lossless is true if the new primary is certain to have every commit that the old one confirmed to a client. It is
-                      copied to promotions or, on MariaDB, to mariadbTimeline.
                     type: boolean
                   reason:
-                    description: Reason describes the cause.
                     type: string
                   revocation:
-                    description: Revocation is set in a failover that fences the old
-                      primary by acknowledgements.
                     properties:
                       id:
-                        description: ID is what the replicas confirm. It stays the
-                          same in every election of one failover.
                         type: string
                       leaseVersion:
-                        description: |-
-                          LeaseVersion is set if the target was elected while the old primary still held its lease. It is the Lease's
-                          resourceVersion at that election. The target takes this version over, and refuses the promotion after any other.
                         type: string
                     required:
                     - id
                     type: object
                   startedAt:
-                    description: StartedAt is when the transition started.
                     format: date-time
                     type: string
                   to:
-                    description: To is the instance to promote; empty while the old
-                      primary must stop before an election can be held.
                     type: string
                   waitingSince:
-                    description: |-
-                      WaitingSince is when a planned switchover began to wait for its target. Such a switchover is interrupted if it
-                      stops writes for too long, and then waits again.
                     format: date-time
                     type: string
                 required:
@@ -8001,34 +7362,21 @@ spec:
                   the instances.
                 properties:
                   checked:
-                    description: Checked is set once the target has passed the checks
-                      that precede the first update.
                     type: boolean
                   instances:
-                    description: Instances are the instances that have, or are getting,
-                      the target revision, in the order of their updates.
                     items:
                       type: string
                     type: array
                   message:
-                    description: Message describes the current step, or the problem
-                      and its remedy.
                     type: string
                   notResized:
-                    description: NotResized lists the instances that cannot get the
-                      target's CPU and memory in place, and why.
                     items:
-                      description: ResizeFallback is why an instance needs a new Pod
-                        for a change of CPU or memory.
                       properties:
                         instance:
-                          description: Instance is the name of the instance.
                           type: string
                         message:
-                          description: Message describes the cause.
                           type: string
                         reason:
-                          description: Reason is a code for the cause.
                           type: string
                       required:
                       - instance
@@ -8037,91 +7385,54 @@ spec:
                       type: object
                     type: array
                   observedGeneration:
-                    description: ObservedGeneration is the generation of the spec
-                      that the state refers to.
                     format: int64
                     type: integer
                   podMissingSince:
-                    description: PodMissingSince is since when a listed instance has
-                      had no Pod. The rollout halts if that lasts.
                     format: date-time
                     type: string
                   reason:
-                    description: Reason is a code for why the rollout is waiting,
-                      blocked or halted.
                     type: string
                   retry:
-                    description: Retry is the last value of the annotation mysql.cnmsql.co/rollout-retry
-                      that the operator has seen.
                     type: string
                   stable:
-                    description: Stable holds the inputs of the last good revision
-                      as JSON. Instances that are not listed are built from it.
                     type: string
                   stableVersion:
-                    description: StableVersion is the primary's server version from
-                      before the rollout.
                     type: string
                   startedAt:
-                    description: StartedAt is when the operator first saw the target
-                      revision.
                     format: date-time
                     type: string
                   state:
-                    description: State is Complete, Checking, Blocked, Progressing,
-                      Paused, Waiting, WaitingForUser or Halted.
                     type: string
                   step:
-                    description: Step is the instance that is being updated or, in
-                      a halted rollout, returned to the stable revision.
                     properties:
                       instance:
-                        description: Instance is the name of the instance.
                         type: string
                       method:
-                        description: Method is how the Pod is recreated if the instance
-                          is the primary. Without it, a primary's Pod is left alone.
                         enum:
                         - switchover
                         - restart
                         type: string
                       podUID:
-                        description: PodUID identifies the Pod that the instance had
-                          when the step began.
                         type: string
                       readySince:
-                        description: ReadySince is since when the updated instance
-                          has been healthy.
                         format: date-time
                         type: string
                       recreate:
-                        description: Recreate is set once that Pod is to be deleted,
-                          because the change cannot be applied to the running server.
                         type: boolean
                       resize:
-                        description: Resize is set once the running server is to be
-                          sized for changed resources.
                         properties:
                           id:
-                            description: ID identifies the request in the manager's
-                              report.
                             type: string
                           revision:
-                            description: Revision is the revision whose resources
-                              apply.
                             type: string
                         required:
                         - id
                         - revision
                         type: object
                       restarts:
-                        description: Restarts is how often that Pod's container and
-                          server had restarted by then.
                         format: int32
                         type: integer
                       startedAt:
-                        description: StartedAt is when the step began, when it resized
-                          the Pod or, with recreate, when that was set.
                         format: date-time
                         type: string
                     required:
@@ -8129,18 +7440,11 @@ spec:
                     - startedAt
                     type: object
                   superseded:
-                    description: Superseded lists the instances that run the target
-                      of an earlier, unfinished rollout. They keep it until their
-                      turn.
                     items:
-                      description: SupersededRevision is a revision that some instances
-                        run although it is neither stable nor the target.
                       properties:
                         inputs:
-                          description: Inputs holds the revision's inputs as JSON.
                           type: string
                         instances:
-                          description: Instances run the revision.
                           items:
                             type: string
                           type: array
@@ -8150,23 +7454,14 @@ spec:
                       type: object
                     type: array
                   target:
-                    description: 'Target is the revision being rolled out: a hash
-                      of the image and of the fields that reach a Pod or my.cnf.'
                     type: string
                   targetInputs:
-                    description: TargetInputs holds the inputs of the target revision
-                      as JSON while a rollout is open.
                     type: string
                   unproven:
-                    description: |-
-                      Unproven are the listed instances that were diverged, broken or being removed at their update. Their failures do
-                      not halt the rollout while that lasts.
                     items:
                       type: string
                     type: array
                   version:
-                    description: Version is the server version of the target's image,
-                      if the image changes.
                     type: string
                 required:
                 - state
@@ -8175,61 +7470,35 @@ spec:
                 description: SemiSync is the state of semi-synchronous replication.
                 properties:
                   ackers:
-                    description: Ackers are the replicas that acknowledge commits.
                     items:
                       type: string
                     type: array
                   active:
-                    description: 'Active is the semi-sync status that the primary
-                      reports: false while it commits without acknowledgements.'
                     type: boolean
                   configured:
-                    description: Configured is spec.minSyncReplicas.
                     format: int32
                     type: integer
                   effective:
-                    description: |-
-                      Effective is how many replicas have every acknowledged commit, unless lapse is set. The primary never waits for
-                      fewer.
                     format: int32
                     type: integer
                   lapse:
-                    description: |-
-                      Lapse is set if the primary committed without acknowledgements after timeoutMillis, or accepted acknowledgements
-                      from external replicas. It is cleared once the required number of replicas have all commits from that period.
                     properties:
                       executed:
-                        description: |-
-                          Executed is the primary's last observed gtid_executed (a few seconds old at most while it is reachable), or its
-                          value when external replicas started acknowledging. A failover measures its loss against it.
                         type: string
                       generation:
-                        description: Generation is the primary generation in which
-                          the lapse occurred.
                         format: int64
                         type: integer
                       outsiders:
-                        description: |-
-                          Outsiders is true if external replicas acknowledged commits. Commits after executed may exist only on them and
-                          the primary.
                         type: boolean
                     required:
                     - executed
                     - generation
                     type: object
                   raise:
-                    description: |-
-                      Raise announces a higher acknowledgement count. It becomes effective once that many replicas have all earlier
-                      commits.
                     properties:
                       id:
-                        description: ID distinguishes this announcement from a withdrawn
-                          one. It has no other meaning.
                         type: string
                       to:
-                        description: |-
-                          To is the new count. A primary that has read it neither becomes writable with a lower count nor falls back to
-                          one.
                         format: int32
                         type: integer
                     required:
