@@ -2,6 +2,7 @@ package role_test
 
 import (
 	"testing"
+	"time"
 
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
@@ -31,6 +32,19 @@ func TestRaisedTimeoutIsInForceOnceEarlierCommitsHaveFinished(t *testing.T) {
 			if got := w.InForce(m).SemiSync.TimeoutMillis; got != r.want || m.SemiSync.TimeoutMillis != r.timeout {
 				t.Errorf("%s: read %d has %d in force, want %d; the setting is %d", name, n, got, r.want, m.SemiSync.TimeoutMillis)
 			}
+		}
+	}
+}
+
+func TestRaisedTimeoutIsInForceOnceTheEarlierOnesWouldHaveExpired(t *testing.T) {
+	var w role.TimeoutWatch
+	for _, read := range []struct{ second, timeout, want int64 }{
+		{1, 1000, 1000}, {2, 60_000, 1000}, {3, 900_000, 1000}, {70, 900_000, 1000}, {80, 900_000, 1000}, {81, 900_000, 900_000},
+	} {
+		m := &protocol.MySQL{SemiSync: protocol.SemiSync{SourceEnabled: true, Waiting: 1, TimeoutMillis: read.timeout}}
+		w = w.Observe(m.SemiSync).At(time.Duration(read.second) * time.Second)
+		if got := w.InForce(m).SemiSync.TimeoutMillis; got != read.want {
+			t.Errorf("after %d s: %d, want %d", read.second, got, read.want)
 		}
 	}
 }

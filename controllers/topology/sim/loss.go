@@ -38,13 +38,13 @@ func (w *World) reportedRisk(st *api.ClusterStatus) core.Risk {
 // less than documented, because clock rates differ.
 const expectedFor = 40 * time.Second
 
-// away returns the instances that an election need not wait for: those that have been unreachable for long or will not
-// return by themselves, and all of them once the election has waited long enough. e is the previous election, because
-// one with a winner no longer records the wait.
+// away returns the instances that an election need not wait for: those that are excluded, have been unreachable for long
+// or will not return by themselves, and all of them once the election has waited long enough. e is the previous election,
+// because one with a winner no longer records the wait.
 func (w *World) away(st *api.ClusterStatus, e *api.Election) (all [MaxInstances]bool) {
 	late := e != nil && e.WaitingSince != nil && w.date(w.op.p).Sub(e.WaitingSince.Time) >= expectedFor
 	for n := range w.inst {
-		all[n] = !w.member(n) || late || w.t-w.led.readable[n] >= expectedFor || slices.Contains(st.FencedInstances, name(n)) || slices.Contains(st.DivergedInstances, name(n))
+		all[n] = !w.member(n) || st.Excluded(name(n)) || late || w.t-w.led.readable[n] >= expectedFor || slices.Contains(st.FencedInstances, name(n)) || slices.Contains(st.DivergedInstances, name(n))
 	}
 	return all
 }

@@ -46,7 +46,7 @@ func (m *manager) watchAcks(facts *protocol.MySQL) {
 	if facts == nil || !m.srv().p.alive {
 		return
 	}
-	m.timeouts = m.timeouts.Observe(facts.SemiSync)
+	m.timeouts = m.timeouts.Observe(facts.SemiSync).At(m.now())
 	if !m.w.cfg.Rewind {
 		return
 	}

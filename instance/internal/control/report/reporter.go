@@ -188,7 +188,7 @@ func (r *Reporter) take(m *protocol.MySQL, readAt time.Duration) {
 	}
 	r.lapses = m.SemiSync.Lapses
 	r.trackBlocked(m, readAt)
-	r.timeouts = r.timeouts.Observe(m.SemiSync)
+	r.timeouts = r.timeouts.Observe(m.SemiSync).At(readAt)
 	r.facts, r.readAt, r.readWall = m, readAt, time.Now()
 }
 
