@@ -113,7 +113,7 @@ func (m *manager) newHolder(client kube.LeaseAPI, others holder.Voters, guard *w
 // Run implements mode.
 func (a *async) Run(ctx context.Context) error {
 	return runAll(ctx, a.watch, a.holder.Run, a.Loop.Run, a.m.runRelayLog, a.tracked.history.Run, a.heartbeat.Run, a.acks.Run, a.reconnect.Run,
-		a.waker.Run, a.contact.Run, a.partition.Run, a.follower.Run)
+		a.waker.Run, a.contact.Run, a.partition.Run, a.follower.Run, a.tracked.readers.Run)
 }
 
 // Shutdown implements mode.

@@ -7,6 +7,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/internal/async/history"
+	"cnmsql.co/operator/instance/internal/async/readers"
 	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/pace"
@@ -19,6 +20,7 @@ type trackedServer struct {
 	m       *manager
 	others  peers.Asker
 	history *history.Tracker
+	readers *readers.Watcher
 }
 
 func (m *manager) newTrackedServer(others peers.Asker) trackedServer {
@@ -31,7 +33,7 @@ func (m *manager) newTrackedServer(others peers.Asker) trackedServer {
 		},
 		ForgetApplied: func(ctx context.Context) error { return mysql.ForgetApplied(ctx, m.server) },
 		Primary:       func(ctx context.Context) *protocol.MySQL { return m.leadingPrimary(ctx, others) },
-	})}
+	}), readers: readers.New(m.server, m.log.WithName("readers"))}
 }
 
 // Read implements agent.Server.
@@ -45,6 +47,7 @@ func (s trackedServer) OpenWrites(ctx context.Context) error {
 			return fmt.Errorf("checking for lost transactions: %w", err)
 		}
 	}
+	s.readers.BeforeWrites(ctx)
 	return s.Server.OpenWrites(ctx)
 }
 

@@ -28,6 +28,10 @@ func (m *manager) newLagMeter(others peers.Asker) lagMeter {
 		File: filepath.Join(m.paths().Layout().State, "lag.json"), Clock: clock.Boot{}, Log: log,
 	}
 	if !m.server.Dialect().Stamps {
+		sampling.Locked = func(ctx context.Context) bool {
+			l, err := m.server.Locks(ctx)
+			return err == nil && l.Global
+		}
 		return lag.New(sampling)
 	}
 	sampling.Cluster = func() *api.Cluster {

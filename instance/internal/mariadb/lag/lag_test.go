@@ -28,6 +28,7 @@ type world struct {
 	cluster    *api.Cluster
 	own, other protocol.Report
 	asked      int
+	locked     bool
 }
 
 func position(t *testing.T, text string) gtid.Set {
@@ -67,6 +68,10 @@ func (w *world) restart() {
 	w.stop()
 	w.meter = New(Options{
 		File: w.file, Clock: agenttest.NewClock(), Peers: w,
+		Locked: func(context.Context) (locked bool) {
+			w.change(func() { locked = w.locked })
+			return locked
+		},
 		Cluster: func() (c *api.Cluster) {
 			w.change(func() { c = w.cluster.DeepCopy() })
 			return c
@@ -283,4 +288,18 @@ func TestThinnedSamplesOverstateTheLagOnlySlightly(t *testing.T) {
 			t.Errorf("a lag of %d s reads %d s", lag, got)
 		}
 	}
+}
+
+func TestAGlobalLockOnThePrimaryIsReported(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.cluster.Status.CurrentPrimary, w.own = "c-2", w.primary("0-1-100")
+		w.restart()
+		for _, locked := range []bool{false, true, false} {
+			w.after(10*time.Second, func() { w.locked = locked })
+			r := w.own
+			if r.Heartbeat = w.meter.State(); r.CommitsWait() != locked || r.AcksMissing() {
+				w.t.Errorf("locked %t: %+v", locked, r.Heartbeat)
+			}
+		}
+	})
 }

@@ -21,13 +21,15 @@ type Options struct {
 	// Report returns this instance's current report.
 	Report func() protocol.Report
 	Peers  peers.Asker
+	// Locked reports whether a session waits for a lock that blocks all writes. It may be nil.
+	Locked func(context.Context) bool
 	// File keeps the newest executed sample across restarts.
 	File  string
 	Clock clock.Clock
 	Log   logr.Logger
 }
 
-// Meter measures the lag of a replica, and how long the commits of a primary have been waiting for acknowledgements.
+// Meter measures the lag of a replica, and how long the commits of a primary have been waiting for acknowledgements or a global lock.
 type Meter struct {
 	o          Options
 	wake, save clock.Signal
@@ -39,6 +41,9 @@ type Meter struct {
 	replica bool
 	stall   clock.Stall
 	waiting time.Duration
+	// lock and locked are the same for a global lock.
+	lock   clock.Stall
+	locked time.Duration
 }
 
 // New returns a Meter that is not running yet.
@@ -54,7 +59,7 @@ func (m *Meter) State() *protocol.Heartbeat {
 	if !m.enabled {
 		return nil
 	}
-	out := &protocol.Heartbeat{Passive: true, WaitingMillis: m.waiting.Milliseconds(), Unacknowledged: m.waiting > 0}
+	out := &protocol.Heartbeat{Passive: true, WaitingMillis: max(m.waiting, m.locked).Milliseconds(), Unacknowledged: m.waiting > 0}
 	if s := m.samples.executed; s != nil && m.replica {
 		out.LagMillis = new((m.o.Clock.Now() - s.at).Milliseconds())
 	}
@@ -67,6 +72,7 @@ func (m *Meter) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	group.Go(func() {
 		for ctx.Err() == nil {
+			m.checkLock(ctx)
 			clock.Sleep(ctx, m.samplePrimary(ctx))
 		}
 	})
@@ -102,6 +108,18 @@ func (m *Meter) samplePrimary(ctx context.Context) time.Duration {
 		}
 	}
 	return max(every-(m.o.Clock.Now()-at), 0)
+}
+
+// checkLock measures how long a primary has committed nothing while a session waits for a global lock.
+func (m *Meter) checkLock(ctx context.Context) {
+	var locked bool
+	var commits uint64
+	if r := m.o.Report(); m.o.Locked != nil && report.LeadingPrimary(r) && r.MySQL.Writable() {
+		locked, commits = m.o.Locked(ctx), r.MySQL.Executed.Count()
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.locked = m.lock.Track(locked, commits, m.o.Clock.Now())
 }
 
 func (m *Meter) add(s sample) {
