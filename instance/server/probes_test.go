@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/server"
 )
@@ -79,6 +80,30 @@ func TestReadinessReasons(t *testing.T) {
 				t.Errorf("said %q, want %q", got, c.why)
 			}
 		})
+	}
+}
+
+func TestADelayedReplicaIsReadyWhileItAppliesItsRelayLog(t *testing.T) {
+	received, err := gtid.ParseMariaDB("0-3-10")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, tc := range map[string]struct {
+		alter func(*protocol.MySQL)
+		ready bool
+	}{
+		"after a change of primary": {func(*protocol.MySQL) {}, true},
+		"after a restart":           {func(m *protocol.MySQL) { m.Replication.SourceHost, m.Replication.Replaying = "c-1.ns.svc", true }, true},
+		"without a delay":           {func(m *protocol.MySQL) { m.Replication.DelaySeconds = 0 }, false},
+		"as an acker":               {func(m *protocol.MySQL) { m.SemiSync.ReplicaEnabled = true }, false},
+		"with nothing left":         {func(m *protocol.MySQL) { m.Executed = received }, false},
+	} {
+		r := replica()
+		r.MySQL.Replication = &protocol.Replication{SourceHost: "c-3.ns.svc", SQLRunning: true, DelaySeconds: 3600, Received: received}
+		tc.alter(r.MySQL)
+		if why := server.Ready(r, "c-1", 0, time.Now()); (why == "") != tc.ready {
+			t.Errorf("%s: %q", name, why)
+		}
 	}
 }
 

@@ -26,7 +26,7 @@ func Ready(r protocol.Report, primary string, maxLag time.Duration, now time.Tim
 	case m.Writable():
 		return "writable but not the primary"
 	}
-	if why := replicaReady(m.Replication, primary); why != "" {
+	if why := replicaReady(m.Replication, primary); why != "" && !waitsOutDelay(m, primary) {
 		return why
 	}
 	if why := tooFarBehind(&r, maxLag); why != "" {
@@ -80,4 +80,12 @@ func replicaReady(r *protocol.Replication, primary string) string {
 		return "the receiver (I/O thread) is not running: " + r.IOError
 	}
 	return ""
+}
+
+// waitsOutDelay reports whether a delayed replica applies its relay log before it receives again, as MariaDB must after a
+// restart or a change of primary. Its data is no older than intended, and no commit waits for it.
+func waitsOutDelay(m *protocol.MySQL, primary string) bool {
+	r := m.Replication
+	return r != nil && r.DelaySeconds > 0 && r.SQLRunning && !m.SemiSync.ReplicaEnabled && !m.Unapplied().IsEmpty() &&
+		(r.Replaying || protocol.HostInstance(r.SourceHost) != primary)
 }
