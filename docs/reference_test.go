@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/token"
@@ -78,18 +79,23 @@ type reference struct {
 	comments map[string]string
 }
 
-// fieldComments maps Type.Field to the field's doc comment, without its markers.
+// fieldComments maps Type and Type.Field to their doc comments, without markers.
 func fieldComments(t *testing.T) map[string]string {
 	t.Helper()
 	comments, marker, owner := map[string]string{}, regexp.MustCompile(`(?m)^\+.*`), ""
+	text := func(c *ast.CommentGroup) string { return strings.TrimSpace(marker.ReplaceAllString(c.Text(), "")) }
+	var declared *ast.CommentGroup
 	for _, file := range parseSources(t, token.NewFileSet(), "api/v1alpha1") {
 		for node := range ast.Preorder(file) {
 			switch n := node.(type) {
+			case *ast.GenDecl:
+				declared = n.Doc
 			case *ast.TypeSpec:
 				owner = n.Name.Name
+				comments[owner] = text(declared)
 			case *ast.Field:
 				if n.Tag != nil && len(n.Names) == 1 {
-					comments[owner+"."+n.Names[0].Name] = strings.TrimSpace(marker.ReplaceAllString(n.Doc.Text(), ""))
+					comments[owner+"."+n.Names[0].Name] = text(n.Doc)
 				}
 			}
 		}
@@ -111,7 +117,7 @@ func (r *reference) fields(path string, of reflect.Type, schema apiextensions.JS
 			continue
 		}
 		if properties.Description == "" && strings.HasPrefix(path, "status.") {
-			properties.Description = r.comments[of.Name()+"."+field.Name]
+			properties.Description = cmp.Or(r.comments[of.Name()+"."+field.Name], r.comments[field.Type.Name()])
 		}
 		r.field(path+"."+name, field.Type, properties)
 	}
