@@ -127,7 +127,7 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) snapshot.I
 	}
 	in.Pod = &snapshot.Pod{UID: pod.uid, Terminating: pod.terminating, Ready: pod.ready, Running: pod.running, Role: pod.role, Routable: pod.routable, RoleGeneration: pod.generation, Cordoned: o.cordoned[i]}
 	in.Pod.NeverPromote = pod.neverPromote
-	if pod.terminating {
+	if pod.terminating && in.Name == o.cluster.c.Status.CurrentPrimary { // the shorter grace period of a re-clone is not modelled
 		in.Pod.GraceSeconds, in.Pod.GraceEnds = int64(grace/time.Second), pod.graceEnds
 	}
 	if pod.ended != "" {

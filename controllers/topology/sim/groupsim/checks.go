@@ -214,16 +214,16 @@ func (w *world) statusWritten(old *api.Cluster, s *api.ClusterStatus) {
 }
 
 // checkMirror requires that a majority of the recorded view knew the new primary, and that it was elected no earlier
-// than the previous one.
+// than the previous one. If the role returns within one view, a member that missed both changes still names that primary.
 func (w *world) checkMirror(s *api.ClusterStatus) {
 	id := groupStatus(s).ViewID
-	known := map[int]uint64{}
 	for _, g := range w.groups {
+		var known uint64
 		for _, v := range g.history {
-			if string(v.id) != id || v.primary == nil || v.primary.name() != s.CurrentPrimary || v.election < w.ledger.mirrored {
+			if string(v.id) != id || v.primary == nil || v.primary.name() != s.CurrentPrimary {
 				continue
 			}
-			if known[v.election] |= v.installed; 2*bits.OnesCount64(known[v.election]) > len(v.seats) {
+			if known |= v.installed; v.election >= w.ledger.mirrored && v.installed != 0 && 2*bits.OnesCount64(known) > len(v.seats) {
 				w.ledger.mirrored = v.election
 				if w.ledger.original.IsEmpty() {
 					w.ledger.original = g.local
