@@ -113,7 +113,7 @@ demo-downloads:
 	@if command -v micromamba >/dev/null; then e2e/s3/server.sh >/dev/null; fi
 
 ##@ Develop
-.PHONY: generate manifests drift apidiff fmt lint
+.PHONY: generate manifests drift apidiff fmt lint vulncheck
 generate: ## Generate the Go deep copy code
 	@$(TELL) "running controller-gen; the first run compiles it for a few minutes" \
 	  $(TOOL) controller-gen object paths=./api/... output:object:dir=$(GENERATED)/api/v1alpha1
@@ -147,6 +147,9 @@ lint: drift apidiff ## Run drift, apidiff, gofmt, go vet and golangci-lint
 	@unformatted=$$(gofmt -l .); [ -z "$$unformatted" ] || { echo "not formatted:"; echo "$$unformatted"; exit 1; }
 	@for m in $(MODULES); do (cd $$m && $(TELL) "go vet in $$m; the first run takes a few minutes" go vet ./...); done
 	@for m in $(MODULES); do (cd $$m && $(TELL) "golangci-lint in $$m" $(CURDIR)/.ci/golangci-lint run); done
+
+vulncheck: ## Check the programs for known vulnerabilities; needs a network
+	@go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./cmd/...
 
 ##@ Test
 .PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-alerts test-envtest test-sim test-e2e sim sim-recovery fuzz test-mysql test-mariadb test-demo e2e chaos bench bench-failover

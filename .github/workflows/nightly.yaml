@@ -21,6 +21,10 @@ jobs:
           command: make chaos DURATION=30m ARCHIVE=1 SEED=${{ github.run_number }}
         - name: simulators
           command: make sim; make sim MODE=groupReplication; make sim-recovery
+        - name: lasting-faults
+          command: make sim LASTING=1; make sim LASTING=1 FLAVOR=mariadb; make sim LASTING=1 MODE=groupReplication
+        - name: vulnerabilities
+          command: make vulncheck
     uses: ./.github/workflows/debian.yaml
     with:
       name: ${{ matrix.name }}
