@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -14,11 +15,13 @@ func TestHookWaitsUntilManagerHandlesSIGTERM(t *testing.T) {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGTERM)
 	defer signal.Stop(signals)
-	began := time.Now()
-	awaitListening("/proc/self/status")
-	if time.Since(began) >= listeningTime {
-		t.Error("this process listens")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		awaitListening("/proc/self/status")
+		if time.Since(began) >= listeningTime {
+			t.Error("this process listens")
+		}
+	})
 
 	deaf := exec.Command("sleep", "60")
 	if err := deaf.Start(); err != nil {

@@ -139,11 +139,7 @@ func TestIdlePrimaryStepsDownAtOnceAndKillsClients(t *testing.T) {
 	s := unacknowledged(t)
 	idle := client(t, s)
 	must(t, <-later(idle, "DO 1"))
-	began := time.Now()
-	must(t, s.SQL.Demote(t.Context(), mysql.DemoteOptions{DrainAfter: time.Minute}))
-	if took := time.Since(began); took > 30*time.Second {
-		t.Errorf("took %v", took)
-	}
+	must(t, s.SQL.Demote(t.Context(), mysql.DemoteOptions{DrainAfter: 24 * time.Hour}))
 	if _, err := idle.ExecContext(t.Context(), "DO 1"); err == nil {
 		t.Error("the idle client still has its connection")
 	}

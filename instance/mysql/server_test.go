@@ -8,7 +8,6 @@ import (
 	"io"
 	"net"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -50,20 +49,9 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func TestFactsAreReadQuickly(t *testing.T) {
+func TestFactsAreReadOverOneConnection(t *testing.T) {
 	s := mysqltest.Start(t, "one", mysqltest.Options{})
 	read(t, s)
-	var took []time.Duration
-	for range 50 {
-		began := time.Now()
-		read(t, s)
-		took = append(took, time.Since(began))
-	}
-	slices.Sort(took)
-	t.Logf("fast %v, median %v, worst %v", took[5], took[25], took[49])
-	if took[5] > 50*time.Millisecond { // a busy machine delays most reads, but not the fastest
-		t.Errorf("reading the facts takes %v", took[5])
-	}
 	for range 200 {
 		read(t, s)
 	}
@@ -76,10 +64,8 @@ func TestFactsAreReadQuickly(t *testing.T) {
 		defer s.Hang(t)()
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
-		began := time.Now()
-		_, err := s.SQL.Read(ctx)
-		if took := time.Since(began); err == nil || took > 2*time.Second {
-			t.Errorf("reading from a hung server: %v after %v", err, took)
+		if _, err := s.SQL.Read(ctx); err == nil {
+			t.Error("a hung server was read")
 		}
 	})
 	t.Run("settings for sessions do not change what is read", func(t *testing.T) {

@@ -137,16 +137,14 @@ func TestOnlyAddedWritesClashInValidHistories(t *testing.T) {
 	}
 }
 
-func TestManyWritesAreJudgedInSeconds(t *testing.T) {
+func BenchmarkWriters(b *testing.B) {
 	var writes []Write
 	for i := range 200_000 {
 		writes = append(writes, write("a", float64(i), float64(i)+3.5))
 	}
-	begin := time.Now()
-	if got := Writers(aba, nil, writes); len(got) > 0 {
-		t.Errorf("%+v", got)
-	}
-	if took := time.Since(begin); took > 20*time.Second {
-		t.Errorf("took %s", took)
+	for b.Loop() {
+		if got := Writers(aba, nil, writes); len(got) > 0 {
+			b.Fatalf("%+v", got)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package kube
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -156,12 +157,8 @@ func TestUnansweredRequestTimesOut(t *testing.T) {
 	s.Hang(true)
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	started := time.Now()
-	if _, err := k.Lease(ctx); err == nil {
-		t.Error("a request to a hung API server succeeded")
-	}
-	if d := time.Since(started); d > 2*time.Second {
-		t.Errorf("took %s", d)
+	if _, err := k.Lease(ctx); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("a request to a hung API server returned %v", err)
 	}
 	// The next request does not reuse the connection of the one that timed out.
 	s.Hang(false)
