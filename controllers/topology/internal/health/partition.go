@@ -134,7 +134,8 @@ func AddressMayBeCached(view *plan.View) bool {
 	if r == nil {
 		return false
 	}
-	uptime := r.ReadAt.Sub(r.Server.Since) + i.Age + i.Unread
+	// Either time may be unset before the server has started.
+	uptime := min(max(r.ReadAt.Sub(r.Server.Since), 0), snapshot.ReturnTimeout) + i.Age + i.Unread
 	return uptime < snapshot.ReturnTimeout && !heardByReplica(view, uptime)
 }
 
