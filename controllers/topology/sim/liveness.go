@@ -138,7 +138,8 @@ func (w *World) mayHaveSucceeded(n int) (shown content) {
 	return shown
 }
 
-// mayBeAcknowledged reports whether a replica has a transaction, and too few others can show that they lack it.
+// mayBeAcknowledged reports whether a replica has a transaction, and either a client saw it succeed or too few others can
+// show that they lack it.
 func (w *World) mayBeAcknowledged(id txn) bool {
 	holders, unknown := 0, 0
 	for n, i := range w.inst {
@@ -150,7 +151,7 @@ func (w *World) mayBeAcknowledged(id txn) bool {
 			holders++
 		}
 	}
-	return holders > 0 && holders+unknown >= w.api.cluster.c.Status.Acknowledgements()
+	return holders > 0 && (w.led.succeeded.has(id) || holders+unknown >= w.api.cluster.c.Status.Acknowledgements())
 }
 
 // tooFewAckersKnown reports whether dataDurability: required forbids every election: as many replicas as acknowledge a

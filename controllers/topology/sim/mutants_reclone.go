@@ -15,6 +15,7 @@ var recloneMutants = []Mutant{
 		scene: append([]Fault{{Kind: AdmitOutsider, At: time.Second, For: 24 * time.Second}}, lapsedAndReplaced...)},
 	{Name: "a raised timeout counts once the primary reports it", change: forgetTimeout, config: Config{ReinitAfter: 1}, scene: []Fault{
 		{Kind: HurryCommits, At: time.Second, For: 14 * time.Second}, {Kind: IsolatePod, At: 10 * time.Second, For: 30 * time.Second},
+		{Kind: KillOperator, At: 17 * time.Second}, // it forgets the primary's last report
 	}},
 	{Name: "an unread replica is not re-cloned after a lossy promotion", change: keepChecked, config: Config{Preferred: true, ReinitAfter: 30}, scene: soleAckerDamaged},
 	{Name: "a volume is checked before it is re-cloned", change: trustAllVolumes, config: Config{Preferred: true, ReinitAfter: 30}, scene: soleAckerDamaged},

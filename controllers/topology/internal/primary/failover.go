@@ -54,12 +54,16 @@ func primaryFailed(p *plan.Plan) bool {
 	return true
 }
 
-// stopPrimaryPod ends an otherwise endless wait: the primary has not served for too long, but its manager is reachable
-// and keeps renewing the lease, for example while mysqld hangs. Stopping the Pod makes the manager step down or kill
+// stopPrimaryPod ends an otherwise endless wait: the primary has not served for too long, but its manager keeps
+// renewing the lease, for example while mysqld hangs. Stopping the Pod makes the manager step down or kill
 // the server, and release the lease. A fenced primary keeps its Pod, because fencing has the same effect.
 func stopPrimaryPod(p *plan.Plan, why string) {
 	i := p.Primary()
-	if i == nil || i.Pod == nil || i.Report == nil || i.Stopping() || p.Fenced(i.Name) || i.Report.Role.ResumeRefused != "" || health.TimeLeft(p.View) > 0 {
+	if i == nil || i.Pod == nil || i.Stopping() || p.Fenced(i.Name) || health.TimeLeft(p.View) > 0 {
+		return
+	}
+	renewsUnseen := i.Unread > 2*api.PrimaryLeaseTTL && p.Snapshot.Lease.HeldBy(i.Name) && !p.Snapshot.Lease.Kept
+	if i.Report == nil && !renewsUnseen || i.Report != nil && i.Report.Role.ResumeRefused != "" {
 		return
 	}
 	if p.Snapshot.Lease.Holder != api.LeaseHolder(i.Name, i.Pod.UID) {
