@@ -20,7 +20,7 @@ import (
 func (r *Reconciler) carryOut(ctx context.Context, read *api.Cluster, d core.Decision) error {
 	var result execute.Result
 	execute.Run(r.requests(ctx, read, d), read, &d, func(end execute.Result) { result = end })
-	if result.FirstOnly {
+	if result.FirstOnly && len(d.First) > 0 {
 		r.log(ctx, read, d)
 	}
 	r.emit(read, result.Events)

@@ -30,6 +30,7 @@ func Finish(p *plan.Plan) {
 	replica.Advance(p)
 	switch a := primary.FreeLease(p); {
 	case a == nil:
+		primary.YieldToPromotion(p)
 	case p.Snapshot.Lease.Free():
 		p.Decision.First = append(p.Decision.First, *a)
 	default:

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	. "github.com/onsi/gomega"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/catchup"
@@ -141,4 +142,18 @@ func TestTargetThatHangsWithTheLeaseAfterAnInterruptionIsStopped(t *testing.T) {
 	stops := ContainElement(And(HaveField("Kind", plan.DeletePod), HaveField("Instance", "c1-2")))
 	g.Expect(c.decide().Actions).NotTo(stops)
 	g.Expect(c.after(catchup.MaxPause).Actions).To(stops)
+}
+
+func TestNoStatusIsWrittenWhileThePromotionIsAboutToFinish(t *testing.T) {
+	c, g := loaded(t).request("c1-2"), NewWithT(t)
+	c.handOver(g)
+	c.Instances[0].Pod.Role = ""
+	g.Expect(c.decide().FirstOnly).To(BeFalse(), "the target has a backlog")
+	g.Expect(c.settle().decide().FirstOnly).To(BeTrue())
+	g.Expect(c.after(5*time.Second).FirstOnly).To(BeFalse(), "the target takes too long")
+
+	s := &c.Cluster.Status
+	s.CurrentPrimary, s.CurrentPrimaryGeneration, s.CurrentPrimaryTimestamp = "c1-2", 2, new(metav1.NewMicroTime(c.Now))
+	g.Expect(decide.Run(c.Snapshot).FirstOnly).To(BeTrue(), "the target is not writable yet")
+	g.Expect(c.after(2 * time.Second).FirstOnly).To(BeFalse())
 }
