@@ -170,7 +170,7 @@ func worthAPass(a, b *protocol.Report) bool {
 // publish stores a decision, and sends the operator a report if the outline has changed.
 func (m *manager) publish(d role.Decision) {
 	m.decision = d
-	if d.Step.Kind == role.EndWait && m.cluster != nil {
+	if m.cluster != nil && (d.Step.Kind == role.EndWait || d.Step.Kind == role.SourceSemiSync && !m.cluster.c.SemiSyncEnabled()) {
 		m.let, m.letFor = m.now(), m.cluster.c.Status.CurrentPrimaryGeneration
 	}
 	r := m.draft()

@@ -60,6 +60,8 @@ func coversLapse(view *plan.View, i *snapshot.Instance) bool {
 	switch lapse := view.Status.SemiSync.Lapse; {
 	case Lapsed(view) && (r == nil || lapse.Outsiders || !held.Contains(view.ParseOrEmpty(lapse.Executed))):
 		return false
+	case !Lapsed(view) && r != nil && r.MySQL.Writable() && r.MySQL.SemiSync.SourceEnabled && !r.MySQL.SemiSync.SourceActive: // the lapse is not recorded yet
+		return false
 	case !Lapsed(view) && view.Status.AcksBegan() && (!mayHaveLapsed(view) || ackTimeout(view) > 0): // mayStopWaiting judges a known timeout
 		return true
 	}

@@ -163,12 +163,18 @@ func (r *Reporter) Wake() { r.wake.Set() }
 func (r *Reporter) Publish(m *protocol.MySQL, readAt time.Duration, d role.Decision) {
 	r.mu.Lock()
 	r.decision, r.decidedAt = d, readAt
-	if d.Step.Kind == role.EndWait {
+	if d.Step.Kind == role.EndWait || d.Step.Kind == role.SourceSemiSync && r.semiSyncOff() {
 		r.lapsed()
 	}
 	r.take(m, readAt)
 	r.mu.Unlock()
 	r.wake.Set()
+}
+
+// semiSyncOff reports whether the spec disables semi-sync. The operator may miss a spec that does so only briefly.
+func (r *Reporter) semiSyncOff() bool {
+	c := r.o.Watcher.Cluster()
+	return c != nil && !c.SemiSyncEnabled()
 }
 
 // lapsed records that commits may have returned without an acknowledgement.
