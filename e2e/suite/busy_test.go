@@ -111,7 +111,7 @@ func longCrashRecoveryIsNotInterrupted(t *testing.T, e *framework.Environment, k
 	resumesWriting(t, e, key, func(w *framework.Writer) {
 		runOnPrimary(t, e, key, "CREATE TABLE pages (id INT PRIMARY KEY, n INT, pad BLOB)",
 			"INSERT INTO pages SELECT id, 0, REPEAT('x', 7000) FROM ("+framework.Numbers(4000)+") n", "UPDATE pages SET n = 1")
-		must(t, e.Lab.ThrottleReads(ctx, container, 10))
+		must(t, e.Lab.ThrottleReads(ctx, container, 3))
 		crashed, err := e.Lab.Signal(ctx, container, framework.Server, "KILL")
 		must(t, err)
 		g.Eventually(process, readyWithin, "1s").ShouldNot(Equal(crashed))
