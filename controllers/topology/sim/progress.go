@@ -166,7 +166,7 @@ func (w *World) nextToLeave(primary int) int {
 //   - It lacks an acknowledged transaction.
 //   - It lacks a transaction of an instance that is partitioned or may not be promoted.
 //   - It holds a transaction that no primary had.
-//   - It would reuse the GTID of a transaction that it has lost and that a diverged instance holds.
+//   - It would reuse the GTID of a transaction that it has lost and that a diverged or listed instance holds.
 func (w *World) excused() bool {
 	if w.cfg.Source != NoSource {
 		return w.lacksWithSource(true) == ""
@@ -205,12 +205,14 @@ func (w *World) cannotServe(n int) bool {
 	return w.dead(n) || w.cutOff(n) || w.refuses(n) || w.unknownToHolder(n) || !w.member(n) || w.inst[n].srv.blank || w.ruined(n) || w.listed(n) && n != w.primaryNow()
 }
 
-// wouldReuse reports whether a diverged MariaDB instance holds a transaction of this one beyond the end of its log.
+// wouldReuse reports whether a MariaDB instance that cannot be promoted holds a transaction of this one beyond the end of
+// its log.
 func (w *World) wouldReuse(n int) bool {
 	own := w.inst[n].srv
 	return w.cfg.MariaDB && slices.ContainsFunc(w.inst, func(i *instance) bool {
 		log := slices.Concat(i.srv.log, i.srv.relay)
-		return len(log) > len(own.log) && log[len(log)-1].source == own.id() && slices.Contains(w.api.cluster.c.Status.DivergedInstances, name(i.n))
+		barred := w.listed(i.n) || slices.Contains(w.api.cluster.c.Status.DivergedInstances, name(i.n))
+		return len(log) > len(own.log) && log[len(log)-1].source == own.id() && barred
 	})
 }
 
