@@ -146,6 +146,7 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) snapshot.I
 		if o.hears(i) {
 			// A manager resends its report periodically, even if nothing has changed.
 			in.Age = min(in.Age, o.w.between(0, protocol.WatchHeartbeat))
+			in.Report = resent(s.report, now-s.arrived-in.Age)
 		}
 	}
 	if asked == nil {
@@ -164,3 +165,16 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) snapshot.I
 }
 
 var volumes = [MaxInstances][1]snapshot.Volume{{{Name: "c1-1"}}, {{Name: "c1-2"}}, {{Name: "c1-3"}}, {{Name: "c1-4"}}, {{Name: "c1-5"}}}
+
+// resent returns a report as it is sent again later. The silence of a lease holder's lost source has grown by then, which
+// ends a switchover.
+func resent(r *protocol.Report, later time.Duration) *protocol.Report {
+	if !r.Lease.Held || r.MySQL == nil || r.MySQL.Replication == nil || r.MySQL.Replication.Connected || r.MySQL.Replication.HeartbeatAgeMillis < 0 {
+		return r
+	}
+	out := *r
+	out.MySQL = new(*r.MySQL)
+	out.MySQL.Replication = new(*r.MySQL.Replication)
+	out.MySQL.Replication.HeartbeatAgeMillis += later.Milliseconds()
+	return &out
+}
