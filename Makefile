@@ -198,7 +198,7 @@ sim-recovery: ## Simulate random backups and recoveries (SEED= HISTORIES=)
 real    = $(shell grep -rlE --include='*_test.go' 'mysqltest\.(Start|New|Root|Extended)\b|CNMSQL_MYSQL_ROOT|storetest\.MinIO|rapid\.Check' ./instance | xargs -n1 dirname | sort -u)
 longest = $(addprefix ./instance/,manager provision mycnf mysql)
 # The packages of FEATURE. Backups and groups have packages of their own; the other features share the rest.
-backups = ./instance/internal/backup/% ./instance/internal/binlog ./instance/job ./instance/query ./instance/volumestore
+backups = ./instance/internal/backup/% ./instance/internal/replicacluster/archivefeed ./instance/internal/binlog ./instance/job ./instance/query ./instance/volumestore
 groups  = ./instance/internal/group/% ./instance/member
 ordered = $(longest) $(filter-out $(longest),$(real))
 of-backup = $(filter-out $(groups),$(filter $(backups) ./instance/manager ./instance/provision,$(ordered)))

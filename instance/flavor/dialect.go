@@ -72,6 +72,9 @@ func Default() *Dialect { return dialects[MySQL] }
 // OrDefault returns d, or Default if d is nil.
 func (d *Dialect) OrDefault() *Dialect { return cmp.Or(d, Default()) }
 
+// IsMariaDB reports whether d is MariaDB's dialect. A nil d is the default.
+func (d *Dialect) IsMariaDB() bool { return d != nil && d.Flavor == MariaDB }
+
 // Dialect returns the table of the server's flavor. The zero Server has the default.
 func (s Server) Dialect() *Dialect { return dialects[s.Flavor].OrDefault() }
 

@@ -25,8 +25,8 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/archiver"
 	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/repository"
-	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/store"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
@@ -74,7 +74,7 @@ func restoreChild(ctx context.Context, dir string) error {
 	if err = errors.Join(err, json.Unmarshal(text, &request)); err != nil {
 		return err
 	}
-	r := restore.Restore{
+	r := recovery.Restore{
 		Host:    scratch.Host{Reaper: mysqltest.Reaper(), RunDir: dir, Command: mysqltest.Mysqld(os.Getenv(mysqltest.RootVariable), filepath.Join(dir, "my.cnf"))},
 		DataDir: filepath.Join(dir, "data"), LogDir: filepath.Join(dir, "binlog"), Progress: func(protocol.Progress) {}, Resumable: true,
 	}

@@ -19,7 +19,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/basebackup"
-	"cnmsql.co/operator/instance/internal/backup/partial"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
@@ -102,7 +102,7 @@ func (o Options) run(ctx context.Context, progress transfer.Report) (protocol.Jo
 		defer space.Reaper.Close()
 	}
 	if job.Restore != nil {
-		r, err := partial.Run(ctx, space, *job.Restore, progress, o.Log)
+		r, err := restore.Run(ctx, space, *job.Restore, progress, o.Log)
 		return protocol.JobResult{Restore: &r}, err
 	}
 	repo, err := repository.Open(job.Destination)
@@ -125,7 +125,7 @@ func (o Options) run(ctx context.Context, progress transfer.Report) (protocol.Jo
 		r, err := take(ctx, repo, space, *job.Backup, progress)
 		return protocol.JobResult{Backup: &r}, err
 	}
-	r, err := restore.Verify(ctx, repo, space, *job.Verify, progress)
+	r, err := recovery.Verify(ctx, repo, space, *job.Verify, progress)
 	return protocol.JobResult{Verify: &r}, err
 }
 

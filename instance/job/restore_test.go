@@ -10,7 +10,7 @@ import (
 	"github.com/go-logr/logr/funcr"
 	. "github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/internal/backup/partial"
+	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/job"
 	"cnmsql.co/operator/instance/protocol"
@@ -94,7 +94,7 @@ func TestARecoveryDoesNotInheritARunningRestore(t *testing.T) {
 		t.Run(fmt.Sprint("standby ", standby), func(t *testing.T) {
 			g, to := NewWithT(t), newTarget(t, s.request(protocol.Target{Kind: protocol.TargetLatest}), nil)
 			to.plan.Recovery.Seeds = func() bool { return standby }
-			to.plan.Recovery.CleanUpRestores = partial.CleanUpInherited
+			to.plan.Recovery.CleanUpRestores = restore.CleanUpInherited
 			db, outcome := to.recover(t, 0)
 			g.Expect(outcome.Warning).To(BeEmpty())
 			g.Expect([]string{

@@ -18,13 +18,13 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/async/follower"
 	"cnmsql.co/operator/instance/internal/backup/archiver"
 	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/repository"
-	"cnmsql.co/operator/instance/internal/backup/standby"
 	"cnmsql.co/operator/instance/internal/backup/store"
+	"cnmsql.co/operator/instance/internal/replicacluster/archivefeed"
+	"cnmsql.co/operator/instance/internal/replicacluster/follower"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
@@ -113,16 +113,16 @@ func (s *site) backUp(id string) {
 	s.change(func(c *api.Cluster) { c.Status.Backup = &api.ClusterBackupStatus{LastSuccessful: new(metav1.Now())} })
 }
 
-type localReader struct{ standby.Reader }
+type localReader struct{ archivefeed.Reader }
 
 func (*localReader) Close() {}
 
 // follow starts a feed as a new manager would. stop ends the manager, and leaves the server as it is.
-func (s *site) follow() (feed *standby.Feed, stop func()) {
+func (s *site) follow() (feed *archivefeed.Feed, stop func()) {
 	file := filepath.Join(s.t.TempDir(), protocol.RecoveryFile)
 	writeJSON(s.t, file, protocol.Recovery{Store: s.destination.Store, Cluster: "shop"})
-	feed = standby.NewFeed(standby.Options{
-		Archive: &localReader{standby.Reader{Open: store.Open}}, Server: s.SQL, Cluster: s.current, Leads: func() bool { return true },
+	feed = archivefeed.NewFeed(archivefeed.Options{
+		Archive: &localReader{archivefeed.Reader{Open: store.Open}}, Server: s.SQL, Cluster: s.current, Leads: func() bool { return true },
 		StoreFile: file, BinlogDir: func() string { return s.Layout.Binlog }, Changed: func() {}, Log: mysqltest.Log(s.t, "feed"),
 	})
 	ctx, cancel := context.WithCancel(s.t.Context())
@@ -138,7 +138,7 @@ func (s *site) follow() (feed *standby.Feed, stop func()) {
 }
 
 // catchUp waits until the read-only server has exactly the transactions of another, and reports no lag.
-func (s *site) catchUp(feed *standby.Feed, with *site) {
+func (s *site) catchUp(feed *archivefeed.Feed, with *site) {
 	s.t.Helper()
 	s.Eventually(func(g Gomega) {
 		c, err := feed.Observe(s.t.Context())

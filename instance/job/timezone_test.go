@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"cnmsql.co/operator/instance/internal/config/timezone"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/internal/timezone"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 )

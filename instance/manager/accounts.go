@@ -7,7 +7,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/accounts/builtin"
-	"cnmsql.co/operator/instance/internal/async/follower"
+	"cnmsql.co/operator/instance/internal/replicacluster/follower"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/role"
 )

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"cnmsql.co/operator/instance/internal/control/sourceaccess"
+	"cnmsql.co/operator/instance/internal/replicacluster/sourceaccess"
 	"cnmsql.co/operator/instance/internal/scheduler"
 	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/internal/source"
+	"cnmsql.co/operator/internal/replicacluster/source"
 )
 
 // newEventHeir creates the part that takes over a source's scheduled events. It needs the reporter.

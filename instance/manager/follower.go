@@ -7,8 +7,8 @@ import (
 
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/async/follower"
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/replicacluster/follower"
 	"cnmsql.co/operator/instance/role"
 )
 

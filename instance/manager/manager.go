@@ -24,25 +24,25 @@ import (
 	"cnmsql.co/operator/instance/internal/async/rewind"
 	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
 	"cnmsql.co/operator/instance/internal/backup/pause"
-	"cnmsql.co/operator/instance/internal/backup/standby"
 	"cnmsql.co/operator/instance/internal/backup/storecheck"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/config"
 	"cnmsql.co/operator/instance/internal/config/bufferpool"
 	"cnmsql.co/operator/instance/internal/config/drift"
-	"cnmsql.co/operator/instance/internal/config/timezone/loader"
 	"cnmsql.co/operator/instance/internal/config/upgrade"
 	"cnmsql.co/operator/instance/internal/control/certs"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/internal/control/report"
 	"cnmsql.co/operator/instance/internal/control/resolver"
-	"cnmsql.co/operator/instance/internal/control/sourceaccess"
 	"cnmsql.co/operator/instance/internal/customqueries"
 	"cnmsql.co/operator/instance/internal/errant"
 	"cnmsql.co/operator/instance/internal/hangwatch"
 	"cnmsql.co/operator/instance/internal/nodata"
+	"cnmsql.co/operator/instance/internal/replicacluster/archivefeed"
+	"cnmsql.co/operator/instance/internal/replicacluster/sourceaccess"
 	"cnmsql.co/operator/instance/internal/scheduler"
+	"cnmsql.co/operator/instance/internal/timezone/loader"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -96,7 +96,7 @@ type manager struct {
 	rewinder  *rewind.Rewinder // nil with Group Replication and on MariaDB
 	recovered atomic.Pointer[protocol.Recovered]
 	// archiveFeed applies the archive of a replica cluster's source.
-	archiveFeed *standby.Feed
+	archiveFeed *archivefeed.Feed
 	// volume stays locked as long as this process lives.
 	volume    *provision.Volume
 	abandoned context.Context //nolint:containedctx // ends provisioning

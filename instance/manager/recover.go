@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/backup/partial"
+	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
@@ -30,7 +30,7 @@ func (m *manager) recovery() *provision.Recovery {
 		Snapshot: m.data.recoverySnapshot,
 		Seeds:    func() bool { return m.data.cluster().Status.ReadOnly() },
 
-		CleanUpRestores: partial.CleanUpInherited,
+		CleanUpRestores: restore.CleanUpInherited,
 	}
 }
 

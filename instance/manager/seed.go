@@ -21,7 +21,7 @@ import (
 	"cnmsql.co/operator/instance/internal/dump"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
-	"cnmsql.co/operator/internal/source"
+	"cnmsql.co/operator/internal/replicacluster/source"
 )
 
 // copyConnectTimeout bounds the TCP and the TLS handshake with the source's instance manager.

@@ -9,19 +9,19 @@ import (
 	"github.com/go-logr/logr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/async/follower"
-	"cnmsql.co/operator/instance/internal/backup/standby"
+	"cnmsql.co/operator/instance/internal/replicacluster/archivefeed"
+	"cnmsql.co/operator/instance/internal/replicacluster/follower"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 // RunArchiveReader is the process that Config.ArchiveReader starts. It returns when the manager no longer needs it.
-func RunArchiveReader(ctx context.Context, _ logr.Logger) error { return standby.RunReader(ctx) }
+func RunArchiveReader(ctx context.Context, _ logr.Logger) error { return archivefeed.RunReader(ctx) }
 
 // newArchiveFeed creates the feed of a replica cluster that follows an archive. It idles in other Clusters.
-func (m *manager) newArchiveFeed() *standby.Feed {
+func (m *manager) newArchiveFeed() *archivefeed.Feed {
 	log := m.log.WithName("source-archive")
-	return standby.NewFeed(standby.Options{
-		Archive: &standby.Process{Command: m.ArchiveReader, Reaper: m.reaper, Log: log}, Server: m.server,
+	return archivefeed.NewFeed(archivefeed.Options{
+		Archive: &archivefeed.Process{Command: m.ArchiveReader, Reaper: m.reaper, Log: log}, Server: m.server,
 		Cluster:   func() *api.Cluster { return m.watcher.Cluster() },
 		Leads:     func() bool { return m.reporter.Report().Role.ReadOnlyPrimary },
 		StoreFile: filepath.Join(cmp.Or(m.Paths.Store, protocol.StoreDir), protocol.RecoveryFile),

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/config/timezone/loader"
 	"cnmsql.co/operator/instance/internal/control/report"
+	"cnmsql.co/operator/instance/internal/timezone/loader"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 )

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/async/follower"
+	"cnmsql.co/operator/instance/internal/replicacluster/follower"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/server"
-	"cnmsql.co/operator/internal/comparison"
+	"cnmsql.co/operator/internal/replicacluster/comparison"
 )
 
 // writeLedger commits transactions until stop is called, slowly enough for a replica to keep up.

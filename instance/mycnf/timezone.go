@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"cnmsql.co/operator/instance/internal/config/timezone"
+	"cnmsql.co/operator/instance/internal/timezone"
 )
 
 const defaultTimeZone = "default_time_zone"

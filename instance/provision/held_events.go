@@ -9,7 +9,7 @@ import (
 	"unicode"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/restore"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 )
 
@@ -43,7 +43,7 @@ func holdEvents(ctx context.Context, s *scratch.Server, d *flavor.Dialect) (warn
 		}
 	}
 	return fmt.Sprintf("Recovery disabled scheduled events, because one may repeat what you are undoing: %s. "+
-		"To resume them, run the statements that SELECT resume FROM %s returns.", restore.Names(names), flavor.HeldEvents), nil
+		"To resume them, run the statements that SELECT resume FROM %s returns.", recovery.Names(names), flavor.HeldEvents), nil
 }
 
 // activeEvents are the enabled events, and the replicated ones that the source's primary had not recorded as disabled.

@@ -12,7 +12,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/format"
-	"cnmsql.co/operator/instance/internal/backup/restore"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/internal/clock"
@@ -173,7 +173,7 @@ func (i *importer) startScratch(ctx context.Context) (*scratch.Server, error) {
 
 // finish stops the scratch server.
 func (i *importer) finish(ctx context.Context, s *scratch.Server) error {
-	server := &restore.Server{Server: s}
+	server := &recovery.Server{Server: s}
 	group, err := i.reviewForGroup(ctx, server)
 	if err != nil {
 		return err
@@ -182,7 +182,7 @@ func (i *importer) finish(ctx context.Context, s *scratch.Server) error {
 	if i.database.loadedZones, err = loadedTimeZones(ctx, s); err != nil {
 		return fmt.Errorf("listing the time zones: %w", err)
 	}
-	return restore.Restore{DataDir: i.p.Layout.Data, LogDir: cmp.Or(i.p.Layout.Binlog, i.p.Layout.Data)}.Finish(ctx, server)
+	return recovery.Restore{DataDir: i.p.Layout.Data, LogDir: cmp.Or(i.p.Layout.Binlog, i.p.Layout.Data)}.Finish(ctx, server)
 }
 
 // importProgress reports a step of the import. A failure is reported until a later attempt gets further.
@@ -229,7 +229,7 @@ func (i *importer) fill(ctx context.Context, accounts Accounts) error {
 	}
 	if len(missing) > 0 {
 		i.loaded.Warnings = slices.Insert(i.loaded.Warnings, 0,
-			"views, triggers, routines or events fail until you create their definers, with privileges: "+restore.Names(missing))
+			"views, triggers, routines or events fail until you create their definers, with privileges: "+recovery.Names(missing))
 	}
 	i.loaded.Outcome.Warning = format.Summary(i.loaded.Warnings)
 	return nil

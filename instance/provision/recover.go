@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/repository"
-	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/internal/clock"
@@ -159,7 +159,7 @@ func (m *provisioner) restore(ctx context.Context, request protocol.Recovery) (p
 	}, nil
 }
 
-func (m *provisioner) replay(ctx context.Context, r restore.Restore, s *restore.Server, target protocol.Target) (warning string, err error) {
+func (m *provisioner) replay(ctx context.Context, r recovery.Restore, s *recovery.Server, target protocol.Target) (warning string, err error) {
 	if err := r.Replay(ctx, s, r.Plan.End); err != nil {
 		r.Suspend(ctx, s, err)
 		return "", err
@@ -174,7 +174,7 @@ func (m *provisioner) replay(ctx context.Context, r restore.Restore, s *restore.
 }
 
 // planRecovery finds everything that can refuse a recovery before any data is downloaded.
-func (m *provisioner) planRecovery(ctx context.Context, request protocol.Recovery) (r restore.Restore, err error) {
+func (m *provisioner) planRecovery(ctx context.Context, request protocol.Recovery) (r recovery.Restore, err error) {
 	m.report(protocol.StepPlanning, 0)
 	server, err := m.p.Recovery.Server(ctx)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"cnmsql.co/operator/instance/internal/backup/restore"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -48,7 +48,7 @@ func writeRecovered(stateDir string, r protocol.Recovered) error {
 
 // wipeData empties the server's directories and forgets the recovery that filled them, if any.
 func (l Layout) wipeData() error {
-	if err := restore.Forget(l.Data); err != nil {
+	if err := recovery.Forget(l.Data); err != nil {
 		return err
 	}
 	if err := os.Remove(filepath.Join(l.State, recoveredFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/instance/internal/backup/restore"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -17,7 +17,7 @@ const withoutKey = "(CAST(TABLE_SCHEMA AS BINARY), CAST(TABLE_NAME AS BINARY)) N
 
 // review holds the scheduled events of an earlier point, and returns what needs the user's attention. Nothing here
 // refuses a recovery: the other data is right, and each finding can be fixed in the running Cluster.
-func (m *provisioner) review(ctx context.Context, s *restore.Server, target protocol.Target) (string, error) {
+func (m *provisioner) review(ctx context.Context, s *recovery.Server, target protocol.Target) (string, error) {
 	warnings := []string{m.p.Recovery.cleanUpRestores(ctx, s.Server)}
 	if target.Kind != protocol.TargetLatest && !m.p.Recovery.seeds() {
 		held, err := holdEvents(ctx, s.Server, m.p.Dialect.OrDefault())
@@ -35,25 +35,25 @@ func (m *provisioner) review(ctx context.Context, s *restore.Server, target prot
 	return strings.Join(slices.DeleteFunc(append(warnings, group...), func(w string) bool { return w == "" }), " "), err
 }
 
-func (m *provisioner) reviewForGroup(ctx context.Context, s *restore.Server) ([]string, error) {
+func (m *provisioner) reviewForGroup(ctx context.Context, s *recovery.Server) ([]string, error) {
 	server, err := m.p.Recovery.Server(ctx)
 	if err != nil || server.Mode != mycnf.GroupReplication {
 		return nil, err
 	}
-	keyless, err := restore.Tables(ctx, s.Server, withoutKey)
+	keyless, err := recovery.Tables(ctx, s.Server, withoutKey)
 	if err != nil {
 		return nil, err
 	}
-	otherEngine, err := restore.Tables(ctx, s.Server, "ENGINE <> 'InnoDB'")
+	otherEngine, err := recovery.Tables(ctx, s.Server, "ENGINE <> 'InnoDB'")
 	return []string{
 		warnOf(keyless, "The group refuses writes to tables without a primary key: %s. Run ALTER TABLE ... ADD PRIMARY KEY."),
 		warnOf(otherEngine, "The group refuses writes to tables that are not InnoDB: %s. Run ALTER TABLE ... ENGINE = InnoDB."),
 	}, err
 }
 
-func warnOf(tables []restore.Table, format string) string {
+func warnOf(tables []recovery.Table, format string) string {
 	if len(tables) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(format, restore.Names(tables))
+	return fmt.Sprintf(format, recovery.Names(tables))
 }

@@ -12,12 +12,12 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/restore"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/source"
+	"cnmsql.co/operator/internal/replicacluster/source"
 )
 
 // Seeding is what the origin Seed needs, besides the Server and RunDir of Plan.Recovery.
@@ -183,7 +183,7 @@ func (m *provisioner) copySource(ctx context.Context, request SeedRequest) error
 	if err := os.RemoveAll(filepath.Join(m.p.Layout.Data, "mysqld-auto.cnf")); err != nil {
 		return err
 	}
-	return restore.Restore{DataDir: m.p.Layout.Data, LogDir: cmp.Or(m.p.Layout.Binlog, m.p.Layout.Data)}.Finish(ctx, &restore.Server{Server: s})
+	return recovery.Restore{DataDir: m.p.Layout.Data, LogDir: cmp.Or(m.p.Layout.Binlog, m.p.Layout.Data)}.Finish(ctx, &recovery.Server{Server: s})
 }
 
 // copyProgress reports a step of the copy. A failure is reported until a later attempt gets further.

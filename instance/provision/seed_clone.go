@@ -12,11 +12,11 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/mariabackup"
-	"cnmsql.co/operator/instance/internal/backup/restore"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/source"
+	"cnmsql.co/operator/internal/replicacluster/source"
 )
 
 // The errors of CLONE for a donor that differs from the recipient: in its version, operating system, architecture,
@@ -43,7 +43,7 @@ func (m *provisioner) cloneSource(ctx context.Context, host scratch.Host, reques
 	if err != nil {
 		return nil, err
 	}
-	if err := restore.CheckKeys(ctx, s, m.p.Dialect.Replay()); err != nil {
+	if err := recovery.CheckKeys(ctx, s, m.p.Dialect.Replay()); err != nil {
 		s.Kill()
 		return nil, err
 	}

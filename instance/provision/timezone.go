@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"cnmsql.co/operator/instance/internal/backup/scratch"
-	"cnmsql.co/operator/instance/internal/config/timezone"
+	"cnmsql.co/operator/instance/internal/timezone"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysql"
 )

@@ -10,7 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/comparison"
+	"cnmsql.co/operator/internal/replicacluster/comparison"
 )
 
 const (

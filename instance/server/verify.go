@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cnmsql.co/operator/internal/comparison"
+	"cnmsql.co/operator/internal/replicacluster/comparison"
 )
 
 // Verifier compares the tables of a replica cluster with its source's.

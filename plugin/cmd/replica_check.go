@@ -14,7 +14,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/source"
+	"cnmsql.co/operator/internal/replicacluster/source"
 )
 
 func replicaCheckCommand(o Options) *cobra.Command {

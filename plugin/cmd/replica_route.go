@@ -19,7 +19,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/source"
+	"cnmsql.co/operator/internal/replicacluster/source"
 )
 
 // route is how the plugin reaches a source.

@@ -23,8 +23,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/pki"
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/comparison"
-	"cnmsql.co/operator/internal/source"
+	"cnmsql.co/operator/internal/replicacluster/comparison"
+	"cnmsql.co/operator/internal/replicacluster/source"
 	"cnmsql.co/operator/plugin/control"
 )
 

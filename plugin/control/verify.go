@@ -14,7 +14,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/ask"
 	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/internal/comparison"
+	"cnmsql.co/operator/internal/replicacluster/comparison"
 )
 
 // silenceTimeout is how long a comparison may send no message.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"cnmsql.co/operator/instance/pki/pkitest"
-	"cnmsql.co/operator/internal/comparison"
+	"cnmsql.co/operator/internal/replicacluster/comparison"
 )
 
 func TestVerifySucceedsOnlyWithAWholeResult(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	mysql "github.com/go-sql-driver/mysql"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/config/timezone"
+	"cnmsql.co/operator/instance/internal/timezone"
 )
 
 // ImportOptions configures Import.

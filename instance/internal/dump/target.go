@@ -11,7 +11,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/config/timezone"
+	"cnmsql.co/operator/instance/internal/timezone"
 )
 
 // restoreTimeout bounds restoring the target's settings after a failed or cancelled copy.

@@ -11,7 +11,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/source"
+	"cnmsql.co/operator/internal/replicacluster/source"
 )
 
 func TestAPromotedPrimaryInheritsTheSourcesEvents(t *testing.T) {

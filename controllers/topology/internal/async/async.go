@@ -8,14 +8,14 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/internal/primary"
 	"cnmsql.co/operator/controllers/topology/internal/record"
-	"cnmsql.co/operator/controllers/topology/internal/replica"
+	"cnmsql.co/operator/controllers/topology/internal/replicacluster"
 	"cnmsql.co/operator/controllers/topology/internal/timeline"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // Judge records the state of the primary and the replicas in the status, and returns the judgment of them.
 func Judge(p *plan.Plan) plan.Judge {
-	replica.Recover(p)
+	replicacluster.Recover(p)
 	timeline.Record(p)
 	primary.Observe(p)
 	record.Replicas(p)
@@ -27,7 +27,7 @@ func Judge(p *plan.Plan) plan.Judge {
 // starts from the free lease.
 func Finish(p *plan.Plan) {
 	timeline.Classify(p)
-	replica.Advance(p)
+	replicacluster.Advance(p)
 	switch a := primary.FreeLease(p); {
 	case a == nil:
 		primary.YieldToPromotion(p)

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/primary"
 	"cnmsql.co/operator/controllers/topology/internal/quorum"
 	"cnmsql.co/operator/controllers/topology/internal/record"
-	"cnmsql.co/operator/controllers/topology/internal/replica"
+	"cnmsql.co/operator/controllers/topology/internal/replicacluster"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -57,7 +57,7 @@ func (m mode) run(s *snapshot.Snapshot) plan.Decision {
 	quorum.RefuseRequests(p)
 	lifecycle.Reconcile(p)
 	updateLabels(p)
-	replica.HandleForce(p)
+	replicacluster.HandleForce(p)
 	m.finish(p)
 	if d.Refresh {
 		return plan.Decision{Rule: d.Rule, Code: d.Code, Refresh: true}

@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
-	"cnmsql.co/operator/controllers/topology/internal/replica"
+	"cnmsql.co/operator/controllers/topology/internal/replicacluster"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -54,7 +54,7 @@ func summarize(p *plan.Plan) {
 	if p.Snapshot.SpecProblem != "" && p.Outcome.Message == "" {
 		p.Outcome.Message = "the spec is invalid: " + p.Snapshot.SpecProblem
 	}
-	replica.Report(p)
+	replicacluster.Report(p)
 	if p.Cluster.MaintenanceInProgress() {
 		p.AddNote("node maintenance is in progress (nodeMaintenanceWindow): evictions are not blocked")
 	}

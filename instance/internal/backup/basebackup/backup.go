@@ -13,8 +13,8 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/mariabackup"
 	"cnmsql.co/operator/instance/internal/backup/pack"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/repository"
-	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/protocol"
@@ -80,7 +80,7 @@ type taker struct {
 	// base is the full backup to compare with; nil if this one is full.
 	base      *format.Manifest
 	manifest  format.Manifest
-	checksums restore.Checksums
+	checksums recovery.Checksums
 	result    protocol.BackupResult
 }
 
@@ -108,7 +108,7 @@ func (b *taker) inspect(ctx context.Context, describe func(context.Context, *scr
 		return err
 	}
 	// This server has the Cluster's parameters.
-	if b.manifest.Settings, err = restore.ReadSettings(ctx, s, b.work.Dialect.Replay()); err != nil {
+	if b.manifest.Settings, err = recovery.ReadSettings(ctx, s, b.work.Dialect.Replay()); err != nil {
 		return err
 	}
 	// A replica's copy has its channel, with the source's address and password.
@@ -117,7 +117,7 @@ func (b *taker) inspect(ctx context.Context, describe func(context.Context, *scr
 	}
 	if b.job.Checksums {
 		b.progress.Start(protocol.StepChecking, 0)
-		if b.checksums, err = restore.ReadChecksums(ctx, s); err != nil {
+		if b.checksums, err = recovery.ReadChecksums(ctx, s); err != nil {
 			return err
 		}
 	}
@@ -140,7 +140,7 @@ func (b *taker) describe(ctx context.Context, s *scratch.Server) error {
 
 // warnOfEngines names the tables that lost their rows.
 func (b *taker) warnOfEngines(ctx context.Context, s *scratch.Server) error {
-	tables, err := s.Rows(ctx, restore.UserTables+" AND "+b.work.Dialect.Replay().NotCopied+" ORDER BY 1, 2")
+	tables, err := s.Rows(ctx, recovery.UserTables+" AND "+b.work.Dialect.Replay().NotCopied+" ORDER BY 1, 2")
 	if err != nil || len(tables) == 0 {
 		return err
 	}
@@ -153,7 +153,7 @@ func (b *taker) warnOfEngines(ctx context.Context, s *scratch.Server) error {
 		fact = "a snapshot may lack rows of"
 	}
 	b.result.Warning = fmt.Sprintf("%s tables that are not InnoDB: %s; convert them with ALTER TABLE ... ENGINE = InnoDB, "+
-		"then take a backup", fact, restore.Names(names))
+		"then take a backup", fact, recovery.Names(names))
 	return nil
 }
 

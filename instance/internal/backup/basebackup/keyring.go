@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"cnmsql.co/operator/instance/internal/backup/restore"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -14,7 +14,7 @@ import (
 func (b *taker) checkKeyring(ctx context.Context, s *scratch.Server) error {
 	f := b.work.Dialect.Replay()
 	if f.LocalKeyring == "" {
-		return restore.CheckKeys(ctx, s, f)
+		return recovery.CheckKeys(ctx, s, f)
 	}
 	local, err := s.Rows(ctx, f.LocalKeyring)
 	if err != nil {
@@ -37,5 +37,5 @@ func (b *taker) checkKeyring(ctx context.Context, s *scratch.Server) error {
 	return protocol.Failf(protocol.CauseKeyringNotCopied,
 		"a backup could not be restored, because it does not include the keyring file that encrypts %s; "+
 			"run ALTER TABLE ... ENCRYPTION = 'N' and use an encrypted storage class and the store's encryptionKey, or use a key server",
-		restore.Names(names))
+		recovery.Names(names))
 }

@@ -9,8 +9,8 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/logical"
 	"cnmsql.co/operator/instance/internal/backup/mariabackup"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/repository"
-	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/protocol"
@@ -66,7 +66,7 @@ func (b *taker) dumpCopy(ctx context.Context, space scratch.Scratch) (m logical.
 		return m, nil, fmt.Errorf("the clone of %s: %w", b.job.Donor.Instance, err)
 	}
 	defer s.Kill()
-	if err := restore.CheckKeys(ctx, s, b.work.Dialect.Replay()); err != nil {
+	if err := recovery.CheckKeys(ctx, s, b.work.Dialect.Replay()); err != nil {
 		return m, nil, err
 	}
 	m = logical.Manifest{ID: b.job.ID, Name: b.job.Name, Instance: b.job.Donor.Instance, Server: b.work.Server, ConsistentAt: b.manifest.ConsistentAt}

@@ -1,15 +1,15 @@
-// Package restore turns a recovery plan into a data directory, and verifies an archive by doing so.
+// Package restore is the Job of a Restore. It recovers a backup in scratch space, and loads chosen tables from there
+// into a running Cluster, through its primary.
 //
-// It unpacks the base backup, starts an isolated server, and feeds the archived transactions to the server's
-// applier as relay log files.
+// One attempt is one session on one primary. It loads the tables into staging databases, compares their checksums,
+// stores a plan in the ledger, and publishes them. After a failover the next attempt reads the ledger of the new primary.
 //
 // Invariants:
 //
-//   - The result has exactly the planned transactions, heartbeat writes aside, or there is an error.
-//   - Statements are applied under the source's settings, and none that the source accepted is refused for a setting.
-//   - Rows are skipped only for a table that Server.Incomplete lists.
-//   - The store is only read.
-//   - A checkpoint describes only synced data, serves only its own plan, and is removed before a server starts.
-//   - Memory and extra disk space do not depend on the size of the archive, except that a relay log file holds whole
-//     transactions.
+//   - No live table changes before the RENAME TABLE that publishes all tables. That statement also renames a marker
+//     table, so the ledger of any server shows exactly whether it has been applied there.
+//   - Only tables that this session has loaded and verified are published.
+//   - Every step after publishing can be repeated, and needs only the ledger. A restore that is published is never
+//     loaded again.
+//   - No statement waits longer than a second for a lock.
 package restore

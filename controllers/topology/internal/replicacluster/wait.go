@@ -1,0 +1,65 @@
+package replicacluster
+
+import (
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/catchup"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// mayDemote reports whether a requested demotion may stop writes now. If the Cluster that takes over replicates from this
+// one, it catches up first, for up to maxSwitchoverDelay. wait is the stored status.demotionWait.
+func mayDemote(p *plan.Plan, wait *api.DemotionWait) bool {
+	switch {
+	case wait != nil && p.Snapshot.Now.Sub(wait.Since.Time).Abs() >= p.MaxSwitchoverDelay():
+		return true
+	case p.Pending() != nil || !catchup.Checkable(p.View) || !p.Primary().Report.Can(protocol.CapabilityPreflight):
+		// A wait outlasts a restart of the operator and a change of primary.
+		if wait == nil && !health.Busy(p.View) {
+			return true
+		}
+	case !p.Snapshot.Fresh:
+		p.Decision.Refresh = true
+	default:
+		if wait = checkStandby(p, wait); wait == nil {
+			return true
+		}
+	}
+	p.Status.DemotionWait = wait
+	p.Recheck(catchup.Poll)
+	return false
+}
+
+// preflightTimeout is how long a busy primary may take to report whether a standby replicates from it.
+const preflightTimeout = 10 * time.Second
+
+// checkStandby returns the wait to store, or nil if writes may stop.
+func checkStandby(p *plan.Plan, wait *api.DemotionWait) *api.DemotionWait {
+	preflight, source := p.Primary().Report.Preflight, p.Cluster.Spec.Replica.Source
+	if wait == nil {
+		wait = &api.DemotionWait{Since: p.Now()}
+	}
+	if preflight == nil || preflight.Standby == nil {
+		slow := preflight == nil && p.Snapshot.Now.Sub(wait.Since.Time).Abs() < preflightTimeout
+		if wait.Checkpoint == nil && !slow {
+			return nil
+		}
+		p.AddWait("the progress of " + source + " is unknown; check that it still replicates")
+		return wait
+	}
+	why, next := catchup.Check(p, wait.Checkpoint, wait.Since.Time, func(set gtid.Set) string {
+		if preflight.Standby.Contains(set.Position()) {
+			return ""
+		}
+		return source + " has not applied the primary's recent transactions"
+	})
+	if why == "" {
+		return nil
+	}
+	p.AddWait(why)
+	return &api.DemotionWait{Since: wait.Since, Checkpoint: next}
+}

@@ -1,0 +1,62 @@
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// Table is the schema and the name of a table.
+type Table [2]string
+
+func (t Table) String() string { return t[0] + "." + t[1] }
+
+func (t Table) quoted() string { return flavor.Identifier(t[0]) + "." + flavor.Identifier(t[1]) }
+
+// Tables lists the user's tables that meet a condition on information_schema.TABLES.
+func Tables(ctx context.Context, s *scratch.Server, condition string) ([]Table, error) {
+	rows, err := s.Rows(ctx, UserTables+" AND ("+condition+") ORDER BY 1, 2")
+	if err != nil {
+		return nil, fmt.Errorf("listing the tables: %w", err)
+	}
+	tables := make([]Table, len(rows))
+	for i, row := range rows {
+		tables[i] = Table{row["db"], row["name"]}
+	}
+	return tables, nil
+}
+
+// CheckKeys fails if the server cannot decrypt its tables.
+func CheckKeys(ctx context.Context, s *scratch.Server, f *flavor.Replay) error {
+	if f.AnyEncrypted == "" {
+		return nil
+	}
+	unreadable, err := Tables(ctx, s, "ENGINE IS NULL OR TABLE_ROWS IS NULL")
+	if err != nil || len(unreadable) == 0 {
+		return err
+	}
+	encrypted, err := s.Rows(ctx, f.AnyEncrypted)
+	if err != nil || len(encrypted) == 0 {
+		return err
+	}
+	return protocol.Failf(protocol.CauseKeyringNotCopied,
+		"the data is encrypted, and the server cannot open %s; a backup holds no keys: declare the source's key management plugin "+
+			"in spec.mysql.plugins, and put its key file in the image", Names(unreadable))
+}
+
+// Names lists the first few items for a message, and counts the rest.
+func Names[T any](items []T) string {
+	const most = 5
+	var names []string
+	for _, item := range items[:min(len(items), most)] {
+		names = append(names, fmt.Sprint(item))
+	}
+	if len(items) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), len(items)-most)
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,60 @@
+package restore
+
+import (
+	"context"
+	"crypto/rand"
+	"slices"
+
+	"cnmsql.co/operator/instance/internal/backup/logical"
+	"cnmsql.co/operator/instance/internal/backup/repository"
+	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/internal/backup/transfer"
+	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/provision"
+)
+
+// importLogical returns a new scratch server with the selected databases of a logical backup.
+func importLogical(ctx context.Context, w scratch.Workspace, job protocol.RestoreJob, progress transfer.Report) (*origin, error) {
+	// The latest point is that of the newest backup, if the store has only logical ones.
+	if kind := job.Source.Target.Kind; kind != protocol.TargetImmediate && (kind != protocol.TargetLatest || job.Source.BackupID != "") {
+		return nil, protocol.Failf(protocol.CauseInvalidTarget,
+			"no binary log can be replayed on a logical backup; remove recoveryTarget, or restore from a base backup")
+	}
+	repo, err := repository.ResolveLogical(ctx, job.Source)
+	if err != nil {
+		return nil, err
+	}
+	backup, err := logical.Find(ctx, repo, job.Source.BackupID)
+	if err != nil {
+		return nil, err
+	}
+	progress.Start(protocol.StepInitialising, 0)
+	unused := provision.Accounts{
+		Root: rand.Text(), ReplicationSubject: "/CN=unused",
+		Control: provision.Account{User: "unused_control", Password: rand.Text()}, Replication: provision.Account{User: "unused_replication", Password: rand.Text()},
+	}
+	empty := provision.Plan{Dialect: w.Dialect, Reaper: w.Reaper, Layout: provision.Layout{Data: w.DataDir}, Log: w.Log}
+	if err := empty.Initialise(ctx, w.Command, unused); err != nil {
+		return nil, err
+	}
+	s, err := w.Start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	databases := slices.Clone(job.Databases)
+	for _, t := range job.Tables {
+		databases = append(databases, t.Database)
+	}
+	slices.Sort(databases)
+	o := &origin{db: s.DB, dialect: w.Dialect, stop: s.Kill, point: protocol.RestoreResult{BackupID: backup.ID, EndTime: backup.ConsistentAt}}
+	err = logical.Load(ctx, repo, backup, logical.LoadOptions{
+		Target: s.DB, Dialect: w.Dialect, Databases: slices.Compact(databases), Progress: progress, Log: w.Log,
+		Loaded: func(l dump.Imported) { o.point.Warning = warn(l.Warnings, "Of the logical backup: %s.") },
+	})
+	if err != nil {
+		s.Kill()
+		return nil, err
+	}
+	return o, nil
+}

@@ -1,0 +1,181 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/backup/branch"
+	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/recovery"
+	"cnmsql.co/operator/instance/internal/backup/repository"
+	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/internal/backup/transfer"
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// archivePoll is how often the archive is read while it has not reached the target.
+const archivePoll = 2 * time.Second
+
+// origin is a private server with the data at the target.
+type origin struct {
+	db      *sql.DB
+	dialect *flavor.Dialect
+	// incomplete are the tables whose rows the backup lacks.
+	incomplete []recovery.Table
+	// point has BackupID, End, EndTime and the warning about the backup.
+	point protocol.RestoreResult
+	stop  func()
+}
+
+// obtain returns a scratch server with the data.
+func obtain(ctx context.Context, space scratch.Scratch, job protocol.RestoreJob, progress transfer.Report) (*origin, error) {
+	progress.Start(protocol.StepPlanning, 0)
+	w, err := space.Prepare(ctx, job.Server)
+	if err != nil {
+		return nil, err
+	}
+	r := recovery.Restore{Host: w.Host, DataDir: w.DataDir, LogDir: w.LogDir, Progress: progress}
+	r.Repository, r.Plan, err = resolve(ctx, job, w.Server, progress)
+	if protocol.CauseOf(err) == protocol.CauseLogicalBackup {
+		return importLogical(ctx, w, job, progress)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := w.Server.Restores(r.Plan.Base.Server); err != nil {
+		return nil, err
+	}
+	if err := r.Unpack(ctx); err != nil {
+		return nil, err
+	}
+	s, err := r.Start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	o := &origin{dialect: w.Dialect, stop: s.Kill, point: protocol.RestoreResult{
+		BackupID: r.Plan.Base.ID, End: branch.Plain(r.Plan.End).String(), EndTime: r.Plan.EndTime,
+	}}
+	if err = r.Replay(ctx, s, r.Plan.End); err == nil {
+		o.incomplete, err = s.Incomplete(ctx)
+	}
+	if err != nil {
+		s.Kill()
+		return nil, err
+	}
+	o.db = s.DB // replay may have restarted the server
+	return o, nil
+}
+
+// resolve plans the recovery. A target that was committed seconds ago is not archived yet, so it waits for that.
+func resolve(ctx context.Context, job protocol.RestoreJob, server format.Server, progress transfer.Report) (
+	repo *repository.Repository, plan format.Plan, err error,
+) {
+	for end := time.Now().Add(job.ArchiveWait); ; {
+		err = transfer.Retry(ctx, func() (err error) {
+			repo, plan, err = repository.Resolve(ctx, job.Source, server)
+			return err
+		})
+		if protocol.CauseOf(err) != protocol.CauseTargetBeyondArchive || !time.Now().Before(end) || job.Source.Target.Time.After(end) {
+			return repo, plan, err
+		}
+		progress.Start(protocol.StepWaiting+": the archive has not reached the target yet", 0)
+		if !clock.Sleep(ctx, archivePoll) {
+			return nil, plan, err
+		}
+	}
+}
+
+// selected is what a restore loads.
+type selected struct {
+	*dump.Extract
+	warning string
+}
+
+// read reads the definitions, and refuses a selection that the server does not have.
+func (o *origin) read(ctx context.Context, job *protocol.RestoreJob) (*selected, error) {
+	selection := dump.Selection{Databases: job.Databases}
+	for _, t := range job.Tables {
+		selection.Tables = append(selection.Tables, dump.Name{Schema: t.Database, Name: t.Name})
+	}
+	x, err := dump.Select(ctx, o.db, o.dialect, selection)
+	if err != nil {
+		return nil, fmt.Errorf("reading the recovered data: %w", err)
+	}
+	if absent := absent(x, selection); len(absent) > 0 {
+		if err := o.refuseViews(ctx, selection.Tables); err != nil {
+			return nil, err
+		}
+		return nil, protocol.Failf(protocol.CauseTableNotFound,
+			"the recovered data of %s has no %s; check the spelling and the case, or choose a target at which it existed "+
+				"(kubectl cnmsql backup find shows when it was dropped)", o.point.EndTime.UTC().Format(time.RFC3339), recovery.Names(absent))
+	}
+	s := &selected{Extract: x}
+	var usable []*dump.Table
+	var leftOut []string
+	for _, t := range x.Tables {
+		why := t.Unsupported
+		if slices.Contains(o.incomplete, recovery.Table{t.Name.Schema, t.Name.Name}) {
+			why = cmp.Or(why, "had another engine than InnoDB since the base backup")
+		}
+		switch {
+		case why == "":
+			usable = append(usable, t)
+		case slices.Contains(selection.Tables, t.Name):
+			return nil, protocol.Failf(protocol.CauseTableUnsupported, "table %s %s, so a Restore cannot copy it exactly; %s", t.Name, why, useRecovery)
+		default:
+			leftOut = append(leftOut, t.Name.String()+" "+why)
+		}
+	}
+	x.Tables = usable
+	s.warning = warn(leftOut, "Tables that a Restore cannot copy exactly were left out: %s. To get them, "+useRecovery+".")
+	return s, nil
+}
+
+// refuseViews explains a name that the recovered data has, but not as a table.
+func (o *origin) refuseViews(ctx context.Context, names []dump.Name) error {
+	for _, name := range names {
+		var found dump.Name
+		err := o.db.QueryRowContext(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.VIEWS WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?",
+			name.Schema, name.Name).Scan(&found.Schema, &found.Name)
+		switch {
+		case err != nil && !errors.Is(err, sql.ErrNoRows):
+			return fmt.Errorf("reading the recovered views: %w", err)
+		case found == name:
+			return protocol.Failf(protocol.CauseTableUnsupported,
+				"%s is a view, which is restored only with its database; name that in databases, and set into if its tables exist", name)
+		}
+	}
+	return nil
+}
+
+const useRecovery = "recover a new Cluster with kubectl cnmsql recover"
+
+func absent(x *dump.Extract, selection dump.Selection) (names []string) {
+	for _, name := range selection.Databases {
+		if _, exists := x.Collations[name]; !exists {
+			names = append(names, "database "+flavor.Identifier(name))
+		}
+	}
+	for _, name := range selection.Tables {
+		if !slices.ContainsFunc(x.Tables, func(t *dump.Table) bool { return t.Name == name }) {
+			names = append(names, "table "+name.String())
+		}
+	}
+	return names
+}
+
+// warn formats a warning about some items; it is empty without any.
+func warn(items []string, format string) string {
+	if len(items) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(format, recovery.Names(items))
+}

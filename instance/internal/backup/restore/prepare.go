@@ -1,0 +1,280 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// plan is what follows the publishing. It is stored in the ledger, and a later version may read it: only add to it.
+type plan struct {
+	Result   protocol.RestoreResult `json:"result"`
+	Replaced []replaced             `json:"replaced,omitempty"`
+	// Triggers and ForeignKeys get their own names once the replaced tables have released them.
+	Triggers    []interimTrigger    `json:"triggers,omitempty"`
+	ForeignKeys []interimForeignKey `json:"foreignKeys,omitempty"`
+	// Statements can be repeated.
+	Statements []string `json:"statements,omitempty"`
+	// Programs have their final names.
+	Programs []dump.Program `json:"programs,omitempty"`
+}
+
+type replaced struct {
+	Aside dump.Name `json:"aside"`
+	Kept  dump.Name `json:"kept"`
+}
+
+type interimTrigger struct {
+	Table   dump.Name    `json:"table"`
+	Interim string       `json:"interim"`
+	Trigger dump.Trigger `json:"trigger"`
+}
+
+type interimForeignKey struct {
+	Table   dump.Name `json:"table"`
+	Interim string    `json:"interim"`
+	// Clause adds it under its own name.
+	Clause string `json:"clause"`
+}
+
+// preparation gives the staged tables their foreign keys and triggers, and collects the plan and the warnings.
+type preparation struct {
+	*primary
+	*layout
+	plan plan
+
+	renamed, unlinked, orphaned, lostTriggers, qualified, present, events []string
+}
+
+func (p *primary) prepare(ctx context.Context, y *layout, result protocol.RestoreResult) (*plan, error) {
+	s := &preparation{primary: p, layout: y, plan: plan{Result: result}}
+	for _, stage := range []func(context.Context, move) error{s.addForeignKeys, s.planReplacement} {
+		for _, m := range y.moves {
+			if err := stage(ctx, m); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if err := s.createDestinations(ctx); err != nil {
+		return nil, err
+	}
+	for _, m := range y.moves {
+		if err := s.addTriggers(ctx, m); err != nil {
+			return nil, err
+		}
+		s.planSequences(m)
+	}
+	if err := s.planPrograms(ctx); err != nil {
+		return nil, err
+	}
+	s.plan.Result.Warning = s.warning()
+	return &s.plan, nil
+}
+
+func (s *preparation) warning() string {
+	var kept []string
+	for _, r := range s.plan.Replaced {
+		kept = append(kept, r.Kept.Schema)
+	}
+	slices.Sort(kept)
+	if kept = slices.Compact(kept); len(kept) > 0 {
+		s.plan.Result.ReplacedIn, kept = kept[0], kept[1:]
+	}
+	return sentences(s.plan.Result.Warning,
+		warn(kept, "Further replaced tables are in %s."),
+		warn(s.orphaned, "Restored rows lack their parent rows, for the foreign keys %s. Restore the parents too, or delete those rows."),
+		warn(s.unlinked, "Foreign keys to tables that were not restored were left out, so that the copy does not constrain live data: %s."),
+		warn(s.renamed, "Triggers or foreign keys were renamed, because another table has their names: %s."),
+		warn(s.lostTriggers, "The restored tables lack triggers that the replaced ones had: %s. Create them again if you need them."),
+		warn(s.qualified, "These still name their original database, and so use its tables: %s. Check them before you use the copy."),
+		warn(s.present, "These exist, and were left as they are: %s."),
+		warn(s.events, "Scheduled events were restored disabled, because one may repeat what you are undoing: %s. Enable them with ALTER EVENT."))
+}
+
+// createDestinations gives a new database the collation of the first one that is restored into it.
+func (s *preparation) createDestinations(ctx context.Context) error {
+	job, seen := s.layout.job, map[string]bool{}
+	sources := slices.Clone(job.Databases)
+	for _, t := range job.Tables {
+		sources = append(sources, t.Database)
+	}
+	for _, source := range sources {
+		name := cmp.Or(job.Into, source)
+		if seen[name] {
+			continue
+		}
+		seen[name] = true
+		err := s.write(ctx, "CREATE DATABASE IF NOT EXISTS "+flavor.Identifier(name)+" COLLATE "+flavor.Quote(s.selected.Collations[source]))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addForeignKeys points a foreign key at the staged parent, which it follows when that is renamed.
+func (s *preparation) addForeignKeys(ctx context.Context, m move) error {
+	var clauses []string
+	for i, own := range m.table.ForeignKeys {
+		key := own
+		label := flavor.Identifier(own.Name) + " of " + m.final.String()
+		switch parent, restored := s.bySource[own.Parent]; {
+		case restored:
+			key.Parent, own.Parent = parent.staged, parent.final
+		case m.final != m.table.Name, s.byFinal[own.Parent].replaces():
+			s.unlinked = append(s.unlinked, label)
+			continue
+		default:
+			orphans, err := s.hasOrphans(ctx, m.staged, key)
+			if err != nil {
+				return fmt.Errorf("checking the foreign key %s: %w", label, err)
+			}
+			if orphans {
+				s.orphaned = append(s.orphaned, label)
+			}
+		}
+		var lasting bool
+		if key.Name, lasting = s.name(&s.live.foreignKeys, m, own.Name, i); lasting {
+			s.renamed = append(s.renamed, label+" is now "+flavor.Identifier(key.Name))
+		} else if key.Name != own.Name {
+			s.plan.ForeignKeys = append(s.plan.ForeignKeys, interimForeignKey{m.final, key.Name, own.Clause()})
+		}
+		clauses = append(clauses, key.Clause())
+	}
+	if len(clauses) == 0 {
+		return nil
+	}
+	return s.write(ctx, "ALTER TABLE "+m.staged.String()+" "+strings.Join(clauses, ", "))
+}
+
+// hasOrphans reports whether a row of the child lacks its row in a live parent.
+func (s *preparation) hasOrphans(ctx context.Context, child dump.Name, key dump.ForeignKey) (found bool, err error) {
+	var set, equal []string
+	for i, column := range key.Columns {
+		set, equal = append(set, "c."+column+" IS NOT NULL"), append(equal, "p."+key.ParentColumns[i]+" = c."+column)
+	}
+	query := fmt.Sprintf("SELECT 1 FROM %s AS c WHERE %s AND NOT EXISTS (SELECT 1 FROM %s AS p WHERE %s) LIMIT 1",
+		child, strings.Join(set, " AND "), key.Parent, strings.Join(equal, " AND "))
+	err = s.patiently(ctx, "reading "+key.Parent.String(), func() error {
+		rows, err := s.Rows(ctx, query)
+		found = len(rows) > 0
+		return err
+	})
+	if n := scratch.ErrorNumber(err); n == flavor.ErrnoNoSuchTable || n == flavor.ErrnoUnknownDatabase {
+		return true, nil
+	}
+	return found, err
+}
+
+func (s *preparation) planReplacement(ctx context.Context, m move) error {
+	if !m.replaces() {
+		return nil
+	}
+	for _, name := range s.live.triggers.of(m.final) {
+		if !slices.ContainsFunc(m.table.Triggers, func(t dump.Trigger) bool { return t.Name == name }) {
+			s.lostTriggers = append(s.lostTriggers, flavor.Identifier(name)+" of "+m.final.String())
+		}
+	}
+	exists := slices.ContainsFunc(s.plan.Replaced, func(r replaced) bool { return r.Kept.Schema == m.kept.Schema })
+	if s.plan.Replaced = append(s.plan.Replaced, replaced{m.aside, m.kept}); exists {
+		return nil
+	}
+	return s.write(ctx, "CREATE DATABASE IF NOT EXISTS "+m.kept.Schema)
+}
+
+func (s *preparation) addTriggers(ctx context.Context, m move) error {
+	if m.ready == m.staged {
+		return nil
+	}
+	if err := s.write(ctx, "RENAME TABLE "+m.staged.String()+" TO "+m.ready.String()); err != nil {
+		return err
+	}
+	for i, own := range m.table.Triggers {
+		trigger := own
+		label := "trigger " + flavor.Identifier(own.Name) + " of " + m.final.String()
+		create := func() error { return s.CreateTrigger(ctx, trigger, m.ready, "") }
+		var lasting bool
+		if trigger.Name, lasting = s.name(&s.live.triggers, m, own.Name, i); lasting {
+			s.renamed = append(s.renamed, label+" is now "+flavor.Identifier(trigger.Name))
+		} else if trigger.Name != own.Name {
+			s.plan.Triggers = append(s.plan.Triggers, interimTrigger{m.final, trigger.Name, own})
+			create = func() error { return s.createInterim(ctx, m, own, trigger.Name) }
+		}
+		if m.final != m.table.Name && own.Mentions(m.table.Name.Schema) {
+			s.qualified = append(s.qualified, label)
+		}
+		if err := s.patiently(ctx, "creating "+label, create); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// createInterim creates a trigger that does nothing once the table has the trigger under its own name. Renaming takes
+// two statements, and a failover between them leaves both triggers on a writable server.
+func (s *preparation) createInterim(ctx context.Context, m move, own dump.Trigger, name string) (err error) {
+	// The names are hexadecimal, because the statement has the character set and the SQL mode of the trigger.
+	guard := fmt.Sprintf("IF NOT EXISTS (SELECT 1 FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = _utf8mb4 x'%x'"+
+		" AND EVENT_OBJECT_TABLE = _utf8mb4 x'%x' AND HEX(TRIGGER_NAME) = '%X') THEN", m.final.Schema, m.final.Name, own.Name)
+	interim := own
+	// A stored body may have its own semicolon, before a comment.
+	for _, end := range []string{"; END IF", "END IF"} {
+		interim.Name, interim.Text = name, fmt.Appendf(nil, "%s\n%s\n%s", guard, own.Text, end)
+		if err = s.CreateTrigger(ctx, interim, m.ready, ""); scratch.ErrorNumber(err) != flavor.ErrnoSyntax {
+			break
+		}
+	}
+	return err
+}
+
+// planSequences leaves these defaults until the sequences have their final names, because they do not follow a RENAME.
+func (s *preparation) planSequences(m move) {
+	for _, d := range m.table.Sequences {
+		if sequence, restored := s.bySource[d.Sequence]; restored {
+			d.Sequence = sequence.final
+		} else if m.final != m.table.Name {
+			s.qualified = append(s.qualified, "the default of "+m.final.String()+"."+flavor.Identifier(d.Column))
+		}
+		s.plan.Statements = append(s.plan.Statements,
+			fmt.Sprintf("ALTER TABLE %s ALTER COLUMN %s SET DEFAULT nextval(%s)", m.final, flavor.Identifier(d.Column), d.Sequence))
+	}
+}
+
+// planPrograms takes the views, routines and events that the destination lacks.
+func (s *preparation) planPrograms(ctx context.Context) error {
+	if len(s.selected.Programs) == 0 {
+		return nil
+	}
+	job := s.layout.job
+	existing, err := s.Programs(ctx, job.Destinations())
+	if err != nil {
+		return err
+	}
+	for _, program := range s.selected.Programs {
+		source := program.Name.Schema
+		program.Name.Schema = cmp.Or(job.Into, source)
+		_, isTable := s.live.tables[program.Name]
+		_, isRestored := s.byFinal[program.Name]
+		if program.Kind == "VIEW" && (isTable || isRestored) || slices.ContainsFunc(existing, func(e dump.Program) bool {
+			return e.Kind == program.Kind && e.Name.Schema == program.Name.Schema && strings.EqualFold(e.Name.Name, program.Name.Name)
+		}) {
+			s.present = append(s.present, program.String())
+			continue
+		}
+		if program.Name.Schema != source && program.Mentions(source) {
+			s.qualified = append(s.qualified, program.String())
+		}
+		if program.WasEnabled {
+			s.events = append(s.events, program.Name.String())
+		}
+		s.plan.Programs, existing = append(s.plan.Programs, program), append(existing, program)
+	}
+	return nil
+}
