@@ -1,6 +1,7 @@
 package main
 
 import (
+	"go/types"
 	"io"
 	"maps"
 	"os"
@@ -24,9 +25,9 @@ func (m module) write(t *testing.T) string {
 	return dir
 }
 
-func (m module) compile(t *testing.T) exports {
+func (m module) load(t *testing.T) *types.Package {
 	t.Helper()
-	e, err := compile(m.write(t))
+	e, err := load(m.write(t))
 	must(t, err)
 	return e
 }
@@ -61,7 +62,7 @@ func TestOnlyIncompatibleChangesAreReported(t *testing.T) {
 		"view":          "import \"example.test/m/core\"\nfunc Show(*core.Snapshot) {}",
 		"internal/util": "func Help() {}",
 	}
-	released := base.compile(t)
+	released := base.load(t)
 	for name, tc := range map[string]struct {
 		change module
 		want   string
@@ -81,8 +82,7 @@ func TestOnlyIncompatibleChangesAreReported(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			changed := maps.Clone(base)
 			maps.Copy(changed, tc.change)
-			changes, err := incompatible(released, changed.compile(t))
-			must(t, err)
+			changes := incompatible(released, changed.load(t))
 			if got := strings.Join(changes, "\n"); (got == "") != (tc.want == "") || !strings.Contains(got, tc.want) {
 				t.Errorf("reported %q, want %q", got, tc.want)
 			}
@@ -96,7 +96,7 @@ func TestAMissingReleaseIsReportedWithTheRemedy(t *testing.T) {
 	must(t, err)
 	writeFile(t, filepath.Join(root, "compat", "extract.sh"), string(script))
 	writeFile(t, filepath.Join(root, "compat", "releases"), "# comment\n"+strings.Repeat("1", 40)+"\n")
-	if err := run(root, t.TempDir(), io.Discard); err == nil || !strings.Contains(err.Error(), "git fetch --unshallow") {
+	if err := run(root, io.Discard); err == nil || !strings.Contains(err.Error(), "git fetch --unshallow") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -5,100 +5,128 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"go/ast"
+	"go/importer"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 )
 
-// exports is the compiler's export data of a module's public packages.
-type exports struct {
-	Module string
-	// Packages is keyed by import path.
-	Packages map[string][]byte
-}
-
-// baseline returns the export data of a released commit. It is cached per Go version, which determines the format.
-func baseline(root, commit, cache string) (exports, error) {
-	file := filepath.Join(cache, commit+"-"+runtime.Version()+".json")
-	var e exports
-	if raw, err := os.ReadFile(file); err == nil && json.Unmarshal(raw, &e) == nil && len(e.Packages) > 0 {
-		return e, nil
-	}
+// baseline returns the API of a released commit.
+func baseline(root, commit string) (*types.Package, error) {
 	// The checkout's versions of the dependencies are already compiled, which saves minutes. Their types are compared
 	// by name only, so the versions do not affect the result.
-	e, err := compileRelease(root, commit, "go.mod", "go.sum")
+	api, err := loadRelease(root, commit, "go.mod", "go.sum")
 	if err != nil {
-		if e, err = compileRelease(root, commit); err != nil {
-			return e, fmt.Errorf("compiling the release %s: %w", commit, err)
+		if api, err = loadRelease(root, commit); err != nil {
+			return nil, fmt.Errorf("loading the release %s: %w", commit, err)
 		}
 	}
-	raw, err := json.Marshal(e)
-	if err != nil {
-		return e, err
-	}
-	if err := os.MkdirAll(cache, 0o750); err != nil {
-		return e, err
-	}
-	return e, os.WriteFile(file, raw, 0o600) // a truncated file does not parse, and is written again
+	return api, nil
 }
 
-// compileRelease compiles a commit, with the named files taken from the checkout instead.
-func compileRelease(root, commit string, fromCheckout ...string) (exports, error) {
+// loadRelease loads a commit, with the named files taken from the checkout instead.
+func loadRelease(root, commit string, fromCheckout ...string) (*types.Package, error) {
 	dir, err := os.MkdirTemp("", "apidiff")
 	if err != nil {
-		return exports{}, err
+		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	if _, err := output(root, "compat/extract.sh", commit, dir); err != nil {
-		return exports{}, err
+		return nil, err
 	}
 	for _, name := range fromCheckout {
 		if _, err := output(root, "cp", name, dir); err != nil {
-			return exports{}, err
+			return nil, err
 		}
 	}
-	return compile(dir)
+	return load(dir)
 }
 
-// compile builds the packages of the module in dir that another module can import.
-func compile(dir string) (exports, error) {
-	all, err := output(dir, "go", "list", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./...")
+// load returns the API of the module in dir, as one package. It type-checks only the module's declarations, which takes
+// seconds where compiling takes minutes.
+func load(dir string) (*types.Package, error) {
+	own, err := list(dir, "./...")
 	if err != nil {
-		return exports{}, err
+		return nil, err
 	}
-	public := slices.DeleteFunc(strings.Fields(all), func(path string) bool { return strings.Contains(path+"/", "/internal/") })
-	listed, err := output(dir, "go", append([]string{"list", "-trimpath", "-export", "-f", "{{.Module.Path}} {{.ImportPath}} {{.Export}}"}, public...)...)
-	if err != nil {
-		return exports{}, err
+	var imports []string
+	for _, p := range own {
+		imports = append(imports, slices.DeleteFunc(p.Imports, func(path string) bool { return own[path] != nil })...)
 	}
-	e := exports{Packages: map[string][]byte{}}
-	for line := range strings.Lines(listed) {
-		module, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
-		path, file, _ := strings.Cut(rest, " ")
-		archive, err := os.ReadFile(file)
-		if err != nil {
-			return exports{}, fmt.Errorf("reading the export data of %s: %w", path, err)
+	compiled := map[string]*listed{}
+	if len(imports) > 0 {
+		slices.Sort(imports)
+		if compiled, err = list(dir, append([]string{"-trimpath", "-export"}, slices.Compact(imports)...)...); err != nil {
+			return nil, err
 		}
-		e.Module, e.Packages[path] = module, firstMember(archive)
 	}
-	return e, nil
+	l := &loader{files: token.NewFileSet(), own: own}
+	l.dependencies = importer.ForCompiler(l.files, "gc", func(path string) (io.ReadCloser, error) { return os.Open(compiled[path].Export) })
+	for path := range own {
+		if _, err := l.Import(path); err != nil {
+			return nil, fmt.Errorf("loading %s: %w", path, err)
+		}
+	}
+	return flatten(own), nil
 }
 
-// firstMember cuts an ar archive after its first member, the export data. The object code that follows is much larger.
-func firstMember(archive []byte) []byte {
-	const sizeStart, sizeEnd, headerEnd = 56, 66, 68
-	if len(archive) < headerEnd {
-		return archive
-	}
-	size, err := strconv.Atoi(strings.TrimSpace(string(archive[sizeStart:sizeEnd])))
+// listed is a package as go list prints it.
+type listed struct {
+	ImportPath, Dir, Export string
+	GoFiles, Imports        []string
+	Module                  struct{ Path string }
+
+	checked *types.Package
+}
+
+// list runs go list. The result is keyed by import path.
+func list(dir string, args ...string) (map[string]*listed, error) {
+	text, err := output(dir, "go", append([]string{"list", "-json=ImportPath,Dir,Export,GoFiles,Imports,Module"}, args...)...)
 	if err != nil {
-		return archive
+		return nil, err
 	}
-	return archive[:min(len(archive), headerEnd+size)]
+	all := map[string]*listed{}
+	for decoder := json.NewDecoder(strings.NewReader(text)); decoder.More(); {
+		p := &listed{}
+		if err := decoder.Decode(p); err != nil {
+			return nil, fmt.Errorf("reading the output of go list: %w", err)
+		}
+		all[p.ImportPath] = p
+	}
+	return all, nil
+}
+
+// loader imports a module's own packages from source, and its dependencies from the compiler's export data.
+type loader struct {
+	files        *token.FileSet
+	own          map[string]*listed
+	dependencies types.Importer
+}
+
+// Import implements types.Importer.
+func (l *loader) Import(path string) (_ *types.Package, err error) {
+	p := l.own[path]
+	switch {
+	case p == nil:
+		return l.dependencies.Import(path)
+	case p.checked != nil:
+		return p.checked, nil
+	}
+	files := make([]*ast.File, len(p.GoFiles))
+	for n, name := range p.GoFiles {
+		if files[n], err = parser.ParseFile(l.files, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution); err != nil {
+			return nil, err
+		}
+	}
+	p.checked, err = (&types.Config{Importer: l, IgnoreFuncBodies: true}).Check(path, l.files, files, nil)
+	return p.checked, err
 }
 
 func output(dir, name string, args ...string) (string, error) {

@@ -5,7 +5,6 @@ package main
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -14,13 +13,11 @@ import (
 )
 
 func main() {
-	cache := flag.String("cache", "", "`directory` that keeps the export data of the releases")
-	flag.Parse()
-	if *cache == "" || flag.NArg() != 1 {
-		fmt.Fprintln(os.Stderr, "usage: apidiff -cache DIRECTORY CHECKOUT")
+	if len(os.Args) != 2 {
+		fmt.Fprintln(os.Stderr, "usage: apidiff CHECKOUT")
 		os.Exit(2)
 	}
-	if err := run(flag.Arg(0), *cache, os.Stdout); err != nil {
+	if err := run(os.Args[1], os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "apidiff:", err)
 		os.Exit(1)
 	}
@@ -28,12 +25,12 @@ func main() {
 
 var errIncompatible = errors.New("the exported Go API changed incompatibly: restore these names, or keep them as deprecated aliases")
 
-func run(root, cache string, out io.Writer) error {
+func run(root string, out io.Writer) error {
 	releases, err := os.ReadFile(filepath.Join(root, "compat", "releases"))
 	if err != nil {
 		return err
 	}
-	current, err := compile(root)
+	current, err := load(root)
 	if err != nil {
 		return err
 	}
@@ -43,15 +40,11 @@ func run(root, cache string, out io.Writer) error {
 		if commit == "" || strings.HasPrefix(commit, "#") {
 			continue
 		}
-		released, err := baseline(root, commit, cache)
+		released, err := baseline(root, commit)
 		if err != nil {
 			return err
 		}
-		changes, err := incompatible(released, current)
-		if err != nil {
-			return err
-		}
-		for _, change := range changes {
+		for _, change := range incompatible(released, current) {
 			result = errIncompatible
 			if _, err := fmt.Fprintf(out, "since %.7s: %s\n", commit, change); err != nil {
 				return err
