@@ -64,9 +64,6 @@ spec:
         # Below the memory limit, so that the garbage collector runs before the Pod is OOM-killed.
         - name: GOMEMLIMIT
           value: 460MiB
-        # Most of the heap is long-lived, so Go's default would double the memory for each Cluster.
-        - name: GOGC
-          value: "30"
         ports:
         - name: metrics
           containerPort: 8443

@@ -92,8 +92,6 @@ spec:
               fieldPath: metadata.namespace
         - name: GOMEMLIMIT
           value: {{ .Values.goMemoryLimit }}
-        - name: GOGC
-          value: "30"
         {{- with .Values.watchNamespaces }}
         - name: WATCH_NAMESPACE
           value: {{ join "," . | quote }}

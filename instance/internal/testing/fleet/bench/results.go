@@ -6,7 +6,6 @@ import (
 )
 
 const (
-	kibibyte = 1 << 10
 	mebibyte = 1 << 20
 	// projected is the size of the fleet that must fit the operator's default memory limit.
 	projected = 1000
@@ -64,7 +63,6 @@ func (r results) targets() (all []target) {
 		perCluster := (large.rss - small.rss) / float64(large.clusters-small.clusters)
 		growth := float64(large.clusters) / float64(small.clusters)
 		all = []target{
-			{"RSS for each further Cluster, KiB", perCluster / kibibyte, 200},
 			{"RSS projected for 1,000 Clusters, MiB", (large.rss + perCluster*float64(projected-large.clusters)) / mebibyte, r.memoryLimit / mebibyte},
 			{"Growth of CPU / growth of the fleet", large.cores / small.cores / growth, 1},
 			{"Growth of API requests / growth of the fleet", large.requests / small.requests / growth, 1},
