@@ -20,6 +20,8 @@ REGISTRY   :=
 REPOSITORY :=
 # make release and make krew. The image is built for the Linux platforms.
 PLATFORMS  ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
+# make build, e2e and chaos: RACE=1 builds the operator and the instance manager with the race detector. It needs gcc.
+RACE ?=
 # make sim and make chaos.
 SEED      ?= 1
 SCHEDULES ?= 1000000
@@ -73,7 +75,12 @@ KUBECTL ?= $(if $(shell command -v kubectl),kubectl,bin/kubectl)
 LDFLAGS := -s -w -X cnmsql.co/operator/cmd/internal/program.version=$(VERSION)
 # Programs, tests and tools use the same flags and embed no path, so they share Go's build cache, also between checkouts.
 export CGO_ENABLED := 0
-export GOFLAGS := $(filter-out -trimpath -buildvcs=false,$(GOFLAGS)) -trimpath -buildvcs=false
+# golangci-lint runs the analyzers of go vet, so go test need not analyze every dependency again.
+go-flags := -trimpath -buildvcs=false -vet=off
+export GOFLAGS := $(filter-out $(go-flags),$(GOFLAGS)) $(go-flags)
+# The race detector needs cgo. The instance manager must still be static, because it runs in the server's image.
+race-flags   := -race -tags netgo,osusergo -gcflags=all=-dwarf=false
+race-ldflags := -linkmode external -extldflags -static
 # The modules that are linted and tested. The lab's components have their own.
 MODULES := . e2e e2e/lab config/helm config/release compat/apidiff
 
@@ -86,6 +93,7 @@ help: ## Show this list
 	@echo "  MARIADB_VERSION=10.11  for e2e, test-mysql, chaos"
 	@echo "  MYSQL_VERSION=8.4      or 8.0; for demo, e2e, test-mysql, chaos"
 	@echo "  MODE=groupReplication  for demo, sim, chaos, bench-failover"
+	@echo "  RACE=1                 for e2e, chaos"
 	@echo "  KUBERNETES_VERSION     the lab's: 1.33, 1.34 or 1.36"
 	@echo "  VERSION=$(VERSION) IMG=$(IMG) NODES=$(NODES)"
 
@@ -137,24 +145,22 @@ drift: ## Check that generated files are current
 	  cmp -s $$made/$$f $$f || { echo "$$f is out of date: run make generate manifests, and commit it"; exit 1; }; done
 
 apidiff: ## Check the exported Go API against compat/releases
-	@$(TELL) "comparing the Go API with the releases" \
-	  go -C compat/apidiff run . -cache "$${CNMSQL_CACHE:-$$HOME/.cache/cnmsql}/apidiff" $(CURDIR)
+	@$(TELL) "comparing the Go API with the releases" go -C compat/apidiff run . $(CURDIR)
 
 fmt: ## Format the Go code
 	@gofmt -w .
 
-lint: drift apidiff ## Run drift, apidiff, gofmt, go vet and golangci-lint
+lint: drift apidiff ## Run drift, apidiff, gofmt and golangci-lint
 	@unformatted=$$(gofmt -l .); [ -z "$$unformatted" ] || { echo "not formatted:"; echo "$$unformatted"; exit 1; }
-	@for m in $(MODULES); do (cd $$m && $(TELL) "go vet in $$m; the first run takes a few minutes" go vet ./...); done
 	@for m in $(MODULES); do (cd $$m && $(TELL) "golangci-lint in $$m" $(CURDIR)/.ci/golangci-lint run); done
 
 vulncheck: ## Check the programs for known vulnerabilities; needs a network
 	@go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./cmd/...
 
 ##@ Test
-.PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-alerts test-envtest test-sim test-e2e sim sim-recovery fuzz test-mysql test-mariadb test-demo e2e chaos bench bench-failover
+.PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-race test-alerts test-envtest test-sim test-e2e sim sim-recovery fuzz test-mysql test-mariadb test-demo e2e chaos bench bench-failover
 test: ## Run lint and the main paths of every test layer, as CI does
-	@BESIDE="test-mysql lint test-unit test-alerts test-sim" .ci/layers test-lab $(if $(CNMSQL_TEST_ALL),test-lab-end test-mariadb) test-envtest
+	@ALL_LAYERS=1 BESIDE="test-mysql lint test-unit test-alerts test-sim" .ci/layers test-lab $(if $(CNMSQL_TEST_ALL),test-lab-end test-mariadb test-race) test-envtest
 
 test-all: ## Run all tests, including the slow ones (FEATURE=)
 	@CNMSQL_TEST_ALL=1 $(if $(FEATURE),.ci/layers $(if $(filter mariadb,$(FEATURE)),test-mariadb,test-mysql) e2e,$(MAKE) test)
@@ -170,16 +176,27 @@ test-lab-end: ## Check that a stopped or crashed lab leaves nothing behind
 test-cgroup2: ## Run a lab node on cgroup v2 under qemu (not in test-all)
 	@e2e/lab/vm/run.sh
 
+# With ALL_LAYERS, test-mysql and test-envtest run their packages in full, so these are not linked and run twice.
 test-unit: ## Run the tests that need no setup
-	@for m in $(MODULES); do (cd $$m && KUBEBUILDER_ASSETS= go test -short -timeout 1h ./...); done
+	@KUBEBUILDER_ASSETS= go test -short -timeout 1h $(if $(ALL_LAYERS),$(filter-out $(chosen) $(with-api-server),$(packages)),./...)
+	@for m in $(filter-out .,$(MODULES)); do go -C $$m test -short -timeout 1h ./...; done
+
+packages        = $(patsubst cnmsql.co/operator/%,./%,$(shell go list -find ./...))
+with-api-server = $(shell grep -rl --include='*_test.go' 'controllers/internal/testing/apitest"' ./controllers | xargs -n1 dirname | sort -u)
+# The packages that start a goroutine or synchronize.
+concurrent      = $(shell grep -rlE --include='*.go' --exclude='*_test.go' '^\s+go [a-z]|\.Go\b|"sync(/atomic)?"' \
+  ./cmd ./controllers ./instance ./internal ./plugin ./webhooks --exclude-dir=sim | xargs -n1 dirname | sort -u)
+
+test-race: ## Run the concurrent packages under the race detector; needs gcc
+	@CGO_ENABLED=1 GOGC=$(or $(GOGC),400) $(TELL) "compiling with the race detector; the first run takes several minutes" \
+	  go test $(race-flags) -short -timeout 1h $(concurrent)
 
 test-alerts: ## Test the alert rules with promtool
 	@promtool=$$(.ci/tool promtool); CNMSQL_PROMTOOL=$$promtool go test ./config -run '^TestAlertsInPrometheus$$'
 
 # Never run this in parallel with the lab: an API server that only gets idle CPU time fails its own requests.
 test-envtest: $(if $(KUBEBUILDER_ASSETS),,bin/envtest) ## Test the reconcilers against a real API server
-	@KUBEBUILDER_ASSETS=$(or $(KUBEBUILDER_ASSETS),$(CURDIR)/bin/envtest) go test -short -timeout 1h \
-	  $$(grep -rl --include='*_test.go' 'controllers/internal/testing/apitest"' ./controllers | xargs -n1 dirname | sort -u)
+	@KUBEBUILDER_ASSETS=$(or $(KUBEBUILDER_ASSETS),$(CURDIR)/bin/envtest) go test -short -timeout 1h $(with-api-server)
 
 test-sim: ## Run a short simulation of both replication modes
 	@$(MAKE) sim MODE=async SCHEDULES=500 DURATION=20s
@@ -288,7 +305,11 @@ bench: ## Run the Go benchmarks
 build: ## Build the operator, instance manager and plugin into bin/
 	@mkdir -p $(BIN)
 	@$(TELL) "compiling the programs; the first run takes a few minutes" \
-	  $(GO_BUILD) -ldflags '$(LDFLAGS)' -o $(BIN)/ $(addprefix ./cmd/,$(PROGRAMS))
+	  $(GO_BUILD) -ldflags '$(LDFLAGS)' -o $(BIN)/ $(addprefix ./cmd/,$(if $(RACE),kubectl-cnmsql,$(PROGRAMS)))
+ifneq ($(RACE),)
+	@CGO_ENABLED=1 $(TELL) "compiling with the race detector" \
+	  $(GO_BUILD) $(race-flags) -ldflags '$(LDFLAGS) $(race-ldflags)' -o $(BIN)/ ./cmd/operator ./cmd/instance
+endif
 
 image: build ## Build the operator's image for the lab, bin/operator.tar
 	@$(LAB) image --user 65532:65532 --label org.opencontainers.image.version=$(VERSION) \

@@ -19,6 +19,8 @@ jobs:
           command: make test-lab KUBERNETES_VERSION=1.33
         - name: chaos
           command: make chaos DURATION=30m ARCHIVE=1 SEED=${{ github.run_number }}
+        - name: races
+          command: make test-e2e RACE=1; make chaos RACE=1 ARCHIVE=1 SEED=${{ github.run_number }}
         - name: simulators
           command: make sim; make sim MODE=groupReplication; make sim-recovery
         - name: lasting-faults

@@ -83,11 +83,12 @@ func (r *runner) run(ctx context.Context) (err error) {
 		err = r.recoverAndCompare(ctx)
 	}
 	copied := r.e.Lab.CopyPodLogs(filepath.Join(r.folder, "pods"))
+	races := r.e.Lab.DataRaces()
 	if err != nil {
-		return errors.Join(r.blame(context.WithoutCancel(ctx), err), copied)
+		return errors.Join(r.blame(context.WithoutCancel(ctx), err), copied, races)
 	}
-	if copied != nil {
-		return copied
+	if err := errors.Join(copied, races); err != nil {
+		return err
 	}
 	r.say("no invariant was violated; timeline and logs are in %s", r.folder)
 	return nil
