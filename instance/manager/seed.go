@@ -10,7 +10,6 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -22,6 +21,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
 	"cnmsql.co/operator/internal/replicacluster/source"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // copyConnectTimeout bounds the TCP and the TLS handshake with the source's instance manager.
@@ -134,10 +134,7 @@ func describeSkipped(skipped []dump.Skipped, instance string) string {
 	if len(all) == 0 {
 		return ""
 	}
-	if more := len(all) - maxSkipped; more > 0 {
-		all = append(all[:maxSkipped], fmt.Sprintf("and %d more in the log of %s", more, instance))
-	}
-	return "The dump did not copy: " + strings.Join(all, "; ") + "."
+	return "The dump did not copy: " + shortlist.Join(all, maxSkipped, "; ", "; and %d more in the log of "+instance) + "."
 }
 
 // restoreMonitorPassword undoes a source's change of the monitor account's password, unlogged. Only MariaDB needs it,

@@ -9,8 +9,8 @@ import (
 	"unicode"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // holdEvents disables the scheduled events that would run on the primary, and returns a warning if there are any. The
@@ -43,7 +43,7 @@ func holdEvents(ctx context.Context, s *scratch.Server, d *flavor.Dialect) (warn
 		}
 	}
 	return fmt.Sprintf("Recovery disabled scheduled events, because one may repeat what you are undoing: %s. "+
-		"To resume them, run the statements that SELECT resume FROM %s returns.", recovery.Names(names), flavor.HeldEvents), nil
+		"To resume them, run the statements that SELECT resume FROM %s returns.", shortlist.Of(names), flavor.HeldEvents), nil
 }
 
 // activeEvents are the enabled events, and the replicated ones that the source's primary had not recorded as disabled.

@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // Importing is what the origin Import needs, besides the Server and RunDir of Plan.Recovery.
@@ -229,7 +230,7 @@ func (i *importer) fill(ctx context.Context, accounts Accounts) error {
 	}
 	if len(missing) > 0 {
 		i.loaded.Warnings = slices.Insert(i.loaded.Warnings, 0,
-			"views, triggers, routines or events fail until you create their definers, with privileges: "+recovery.Names(missing))
+			"views, triggers, routines or events fail until you create their definers, with privileges: "+shortlist.Of(missing))
 	}
 	i.loaded.Outcome.Warning = format.Summary(i.loaded.Warnings)
 	return nil

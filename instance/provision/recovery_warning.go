@@ -9,6 +9,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // withoutKey selects tables. COLUMN_KEY is also PRI for a unique key without NULLs, which a group accepts.
@@ -55,5 +56,5 @@ func warnOf(tables []recovery.Table, format string) string {
 	if len(tables) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(format, recovery.Names(tables))
+	return fmt.Sprintf(format, shortlist.Of(tables))
 }

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/shortlist"
 	"cnmsql.co/operator/plugin/view"
 )
 
@@ -138,5 +139,5 @@ func top(text string, rows int) string {
 	if rows < 3 || len(lines) < rows {
 		return text
 	}
-	return strings.Join(lines[:rows-2], "") + fmt.Sprintf("(%d more lines: enlarge the window, or omit --watch)\n", len(lines)-rows+2)
+	return shortlist.Join(lines, rows-2, "", "(%d more lines: enlarge the window, or omit --watch)\n")
 }

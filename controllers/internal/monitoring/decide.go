@@ -11,6 +11,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/queryfile"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // maxShown bounds the length of the condition's message.
@@ -69,11 +70,8 @@ func decide(c *api.Cluster, p *polled, reports []*protocol.Report) *metav1.Condi
 	failed, complete := failures(p.queries.Hash(), reports)
 	add(api.ReasonQueryFailed, failed...)
 	add(api.ReasonManagerOutdated, outdated(c, p.queries, reports)...)
-	if more := len(problems) - maxShown; more > 0 {
-		problems = append(problems[:maxShown], fmt.Sprintf("%d more not shown", more))
-	}
 	if len(problems) > 0 {
-		out.Message = strings.Join(problems, ". ")
+		out.Message = shortlist.Join(problems, maxShown, ". ", ". %d more not shown")
 		return out
 	}
 	// The instance on which a query failed may be restarting, or may not have run the changed query yet.

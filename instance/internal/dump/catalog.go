@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // ErrSchemaChanged means that DDL ran while the server was read. A later attempt can succeed.
@@ -97,8 +97,5 @@ func (c catalog) refuseUnsupported() error {
 // someOf lists names, shortened to fit in a condition's message.
 func someOf(names []string) string {
 	const most = 20
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
+	return shortlist.First(most, names)
 }

@@ -9,6 +9,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // Only what means the same on the target is translated.
@@ -97,18 +98,13 @@ func (r *refusals) err() error {
 		return nil
 	}
 	var sentences []string
-	for _, reason := range r.reasons[:min(len(r.reasons), mostReasons)] {
-		users := r.users[reason]
-		if more := len(users) - mostUsers; more > 0 {
-			users = append(users[:mostUsers:mostUsers], fmt.Sprintf("and %d more", more))
-		}
-		sentences = append(sentences, fmt.Sprintf("%s: %s; %s.", strings.Join(users, ", "), strings.ToValidUTF8(reason.fact, "?"), reason.remedy))
+	for _, reason := range r.reasons {
+		users := shortlist.Join(r.users[reason], mostUsers, ", ", ", and %d more")
+		sentences = append(sentences, fmt.Sprintf("%s: %s; %s.", users, strings.ToValidUTF8(reason.fact, "?"), reason.remedy))
 	}
-	if more := len(r.reasons) - mostReasons; more > 0 {
-		sentences = append(sentences, fmt.Sprintf("There are %d more problems.", more))
-	}
+	problems := shortlist.Join(sentences, mostReasons, " ", " There are %d more problems.")
 	return protocol.Failf(protocol.CauseImportFailed, "this server cannot load the backup exactly. %s Make the changes on the source and take a new backup, "+
-		"or edit the SQL files of kubectl cnmsql backup download and load them yourself", strings.Join(sentences, " "))
+		"or edit the SQL files of kubectl cnmsql backup download and load them yourself", problems)
 }
 
 // translator adapts definitions to a target.

@@ -10,6 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // server is an instance that has reported its settings.
@@ -98,11 +99,9 @@ func condition(conditionType string, findings []finding, healthy string) metav1.
 		instances[f.text] = append(instances[f.text], f.instance)
 	}
 	var parts []string
-	for _, text := range texts[:min(len(texts), maxShown)] {
+	for _, text := range texts {
 		parts = append(parts, strings.Join(instances[text], ", ")+": "+text)
 	}
-	if more := len(texts) - maxShown; more > 0 {
-		parts = append(parts, fmt.Sprintf("%d more not shown", more))
-	}
-	return metav1.Condition{Type: conditionType, Status: metav1.ConditionFalse, Reason: findings[0].reason, Message: strings.Join(parts, ". ")}
+	message := shortlist.Join(parts, maxShown, ". ", ". %d more not shown")
+	return metav1.Condition{Type: conditionType, Status: metav1.ConditionFalse, Reason: findings[0].reason, Message: message}
 }

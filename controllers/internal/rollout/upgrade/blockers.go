@@ -3,13 +3,13 @@ package upgrade
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // blockers are tried in order. The backup comes last, so that it includes the fixes that the others call for.
@@ -88,13 +88,7 @@ func (c change) disabledPlugins() (reason, message string) {
 		c.target.Dialect().Name, series(c.target), nativePassword, listed(facts.Authentication[at]), remedy)
 }
 
-func listed(p protocol.PluginAccounts) string {
-	list := strings.Join(p.Accounts, ", ")
-	if more := p.Count - len(p.Accounts); more > 0 {
-		return fmt.Sprintf("%s and %d more", list, more)
-	}
-	return list
-}
+func listed(p protocol.PluginAccounts) string { return shortlist.Sample(p.Accounts, p.Count) }
 
 // preparedXA is a precaution. The tested servers do upgrade such data, but the transactions keep their locks
 // meanwhile, and a server that is still starting offers no way to end them.

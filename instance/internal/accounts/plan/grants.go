@@ -2,10 +2,10 @@ package plan
 
 import (
 	"slices"
-	"strings"
 
 	"cnmsql.co/operator/instance/flavor/grantsql"
 	"cnmsql.co/operator/instance/grants"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // reset removes what the instance manager may not revoke by name. The wanted grants return in the same batch.
@@ -114,8 +114,5 @@ func revokes(n grantsql.Name, on grantsql.Target, privileges []string) []string 
 
 func describe(verb string, on grantsql.Target, privileges []string) string {
 	const most = 8
-	if len(privileges) > most {
-		privileges = append(slices.Clone(privileges[:most]), "and others")
-	}
-	return verb + " " + strings.Join(privileges, ", ") + " on " + on.String()
+	return verb + " " + shortlist.Join(privileges, most, ", ", ", and others") + " on " + on.String()
 }

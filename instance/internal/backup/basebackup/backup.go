@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // Take takes a base backup. If an earlier attempt completed it, Take reports that one.
@@ -153,7 +154,7 @@ func (b *taker) warnOfEngines(ctx context.Context, s *scratch.Server) error {
 		fact = "a snapshot may lack rows of"
 	}
 	b.result.Warning = fmt.Sprintf("%s tables that are not InnoDB: %s; convert them with ALTER TABLE ... ENGINE = InnoDB, "+
-		"then take a backup", fact, recovery.Names(names))
+		"then take a backup", fact, shortlist.Of(names))
 	return nil
 }
 

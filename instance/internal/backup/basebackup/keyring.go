@@ -7,6 +7,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // checkKeyring refuses a copy that cannot be decrypted. A clone encrypts the tablespace keys with a master key of the
@@ -37,5 +38,5 @@ func (b *taker) checkKeyring(ctx context.Context, s *scratch.Server) error {
 	return protocol.Failf(protocol.CauseKeyringNotCopied,
 		"a backup could not be restored, because it does not include the keyring file that encrypts %s; "+
 			"run ALTER TABLE ... ENCRYPTION = 'N' and use an encrypted storage class and the store's encryptionKey, or use a key server",
-		recovery.Names(names))
+		shortlist.Of(names))
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // LogicalPrefix holds the logical backups. No catalog, plan or check of the archive reads it.
@@ -74,15 +75,9 @@ func ExpireLogical(usable []Logical, retention time.Duration, now time.Time) (ke
 // Summary joins the first warnings for a status, and counts the rest.
 func Summary(warnings []string) string {
 	const most = 6
-	var text string
+	cut := make([]string, len(warnings))
 	for n, warning := range warnings {
-		if n > 0 {
-			text += "; "
-		}
-		if n == most {
-			return text + fmt.Sprintf("and %d more in the log", len(warnings)-most)
-		}
-		text += fmt.Sprintf("%.400s", warning)
+		cut[n] = fmt.Sprintf("%.400s", warning)
 	}
-	return text
+	return shortlist.Join(cut, most, "; ", "; and %d more in the log")
 }

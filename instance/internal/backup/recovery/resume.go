@@ -21,6 +21,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 const (
@@ -186,7 +187,7 @@ func (r Restore) suspend(ctx context.Context, s *Server) error {
 	case err != nil:
 		return err
 	case len(incomplete) > 0:
-		return fmt.Errorf("a backup does not hold the rows of %s", Names(incomplete))
+		return fmt.Errorf("a backup does not hold the rows of %s", shortlist.Of(incomplete))
 	case s.relaxed:
 		return errors.New("a statement has needed other settings")
 	}

@@ -3,11 +3,11 @@ package recovery
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // Table is the schema and the name of a table.
@@ -45,18 +45,5 @@ func CheckKeys(ctx context.Context, s *scratch.Server, f *flavor.Replay) error {
 	}
 	return protocol.Failf(protocol.CauseKeyringNotCopied,
 		"the data is encrypted, and the server cannot open %s; a backup holds no keys: declare the source's key management plugin "+
-			"in spec.mysql.plugins, and put its key file in the image", Names(unreadable))
-}
-
-// Names lists the first few items for a message, and counts the rest.
-func Names[T any](items []T) string {
-	const most = 5
-	var names []string
-	for _, item := range items[:min(len(items), most)] {
-		names = append(names, fmt.Sprint(item))
-	}
-	if len(items) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), len(items)-most)
-	}
-	return strings.Join(names, ", ")
+			"in spec.mysql.plugins, and put its key file in the image", shortlist.Of(unreadable))
 }

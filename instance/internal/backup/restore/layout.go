@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/dump"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // move is the way of one table, and of the one that it replaces.
@@ -79,7 +79,7 @@ func newLayout(job *protocol.RestoreJob, l *live, tables []*dump.Table) (*layout
 	}
 	if len(existing) > 0 && !job.Replace {
 		return nil, protocol.Failf(protocol.CauseTableExists, "the Cluster already has %s; set into to restore into another database, "+
-			"or replace to swap the tables and keep the present ones", recovery.Names(existing))
+			"or replace to swap the tables and keep the present ones", shortlist.Of(existing))
 	}
 	return y, nil
 }
@@ -97,7 +97,7 @@ func (y *layout) refuseReferences(maybeReplaced func(dump.Name) bool) error {
 		return nil
 	}
 	return protocol.Failf(protocol.CauseReferencedTable, "foreign keys point at tables that would be replaced: %s; restore those tables too, "+
-		"drop the foreign keys first, or set into and copy the rows that you need", recovery.Names(found))
+		"drop the foreign keys first, or set into and copy the rows that you need", shortlist.Of(found))
 }
 
 // generatedName matches what follows the table's name in a constraint name that RENAME TABLE changes with the table.

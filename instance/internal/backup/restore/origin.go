@@ -19,6 +19,7 @@ import (
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/dump"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // archivePoll is how often the archive is read while it has not reached the target.
@@ -115,7 +116,7 @@ func (o *origin) read(ctx context.Context, job *protocol.RestoreJob) (*selected,
 		}
 		return nil, protocol.Failf(protocol.CauseTableNotFound,
 			"the recovered data of %s has no %s; check the spelling and the case, or choose a target at which it existed "+
-				"(kubectl cnmsql backup find shows when it was dropped)", o.point.EndTime.UTC().Format(time.RFC3339), recovery.Names(absent))
+				"(kubectl cnmsql backup find shows when it was dropped)", o.point.EndTime.UTC().Format(time.RFC3339), shortlist.Of(absent))
 	}
 	s := &selected{Extract: x}
 	var usable []*dump.Table
@@ -177,5 +178,5 @@ func warn(items []string, format string) string {
 	if len(items) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(format, recovery.Names(items))
+	return fmt.Sprintf(format, shortlist.Of(items))
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 // facts are the inputs of a plan.
@@ -43,13 +44,10 @@ func (o obstacles) names() []string { return slices.Sorted(maps.Keys(o)) }
 func (o obstacles) Error() string {
 	const shown = 5
 	var parts []string
-	for _, name := range o.names()[:min(len(o), shown)] {
+	for _, name := range o.names() {
 		parts = append(parts, name+" "+o[name])
 	}
-	if len(o) > shown {
-		parts = append(parts, fmt.Sprintf("%d more options need a restart", len(o)-shown))
-	}
-	return strings.Join(parts, "; ")
+	return shortlist.Join(parts, shown, "; ", "; %d more options need a restart")
 }
 
 // plan is how to get from one my.cnf to another. It can be carried out only if there are no obstacles.
