@@ -6,7 +6,7 @@ import (
 
 	. "github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/internal/backup/logical/importer"
+	"cnmsql.co/operator/instance/internal/importer"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"

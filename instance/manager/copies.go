@@ -13,6 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/mariabackup"
+	"cnmsql.co/operator/instance/internal/mariadb/dataupgrade"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -151,7 +152,7 @@ func (c *copies) upgrade(ctx context.Context, command mysqld.Command) error {
 	}
 	dir := c.m.configurer.Layout().Data
 	if stage := c.m.configurer.Stage(); stage == provision.Initialising || stage == provision.Joining {
-		return mariabackup.RecordVersion(dir, version) // the data was just created by this series
+		return dataupgrade.RecordVersion(dir, version) // the data was just created by this series
 	}
-	return c.tools.Upgrade(ctx, command, dir, c.m.Paths.Run, version)
+	return dataupgrade.Upgrader{Dialect: c.tools.Dialect, Runner: c.tools.Runner()}.Run(ctx, command, dir, c.m.Paths.Run, version)
 }

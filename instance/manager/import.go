@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/backup/logical/importer"
 	"cnmsql.co/operator/instance/internal/control/kube"
+	"cnmsql.co/operator/instance/internal/importer"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
 )

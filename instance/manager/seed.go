@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/customqueries"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/mariadb/dataupgrade"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
 	"cnmsql.co/operator/internal/replicacluster/source"
@@ -99,7 +100,7 @@ func (s seeder) copySource(ctx context.Context, a protocol.SourceAccess, progres
 	if err != nil {
 		return err
 	}
-	return mariabackup.RecordVersion(dir, version)
+	return dataupgrade.RecordVersion(dir, version)
 }
 
 func cannotCopy(address string, cause error) error {

@@ -5,16 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/internal/tempserver"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 )
@@ -119,47 +116,35 @@ func (k *Keeper) BeforeStart(ctx context.Context, c mysqld.Command) {
 func (k *Keeper) repairOffline(ctx context.Context, c mysqld.Command, all []Account) error {
 	d := k.o.Server.Dialect()
 	socket := filepath.Join(k.o.RunDir, "repair.sock")
-	// The lock of a killed server may name a process ID that is in use again.
-	if err := os.Remove(socket + ".lock"); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("removing a stale socket lock: %w", err)
-	}
 	statements := []string{"SET SESSION sql_log_bin = 0", "SET NAMES utf8mb4", "SET SESSION sql_mode = ''"}
 	for _, a := range all {
 		statements = append(append(statements, a.Drop(d)), a.Create(d)...)
 	}
-	script, err := file.InMemory(strings.Join(statements, ";\n") + ";\n")
+	s, err := tempserver.Start(tempserver.Options{
+		Dialect: d, Reaper: k.o.Reaper, Log: k.o.Log, Command: c, Args: d.Programs.Repair, Socket: socket, InitSQL: statements,
+	})
 	if err != nil {
 		return err
 	}
-	defer script.Close()
-	lines := mysqld.NewServerLogFor(d, k.o.Log)
-	c.Args = slices.Concat(c.Args, d.Programs.Repair, []string{"--socket=" + socket, fmt.Sprintf("--init-file=/proc/self/fd/%d", 3+len(c.Files))})
-	c.Files, c.Output = append(slices.Clone(c.Files), script), lines.Take
-	p, err := k.o.Reaper.Start(c)
-	if err != nil {
-		return fmt.Errorf("starting mysqld: %w", err)
-	}
-	login := awaitRepaired(ctx, d, p, socket, all[0])
+	login := s.Await(ctx, func(ctx context.Context) error { return awaitRepaired(ctx, d, socket, all[0]) })
 	stopping, cancel := context.WithTimeout(ctx, stopTime)
 	defer cancel()
-	exit, err := p.Stop(stopping)
-	if err == nil && login != nil {
-		err = fmt.Errorf("mysqld did not set the accounts (%s): %s", exit, cmp.Or(lines.FirstError(), login.Error()))
+	// An unclean shutdown is no failure: the next start recovers the data and inspects the accounts.
+	var exit *tempserver.ExitError
+	if err := s.Stop(stopping); err != nil && !errors.As(err, &exit) {
+		return err
 	}
-	return err
+	switch {
+	case login == nil:
+		return nil
+	case errors.As(login, &exit) || s.FirstError() == "":
+		return fmt.Errorf("mysqld did not set the accounts: %w", login)
+	}
+	return fmt.Errorf("mysqld did not set the accounts: %s", s.FirstError())
 }
 
 // awaitRepaired logs in to the repairing server, which accepts connections once it has run the init file.
-func awaitRepaired(ctx context.Context, d *flavor.Dialect, p *mysqld.Process, socket string, control Account) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	go func() {
-		select {
-		case <-p.Gone():
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
+func awaitRepaired(ctx context.Context, d *flavor.Dialect, socket string, control Account) error {
 	server := mysql.Open(mysql.Options{Dialect: d, Socket: socket, User: control.User, Password: func() (string, error) { return control.Password, nil }})
 	defer server.Close()
 	return server.WaitAnswer(ctx)

@@ -27,7 +27,7 @@ func (t Tools) appendPoolDump(ctx context.Context, tmp string, out io.Writer) er
 		return nil
 	}
 	program := t.Dialect.DataTools().Extract
-	c := t.command(program, "--create", poolDumpFile)
+	c := t.Runner().Command(program, "--create", poolDumpFile)
 	c.Dir = tmp
 	return t.pipe(ctx, program, c, out)
 }

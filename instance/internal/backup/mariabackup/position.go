@@ -67,7 +67,7 @@ func (t Tools) appendPosition(ctx context.Context, login Login, summaryDir strin
 		return err
 	}
 	program := t.Dialect.DataTools().Extract
-	c := t.command(program, "--create", positionFile)
+	c := t.Runner().Command(program, "--create", positionFile)
 	c.Dir = summaryDir
 	return t.pipe(ctx, program, c, out)
 }

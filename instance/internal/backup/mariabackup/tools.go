@@ -9,13 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 
 	"github.com/go-logr/logr"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/internal/mariadb/program"
 	"cnmsql.co/operator/instance/mysqld"
 )
 
@@ -64,7 +64,7 @@ func (t Tools) Stream(ctx context.Context, login Login, out io.Writer) error {
 	}
 	defer func() { _ = os.RemoveAll(summary) }()
 	name := t.Dialect.DataTools().Backup
-	c := t.command(name, "--defaults-file=/proc/self/fd/3", "--backup", "--stream=xbstream", "--target-dir="+summary, "--extra-lsndir="+summary)
+	c := t.Runner().Command(name, "--defaults-file=/proc/self/fd/3", "--backup", "--stream=xbstream", "--target-dir="+summary, "--extra-lsndir="+summary)
 	c.Files = []*os.File{options}
 	if err := t.pipe(ctx, name, c, out); err != nil {
 		return err
@@ -83,16 +83,16 @@ func (t Tools) pipe(ctx context.Context, name string, c mysqld.Command, out io.W
 	}
 	defer r.Close()
 	c.Stdout = w
-	p, err := t.start(ctx, name, c)
+	p, err := t.Runner().Start(ctx, name, c)
 	_ = w.Close()
 	if err != nil {
 		return err
 	}
 	if _, err := io.Copy(out, r); err != nil {
-		p.abort()
+		p.Abort()
 		return fmt.Errorf("sending the copy: %w", err)
 	}
-	return p.wait(ctx)
+	return p.Wait(ctx)
 }
 
 // Extract unpacks a stream into an empty directory. It reads to the end, and returns the reader's error if there is one.
@@ -104,9 +104,9 @@ func (t Tools) Extract(ctx context.Context, in io.Reader, dir string) error {
 	}
 	defer w.Close()
 	name := t.Dialect.DataTools().Extract
-	c := t.command(name, "--extract", "--directory="+dir)
+	c := t.Runner().Command(name, "--extract", "--directory="+dir)
 	c.Stdin = r
-	p, err := t.start(ctx, name, c)
+	p, err := t.Runner().Start(ctx, name, c)
 	_ = r.Close()
 	if err != nil {
 		return err
@@ -114,11 +114,11 @@ func (t Tools) Extract(ctx context.Context, in io.Reader, dir string) error {
 	source := &trackedReader{Reader: in}
 	_, err = io.Copy(w, source)
 	if source.err != nil {
-		p.abort()
+		p.Abort()
 		return source.err
 	}
 	_ = w.Close()
-	return cmp.Or(p.wait(ctx), err)
+	return cmp.Or(p.Wait(ctx), err)
 }
 
 // trackedReader distinguishes a read error from a write error in io.Copy.
@@ -139,7 +139,7 @@ func (r *trackedReader) Read(p []byte) (int, error) {
 func (t Tools) Prepare(ctx context.Context, dir string) (gtid.Set, error) {
 	name := t.Dialect.DataTools().Backup
 	options := "--defaults-file=" + filepath.Join(dir, "backup-my.cnf") // the donor's page size and tablespace layout
-	if err := t.run(ctx, name, t.command(name, options, "--prepare", "--target-dir="+dir)); err != nil {
+	if err := t.Runner().Run(ctx, name, options, "--prepare", "--target-dir="+dir); err != nil {
 		return gtid.Set{}, err
 	}
 	if err := restorePoolDump(dir); err != nil {
@@ -148,72 +148,7 @@ func (t Tools) Prepare(ctx context.Context, dir string) (gtid.Set, error) {
 	return Position(dir)
 }
 
-func (t Tools) command(name string, args ...string) mysqld.Command {
-	if t.Program != nil {
-		return t.Program(name, args...)
-	}
-	return mysqld.Command{Args: append([]string{name}, args...)}
-}
-
-func (t Tools) run(ctx context.Context, name string, c mysqld.Command) error {
-	p, err := t.start(ctx, name, c)
-	if err != nil {
-		return err
-	}
-	return p.wait(ctx)
-}
-
-// keptLines is how many of a failed program's last lines are in the error.
-const keptLines = 4
-
-// process is a running program. It is killed when the context of its start ends.
-type process struct {
-	*mysqld.Process
-	name    string
-	release func() bool
-
-	mu   sync.Mutex
-	tail []string
-}
-
-func (t Tools) start(ctx context.Context, name string, c mysqld.Command) (*process, error) {
-	p := &process{name: name}
-	c.Output = func(line string) {
-		t.Log.V(1).Info(line, "program", name)
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.tail = append(p.tail[max(0, len(p.tail)+1-keptLines):], fmt.Sprintf("%.300s", line))
-	}
-	var err error
-	if p.Process, err = t.Reaper.Start(c); err != nil {
-		return nil, fmt.Errorf("%w; spec.imageName must have %s, as the official image does", err, name)
-	}
-	if err := raiseOpenFiles(p.Pid()); err != nil {
-		t.Log.Error(err, "a copy of many tables may fail", "program", name)
-	}
-	p.release = context.AfterFunc(ctx, func() { _ = p.Kill() })
-	return p, nil
-}
-
-func (p *process) abort() {
-	p.release()
-	_ = p.Kill()
-	<-p.Gone()
-}
-
-// wait returns an error unless the program succeeds.
-func (p *process) wait(ctx context.Context) error {
-	defer p.release()
-	exit, err := p.Wait(context.WithoutCancel(ctx))
-	switch {
-	case err != nil:
-		return err
-	case exit.Code == 0:
-		return nil
-	case ctx.Err() != nil:
-		return fmt.Errorf("%s: %w", p.name, context.Cause(ctx))
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return fmt.Errorf("%s failed with %s: %s", p.name, exit, strings.Join(p.tail, "; "))
+// Runner returns the runner of the programs.
+func (t Tools) Runner() program.Runner {
+	return program.Runner{Reaper: t.Reaper, Program: t.Program, Log: t.Log}
 }

@@ -1,4 +1,4 @@
-package mariabackup_test
+package dataupgrade_test
 
 import (
 	"os"
@@ -8,7 +8,8 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/mariabackup"
+	"cnmsql.co/operator/instance/internal/mariadb/dataupgrade"
+	"cnmsql.co/operator/instance/internal/mariadb/program"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/provision"
@@ -19,6 +20,8 @@ const olderRootVariable = "CNMSQL_OLDER_MARIADB_ROOT"
 
 func TestTheRecordedSeriesDecidesAboutAnUpgrade(t *testing.T) {
 	const starts = "starts the server"
+	version := flavor.Version{Major: 11, Minor: 8, Patch: 2}
+	upgrader := dataupgrade.Upgrader{Dialect: flavor.Server{Flavor: flavor.MariaDB}.Dialect(), Runner: program.Runner{Reaper: mysqltest.Reaper()}}
 	for recorded, want := range map[string]string{
 		"11.8 upgraded\n":  "",
 		"10.11 upgraded\n": starts,
@@ -29,7 +32,7 @@ func TestTheRecordedSeriesDecidesAboutAnUpgrade(t *testing.T) {
 		g, dir := gomega.NewWithT(t), t.TempDir()
 		g.Expect(os.WriteFile(filepath.Join(dir, "cnmsql_version"), []byte(recorded), 0o600)).To(gomega.Succeed())
 		for range 2 { // a failed upgrade is repeated
-			err := fakeTools(t, "").Upgrade(t.Context(), mysqld.Command{Args: []string{"/no/mariadbd"}}, dir, dir, version)
+			err := upgrader.Run(t.Context(), mysqld.Command{Args: []string{"/no/mariadbd"}}, dir, dir, version)
 			switch want {
 			case "":
 				g.Expect(err).NotTo(gomega.HaveOccurred())
@@ -65,10 +68,10 @@ func TestAnUpgradeIsUnloggedAndGrantsNoReadOnlyAdmin(t *testing.T) {
 	g.Expect(s.Supervisor.Stop(t.Context())).To(gomega.Succeed())
 
 	s.Root = current
-	tools := mariabackup.Tools{Dialect: mysqltest.Dialect(t), Reaper: s.Reaper, Program: mysqltest.Programs(t), Log: log}
-	g.Expect(tools.Upgrade(t.Context(), s.Command(), s.Layout.Data, s.Dir, v)).To(gomega.Succeed())
-	g.Expect(tools.Upgrade(t.Context(), mysqld.Command{}, s.Layout.Data, s.Dir, v)).To(gomega.Succeed(), "the second start needs none")
-	g.Expect(tools.Upgrade(t.Context(), mysqld.Command{}, s.Layout.Data, s.Dir, flavor.Version{Major: 10, Minor: 6})).
+	upgrader := dataupgrade.Upgrader{Dialect: mysqltest.Dialect(t), Runner: program.Runner{Reaper: s.Reaper, Program: mysqltest.Programs(t), Log: log}}
+	g.Expect(upgrader.Run(t.Context(), s.Command(), s.Layout.Data, s.Dir, v)).To(gomega.Succeed())
+	g.Expect(upgrader.Run(t.Context(), mysqld.Command{}, s.Layout.Data, s.Dir, v)).To(gomega.Succeed(), "the second start needs none")
+	g.Expect(upgrader.Run(t.Context(), mysqld.Command{}, s.Layout.Data, s.Dir, flavor.Version{Major: 10, Minor: 6})).
 		To(gomega.MatchError(gomega.ContainSubstring("cannot downgrade")))
 	s.Run(t)
 	g.Expect(s.Query(t, "SELECT @@gtid_binlog_pos")).To(gomega.Equal(executed))

@@ -1,4 +1,4 @@
-package mariabackup
+package program
 
 import (
 	"errors"
