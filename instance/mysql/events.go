@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
-	"database/sql/driver"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // event identifies a scheduled event by schema and name.
@@ -126,7 +126,7 @@ func (s *Server) write(ctx context.Context, do func(conn *sql.Conn) error) error
 		return err
 	}
 	defer end()
-	defer func() { _ = conn.Raw(func(any) error { return driver.ErrBadConn }) }()
+	defer sqlconn.Discard(conn)
 	// Enabling semi-sync may have to wait for this transaction, so it must not wait long for locks.
 	if err := run(ctx, conn, s.d.Sessions.BriefLocks); err != nil {
 		return err

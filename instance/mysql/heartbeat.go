@@ -3,7 +3,6 @@ package mysql
 import (
 	"context"
 	"database/sql"
-	"database/sql/driver"
 	"errors"
 	"fmt"
 	"sync"
@@ -14,6 +13,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Reasons why a heartbeat is not written.
@@ -374,7 +374,7 @@ func (h *heartbeat) numbered(ctx context.Context, conn *sql.Conn, number uint64,
 	err := run(ctx, conn, statement)
 	if failed := h.automatic(ctx, conn, err != nil); failed != nil {
 		// The session may still own the GTID, so discard the connection.
-		_ = conn.Raw(func(any) error { return driver.ErrBadConn })
+		sqlconn.Discard(conn)
 		return errors.Join(err, failed)
 	}
 	return err

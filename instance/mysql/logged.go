@@ -3,9 +3,9 @@ package mysql
 import (
 	"context"
 	"database/sql"
-	"database/sql/driver"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Rows returns the result of a query of the manager's own. NULL is empty.
@@ -59,7 +59,7 @@ func WriteLogged(ctx context.Context, s *Server, long bool, do func(exec func(st
 		return err
 	}
 	defer end()
-	defer func() { _ = conn.Raw(func(any) error { return driver.ErrBadConn }) }()
+	defer sqlconn.Discard(conn)
 	if err := run(ctx, conn, s.d.Sessions.BriefLocks); err != nil {
 		return err
 	}

@@ -3,12 +3,12 @@ package mysql
 import (
 	"context"
 	"database/sql"
-	"database/sql/driver"
 	"errors"
 	"fmt"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Pause keeps transactions, or only DDL statements, from committing. It belongs to one session, so it never acts on a restarted server.
@@ -104,7 +104,7 @@ func (p *Pause) End(ctx context.Context) error {
 
 // close closes the connection, which releases a lock in any state.
 func (p *Pause) close() {
-	_ = p.conn.Raw(func(any) error { return driver.ErrBadConn })
+	sqlconn.Discard(p.conn)
 	if p.resume != "" {
 		p.s.applierPaused.Store(false)
 	}

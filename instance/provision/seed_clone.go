@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/replicacluster/source"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // The errors of CLONE for a donor that differs from the recipient: in its version, operating system, architecture,
@@ -126,17 +127,7 @@ func askSource(ctx context.Context, a protocol.SourceAccess, query string, scan 
 		return err
 	}
 	defer db.Close()
-	rows, err := db.QueryContext(ctx, query)
-	if err != nil {
-		return err
-	}
-	defer rows.Close()
-	for rows.Next() {
-		if err := scan(rows); err != nil {
-			return err
-		}
-	}
-	return rows.Err()
+	return sqlconn.Each(ctx, db, query, scan)
 }
 
 // watchScratchClone reports the progress of a clone until ctx ends or the clone stalls.

@@ -5,17 +5,15 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
-	"errors"
 	"reflect"
 	"slices"
 	"strings"
 	"time"
 
-	driver "github.com/go-sql-driver/mysql"
-
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const (
@@ -80,8 +78,7 @@ func (k *accountSync) apply(ctx context.Context, want protocol.DeclaredAccount) 
 
 // restorePassword reports whether a query that failed with err should run again.
 func (r *Runner) restorePassword(ctx context.Context, err error) bool {
-	refusal, refused := errors.AsType[*driver.MySQLError](err)
-	if !refused || refusal.Number != flavor.ErrnoAccessDenied || r.o.RestorePassword == nil {
+	if sqlconn.Errno(err) != flavor.ErrnoAccessDenied || r.o.RestorePassword == nil {
 		return false
 	}
 	password, err := r.client.password()

@@ -13,6 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // The limits of one run of a query.
@@ -81,7 +82,7 @@ func (c *client) connect(ctx context.Context, database string) (*session, error)
 		return nil, err
 	}
 	s, err := c.login(ctx, password, database)
-	if refusal, is := errors.AsType[*driver.MySQLError](err); is && refusal.Number == flavor.ErrnoAccessDenied && c.accepted != "" && c.accepted != password {
+	if sqlconn.Errno(err) == flavor.ErrnoAccessDenied && c.accepted != "" && c.accepted != password {
 		return c.login(ctx, c.accepted, database)
 	}
 	return s, err
@@ -89,10 +90,8 @@ func (c *client) connect(ctx context.Context, database string) (*session, error)
 
 func (c *client) login(ctx context.Context, password, database string) (*session, error) {
 	s := &session{socket: &limitedConn{}}
-	config := driver.NewConfig()
-	config.Net, config.Addr, config.User, config.Passwd, config.DBName = "unix", c.socket, api.AccountMonitor, password, database
-	config.Logger = &driver.NopLogger{}
-	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+	config := sqlconn.Config{Network: "unix", Address: c.socket, User: api.AccountMonitor, Password: password, Database: database}
+	config.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := (&net.Dialer{}).DialContext(ctx, network, address)
 		if err != nil {
 			return nil, err
@@ -100,11 +99,8 @@ func (c *client) login(ctx context.Context, password, database string) (*session
 		s.socket = &limitedConn{Conn: conn}
 		return s.socket, nil
 	}
-	connector, err := driver.NewConnector(config)
-	if err != nil {
-		return nil, fmt.Errorf("configuring the connection: %w", err)
-	}
-	s.db = sql.OpenDB(connector)
+	s.db = sqlconn.Open(config)
+	var err error
 	if s.Conn, err = s.db.Conn(ctx); err != nil {
 		_ = s.db.Close()
 		return nil, err
@@ -128,7 +124,7 @@ func (c *client) run(ctx context.Context, q protocol.CustomQuery) (result, error
 	}
 	r, err := read(limited, s, q.SQL)
 	s.close()
-	if _, answered := errors.AsType[*driver.MySQLError](err); err == nil || answered {
+	if err == nil || sqlconn.Errno(err) != 0 {
 		return r, err
 	}
 	if s.socket.read > maxBytes {
@@ -165,11 +161,8 @@ func read(ctx context.Context, s *session, query string) (r result, err error) {
 			_ = s.socket.Close() // or closing the rows would read the rest
 			return r, resultErrorf("returns more than %d rows", maxRows)
 		}
-		values, into := make([]sql.NullString, len(r.columns)), make([]any, len(r.columns))
-		for i := range values {
-			into[i] = &values[i]
-		}
-		if err := rows.Scan(into...); err != nil {
+		values, err := sqlconn.Values(rows)
+		if err != nil {
 			return r, err
 		}
 		r.rows = append(r.rows, values)

@@ -3,7 +3,6 @@ package dump
 import (
 	"context"
 	"database/sql"
-	"database/sql/driver"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	mysql "github.com/go-sql-driver/mysql"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Error numbers that this package branches on, besides those in package flavor.
@@ -75,7 +75,7 @@ func openSession(ctx context.Context, db *sql.DB, variables []string) (*session,
 
 // close disconnects. It may be called more than once.
 func (s *session) close() {
-	_ = s.conn.Raw(func(any) error { return driver.ErrBadConn })
+	sqlconn.Discard(s.conn)
 }
 
 func closeAll(sessions []*session) {
@@ -96,16 +96,7 @@ func (s *session) exec(ctx context.Context, statements ...string) error {
 
 // rows returns a small result, with NULL as the empty string.
 func (s *session) rows(ctx context.Context, query string) ([][]string, error) {
-	var all [][]string
-	err := s.each(ctx, query, func(values []sql.RawBytes) error {
-		row := make([]string, len(values))
-		for i, v := range values {
-			row[i] = string(v)
-		}
-		all = append(all, row)
-		return nil
-	})
-	return all, err
+	return sqlconn.Rows(ctx, s.conn, query)
 }
 
 // row returns the first row of a result that must have one.
@@ -131,29 +122,5 @@ func (s *session) value(ctx context.Context, query string) (string, error) {
 
 // each streams a result. A value is nil for NULL, and is valid only during the call.
 func (s *session) each(ctx context.Context, query string, visit func([]sql.RawBytes) error) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	rows, err := s.conn.QueryContext(ctx, query)
-	if err != nil {
-		return err
-	}
-	defer rows.Close()
-	names, err := rows.Columns()
-	if err != nil {
-		return err
-	}
-	values, targets := make([]sql.RawBytes, len(names)), make([]any, len(names))
-	for i := range values {
-		targets[i] = &values[i]
-	}
-	for rows.Next() {
-		if err := rows.Scan(targets...); err != nil {
-			return err
-		}
-		if err := visit(values); err != nil {
-			cancel() // closes the connection; otherwise Close would read all remaining rows
-			return err
-		}
-	}
-	return rows.Err()
+	return sqlconn.Stream(ctx, s.conn, query, func(_ []string, values []sql.RawBytes) error { return visit(values) })
 }

@@ -10,10 +10,9 @@ import (
 	"strconv"
 	"time"
 
-	mysql "github.com/go-sql-driver/mysql"
-
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const (
@@ -35,17 +34,11 @@ func OpenThrough(a protocol.SourceAccess, dial Dialer) (*sql.DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := mysql.NewConfig()
-	c.Net, c.Addr, c.User, c.Passwd = "tcp", address(a), a.User, a.Password
-	c.TLS, c.Logger = config, &mysql.NopLogger{}
+	c := sqlconn.Config{Network: "tcp", Address: address(a), TLS: config, User: a.User, Password: a.Password}
 	if dial != nil {
-		c.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }
+		c.Dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }
 	}
-	connector, err := mysql.NewConnector(c)
-	if err != nil {
-		return nil, err
-	}
-	db := sql.OpenDB(boundedConnector{connector})
+	db := sql.OpenDB(boundedConnector{c})
 	db.SetConnMaxLifetime(reuseFor)
 	return db, nil
 }

@@ -14,6 +14,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Error numbers of the source.
@@ -49,14 +50,7 @@ func failure(reason protocol.SourceReason, format string, args ...any) error {
 	return &Error{[]protocol.SourceProblem{problem(reason, format, args...)}}
 }
 
-func errno(err error) uint16 {
-	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
-		return e.Number
-	}
-	return 0
-}
-
-func denied(err error) bool { return slices.Contains(privilegeErrors, errno(err)) }
+func denied(err error) bool { return sqlconn.HasErrno(err, privilegeErrors...) }
 
 // Problem classifies an error of [Open], of [Read] or of a statement on the source, and adds the remedy.
 func Problem(a protocol.SourceAccess, err error) protocol.SourceProblem {
@@ -67,7 +61,7 @@ func Problem(a protocol.SourceAccess, err error) protocol.SourceProblem {
 	if remedy := tlsRemedy(err); remedy != "" {
 		return problem(api.ReasonSourceTLS, "TLS with the source %s failed: %v. %s", at, err, remedy)
 	}
-	switch n := errno(err); {
+	switch n := sqlconn.Errno(err); {
 	case n == errnoHostNotAllowed:
 		return problem(api.ReasonSourceAccessDenied, "The source %s has no account for this client's address: %v. Create the account as %s.",
 			at, err, flavor.Account(a.User, "%"))
@@ -100,7 +94,7 @@ func tlsRemedy(err error) string {
 		return "Set sslRootCert to the CA that signed the source's certificate, and check that the certificate has not expired."
 	case errors.Is(err, mysql.ErrNoTLS):
 		return "Enable TLS on the source, or set connectionParameters.sslMode to DISABLED."
-	case errno(err) == errnoInsecureTransport:
+	case sqlconn.Errno(err) == errnoInsecureTransport:
 		return "The source requires TLS: set connectionParameters.sslMode to VERIFY_IDENTITY."
 	case record, op != nil && op.Op == "remote error": // an alert of the server
 		return "Check that the source supports TLS 1.2 or later, and that it trusts the CA of sslCert."

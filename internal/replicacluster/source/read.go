@@ -13,6 +13,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/podlayout"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // ReportHost returns the name under which the source's own replicas reach it.
@@ -146,7 +147,7 @@ func (s *session) receivesFromGroup(ctx context.Context, v variables) (bool, err
 	}
 	roles, err := s.column(ctx, "SELECT MEMBER_ROLE FROM performance_schema.replication_group_members"+
 		" WHERE MEMBER_ID = @@global.server_uuid AND MEMBER_STATE <> 'OFFLINE'")
-	if denied(err) || errno(err) == flavor.ErrnoUnknownColumn {
+	if denied(err) || sqlconn.Errno(err) == flavor.ErrnoUnknownColumn {
 		return true, nil
 	}
 	return len(roles) > 0 && (roles[0] != "PRIMARY" || !v.on("group_replication_single_primary_mode")), err

@@ -4,8 +4,10 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"slices"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // session is one connection. An address may route each connection to another server, so a reading uses only one.
@@ -50,45 +52,15 @@ func (s *session) identify(ctx context.Context) error {
 // positions reports whether the dialect's GTIDs are MariaDB's positions.
 func positions(d *flavor.Dialect) bool { return d.Facts.Positions != nil }
 
-// rows returns a result by column name. NULL is empty.
+// rows returns a result by column name. NULL columns are absent.
 func (s *session) rows(ctx context.Context, query string) ([]map[string]string, error) {
-	rows, err := s.conn.QueryContext(ctx, query)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	names, err := rows.Columns()
-	if err != nil {
-		return nil, err
-	}
-	values, into := make([]sql.NullString, len(names)), make([]any, len(names))
-	for i := range values {
-		into[i] = &values[i]
-	}
-	var all []map[string]string
-	for rows.Next() {
-		if err := rows.Scan(into...); err != nil {
-			return nil, err
-		}
-		row := map[string]string{}
-		for i, name := range names {
-			row[name] = values[i].String
-		}
-		all = append(all, row)
-	}
-	return all, rows.Err()
+	return sqlconn.NamedRows(ctx, s.conn, query)
 }
 
 // column returns a result of one column.
 func (s *session) column(ctx context.Context, query string) ([]string, error) {
-	rows, err := s.rows(ctx, query)
-	var values []string
-	for _, row := range rows {
-		for _, v := range row {
-			values = append(values, v)
-		}
-	}
-	return values, err
+	rows, err := sqlconn.Rows(ctx, s.conn, query)
+	return slices.Concat(rows...), err
 }
 
 // variables are global variables by name. One that the server lacks is empty.

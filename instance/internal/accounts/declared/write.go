@@ -7,11 +7,10 @@ import (
 	"slices"
 	"time"
 
-	driver "github.com/go-sql-driver/mysql"
-
 	"cnmsql.co/operator/instance/flavor/grantsql"
 	"cnmsql.co/operator/instance/internal/accounts/plan"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // transient are the errors for a server that shuts down, a lock wait timeout, a deadlock, a killed query or session,
@@ -20,8 +19,8 @@ var transient = []uint16{1053, 1205, 1213, 1317, 1927, 3100, 3101}
 
 // classify adds ErrBusy to every error except the server's verdict on a statement.
 func classify(err error) error {
-	refused, ok := errors.AsType[*driver.MySQLError](err)
-	if err == nil || errors.Is(err, ErrBusy) || ok && !slices.Contains(transient, refused.Number) {
+	errno := sqlconn.Errno(err)
+	if err == nil || errors.Is(err, ErrBusy) || errno != 0 && !slices.Contains(transient, errno) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", ErrBusy, err)

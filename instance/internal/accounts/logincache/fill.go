@@ -7,11 +7,10 @@ import (
 	"slices"
 	"time"
 
-	driver "github.com/go-sql-driver/mysql"
-
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/accounts/plan"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const (
@@ -81,20 +80,15 @@ func (f *Filler) try(ctx context.Context, l Login, r route, accounts []account) 
 	}
 	err := r.logIn(ctx, l)
 	// The server caches the password before it checks offline_mode and the account's limits.
-	if refusal, ok := errors.AsType[*driver.MySQLError](err); ok && refusal.Number != errnoTooManyConnections {
+	if n := sqlconn.Errno(err); n != 0 && n != errnoTooManyConnections {
 		return nil
 	}
 	return err
 }
 
 func (r route) logIn(ctx context.Context, l Login) error {
-	config := driver.NewConfig()
-	config.Net, config.Addr, config.User, config.Passwd, config.Logger = r.network, r.address, l.User, string(l.Password), &driver.NopLogger{}
-	connector, err := driver.NewConnector(config)
-	if err != nil {
-		return err
-	}
-	conn, err := connector.Connect(ctx)
+	config := sqlconn.Config{Network: r.network, Address: r.address, User: l.User, Password: string(l.Password)}
+	conn, err := config.Connect(ctx)
 	if err != nil {
 		return fmt.Errorf("logging in as %s: %w", l.User, err)
 	}

@@ -14,9 +14,8 @@ import (
 	"os"
 	"sync/atomic"
 
-	driver "github.com/go-sql-driver/mysql"
-
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Endpoint connects to one port of an instance.
@@ -104,12 +103,8 @@ func (s Server) Open(ctx context.Context, instance string, conn net.Conn) (Sessi
 		return nil, fmt.Errorf("%w: %w", errRejected, err)
 	}
 	watched := &watchedConn{Conn: conn}
-	config.DialFunc = func(context.Context, string, string) (net.Conn, error) { return watched, nil }
-	connector, err := driver.NewConnector(config)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errRejected, err)
-	}
-	opened, err := connector.Connect(ctx)
+	config.Dial = func(context.Context, string, string) (net.Conn, error) { return watched, nil }
+	opened, err := config.Connect(ctx)
 	switch {
 	case err != nil && watched.received.Load() && ctx.Err() == nil:
 		return nil, fmt.Errorf("%w: %w", errRejected, err)
@@ -124,7 +119,7 @@ func (s Server) Open(ctx context.Context, instance string, conn net.Conn) (Sessi
 }
 
 // config reads the current password and certificates.
-func (s Server) config(instance string) (*driver.Config, error) {
+func (s Server) config(instance string) (*sqlconn.Config, error) {
 	source, err := s.Source(instance)
 	if err != nil {
 		return nil, err
@@ -139,8 +134,7 @@ func (s Server) config(instance string) (*driver.Config, error) {
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(trusted) // without any, the handshake fails
-	c := driver.NewConfig()
-	c.User, c.Passwd, c.Logger = source.User, source.Password, &driver.NopLogger{}
+	c := &sqlconn.Config{User: source.User, Password: source.Password}
 	c.TLS = &tls.Config{MinVersion: tls.VersionTLS12, ServerName: source.Host, RootCAs: roots, Certificates: []tls.Certificate{certificate}}
 	return c, nil
 }

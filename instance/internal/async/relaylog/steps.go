@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	driver "github.com/go-sql-driver/mysql"
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // StartReplica starts receiver and applier. If both are stopped and transactions are unapplied, it starts only the
@@ -179,6 +179,5 @@ func (g *Guard) useGTIDs(ctx context.Context) error {
 }
 
 func (g *Guard) unusable(err error) bool {
-	e, ok := errors.AsType[*driver.MySQLError](err)
-	return ok && slices.Contains(g.Dialect().RelayLog.Unusable, e.Number)
+	return sqlconn.HasErrno(err, g.Dialect().RelayLog.Unusable...)
 }

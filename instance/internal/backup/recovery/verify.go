@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/snapshot"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Verify restores the previous base backup, replays to the newest one and compares that one's checksums. It then
@@ -178,19 +179,11 @@ func check(ctx context.Context, db *sql.DB, query string) error {
 		}
 		return errors.New("the query returned no row")
 	}
-	columns, err := rows.Columns()
+	values, err := sqlconn.Values(rows)
 	if err != nil {
 		return err
 	}
-	values := make([]any, len(columns))
-	for i := range values {
-		values[i] = new(sql.NullString)
-	}
-	var first sql.NullString
-	values[0] = &first
-	if err := rows.Scan(values...); err != nil {
-		return err
-	}
+	first := values[0]
 	if !first.Valid {
 		return errors.New("the query returned NULL")
 	}

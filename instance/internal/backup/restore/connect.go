@@ -12,12 +12,12 @@ import (
 	"syscall"
 	"time"
 
-	driver "github.com/go-sql-driver/mysql"
 	"golang.org/x/sys/unix"
 
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/dump"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const (
@@ -45,16 +45,13 @@ func open(login protocol.ClusterLogin, address string) (*sql.DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	config := driver.NewConfig()
-	config.Net, config.Addr, config.DialFunc, config.Logger = "tcp", address, dialer.DialContext, &driver.NopLogger{}
-	config.User, config.Passwd, config.MaxAllowedPacket = login.User, string(login.Password), 0
-	config.TLS = &tls.Config{ServerName: host, RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
-	config.TLS.RootCAs.AppendCertsFromPEM([]byte(login.CA))
-	connector, err := driver.NewConnector(config)
-	if err != nil {
-		return nil, err
-	}
-	return sql.OpenDB(connector), nil
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(login.CA))
+	return sqlconn.Open(sqlconn.Config{
+		Network: "tcp", Address: address, Dial: dialer.DialContext,
+		TLS:  &tls.Config{ServerName: host, RootCAs: roots, MinVersion: tls.VersionTLS12},
+		User: login.User, Password: string(login.Password), MaxPacket: sqlconn.ServerMaxPacket,
+	}), nil
 }
 
 // connect waits for a writable server. The operator creates the account only once the Job runs.

@@ -21,6 +21,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // ServerID is the server's server_id.
@@ -74,17 +75,13 @@ func (h Host) Start(ctx context.Context, options ...string) (*Server, error) {
 		return nil, fmt.Errorf("removing a stale socket lock: %w", err)
 	}
 	d := h.Dialect.OrDefault()
-	config := driver.NewConfig()
-	config.Net, config.Addr, config.Logger = "unix", socket, &driver.NopLogger{}
-	config.User, config.Passwd = "cnmsql_tmp_"+rand.Text()[:16], rand.Text()+"a1-"
-	config.Params = map[string]string{d.Recovery().StatementTimeout: "0", "wait_timeout": "31536000", "sql_select_limit": "18446744073709551615"}
-	config.MaxAllowedPacket = 1 << 30 // the server's limit applies
-	connector, err := driver.NewConnector(config)
-	if err != nil {
-		return nil, fmt.Errorf("configuring the connection: %w", err)
+	config := sqlconn.Config{
+		Network: "unix", Address: socket, User: "cnmsql_tmp_" + rand.Text()[:16], Password: rand.Text() + "a1-",
+		Variables: map[string]string{d.Recovery().StatementTimeout: "0", "wait_timeout": "31536000", "sql_select_limit": "18446744073709551615"},
+		MaxPacket: 1 << 30, // the server's limit applies
 	}
 	s := &Server{SQL: d.Recovery(), host: h, dialect: d, account: flavor.Quote(config.User) + "@'localhost'", lines: mysqld.NewServerLogFor(d, h.Log)}
-	script, err := file.InMemory("SET sql_log_bin = 0;\n" + s.SQL.Account(s.account, config.Passwd) + ";\nGRANT ALL ON *.* TO " + s.account + " WITH GRANT OPTION;\n")
+	script, err := file.InMemory("SET sql_log_bin = 0;\n" + s.SQL.Account(s.account, config.Password) + ";\nGRANT ALL ON *.* TO " + s.account + " WITH GRANT OPTION;\n")
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +92,7 @@ func (h Host) Start(ctx context.Context, options ...string) (*Server, error) {
 	if s.process, err = h.Reaper.Start(c); err != nil {
 		return nil, fmt.Errorf("starting mysqld: %w", err)
 	}
-	s.DB = sql.OpenDB(connector)
+	s.DB = sqlconn.Open(config)
 	if err := s.connect(ctx, cmp.Or(h.StartTimeout, time.Hour)); err != nil {
 		s.Kill()
 		return nil, fmt.Errorf("starting mysqld: %w", err)
@@ -162,33 +159,10 @@ func (s *Server) Exec(ctx context.Context, statements ...string) error {
 	return nil
 }
 
-// Rows runs a query in Session and returns its rows by column name. NULL is the empty string.
+// Rows runs a query in Session and returns its rows by column name. NULL columns are absent.
 func (s *Server) Rows(ctx context.Context, query string) ([]map[string]string, error) {
-	rows, err := s.Session.QueryContext(ctx, query)
-	if err != nil {
-		return nil, s.Explain(ctx, err)
-	}
-	defer rows.Close()
-	names, err := rows.Columns()
-	if err != nil {
-		return nil, err
-	}
-	values, into := make([]sql.NullString, len(names)), make([]any, len(names))
-	for i := range values {
-		into[i] = &values[i]
-	}
-	var out []map[string]string
-	for rows.Next() {
-		if err := rows.Scan(into...); err != nil {
-			return nil, err
-		}
-		row := make(map[string]string, len(names))
-		for i, name := range names {
-			row[name] = values[i].String
-		}
-		out = append(out, row)
-	}
-	return out, s.Explain(ctx, rows.Err())
+	rows, err := sqlconn.NamedRows(ctx, s.Session, query)
+	return rows, s.Explain(ctx, err)
 }
 
 // Executed is gtid_executed without the heartbeat. On MariaDB it is a position.

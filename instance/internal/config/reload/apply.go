@@ -8,10 +8,9 @@ import (
 	"slices"
 	"time"
 
-	driver "github.com/go-sql-driver/mysql"
-
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const (
@@ -51,7 +50,7 @@ func (a applier) apply(ctx context.Context, p plan) error {
 	if errors.Is(refusal, errUnsettled) {
 		return refusal
 	}
-	if refusal != nil && errno(refusal) == 0 {
+	if refusal != nil && sqlconn.Errno(refusal) == 0 {
 		return fmt.Errorf("%w: %w", errUnknownState, refusal) // the statement may still be running
 	}
 	now, err := a.server.Settings(ctx)
@@ -66,7 +65,7 @@ func (a applier) apply(ctx context.Context, p plan) error {
 		return fmt.Errorf("%w: restoring the previous values: %w", errUnknownState, err)
 	}
 	if refusal != nil {
-		return a.explain(ctx, p, errno(refusal))
+		return a.explain(ctx, p, sqlconn.Errno(refusal))
 	}
 	return found
 }
@@ -120,10 +119,10 @@ var invalid = assignment{variable: "max_connections", literal: "'not a number'"}
 
 // explain finds the variables for which the server refused a statement, by trying each one before an invalid one.
 func (a applier) explain(ctx context.Context, p plan, refusal uint16) obstacles {
-	usual := errno(a.execute(ctx, []assignment{invalid}))
+	usual := sqlconn.Errno(a.execute(ctx, []assignment{invalid}))
 	list, found := p.assignments(), obstacles{}
 	for _, one := range list {
-		switch n := errno(a.execute(ctx, []assignment{one, invalid})); {
+		switch n := sqlconn.Errno(a.execute(ctx, []assignment{one, invalid})); {
 		case n == errnoStatic && !mycnf.Mentions(p.before, one.variable) && !mycnf.Mentions(p.after, one.variable):
 			found[one.variable] = "follows from a changed option and is read only at startup; set it to keep its value"
 		case n == errnoStatic:
@@ -140,17 +139,9 @@ func (a applier) explain(ctx context.Context, p plan, refusal uint16) obstacles 
 	return found
 }
 
-// errno is the server's error number, or 0.
-func errno(err error) uint16 {
-	if e, ok := errors.AsType[*driver.MySQLError](err); ok {
-		return e.Number
-	}
-	return 0
-}
-
 // withoutValues drops the server's message, which may quote a secret value.
 func withoutValues(err error) error {
-	if n := errno(err); n != 0 {
+	if n := sqlconn.Errno(err); n != 0 {
 		return fmt.Errorf("error %d", n)
 	}
 	return err

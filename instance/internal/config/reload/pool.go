@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const (
@@ -110,7 +111,7 @@ func (r *Reloader) resizePool(ctx context.Context, w Wanted, size uint64) error 
 func (r *Reloader) setPool(ctx context.Context, size uint64) (begun bool, _ error) {
 	err := r.betweenSteps(ctx, func() error { return r.o.Server.Execute(ctx, flavor.SetGlobal(poolSize, strconv.FormatUint(size, 10))) })
 	switch {
-	case errno(err) == errnoPoolInUse:
+	case sqlconn.Errno(err) == errnoPoolInUse:
 		clock.Sleep(ctx, poolRetry)
 		return false, nil
 	case errors.Is(err, errUnsettled):

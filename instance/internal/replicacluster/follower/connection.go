@@ -10,8 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	driver "github.com/go-sql-driver/mysql"
-
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
@@ -21,6 +19,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
 	"cnmsql.co/operator/internal/replicacluster/source"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const (
@@ -204,8 +203,7 @@ func (c *Connection) Start(ctx context.Context, o StartOptions) error {
 }
 
 func (c *Connection) relayLogUnusable(err error) bool {
-	e, ok := errors.AsType[*driver.MySQLError](err)
-	return ok && slices.Contains(c.sql.d.RelayLog.Unusable, e.Number)
+	return sqlconn.HasErrno(err, c.sql.d.RelayLog.Unusable...)
 }
 
 // reconnect restarts the receiver. MySQL keeps the relay log through a change of its options only if the applier runs.
@@ -238,7 +236,7 @@ const errnoTooLong = 1470
 func (c *Connection) run(ctx context.Context, list ...string) error {
 	for _, statement := range list {
 		err := c.o.Server.Execute(ctx, statement)
-		if e, ok := errors.AsType[*driver.MySQLError](err); ok && e.Number == errnoTooLong {
+		if sqlconn.Errno(err) == errnoTooLong {
 			return &ProblemError{*problem(api.ReasonSourceSecretInvalid, "The source's host, user or password is too long for replication. Use a shorter one.")}
 		}
 		if err != nil {

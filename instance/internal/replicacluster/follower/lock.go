@@ -3,7 +3,6 @@ package follower
 import (
 	"context"
 	"database/sql"
-	"database/sql/driver"
 	"errors"
 	"fmt"
 	"strconv"
@@ -16,6 +15,7 @@ import (
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // releasePoll is how often a killed session is checked for the lock.
@@ -120,7 +120,7 @@ func (l *handoverLock) drop(ctx context.Context) error {
 // disconnect ends the session instead of returning it to the pool with the lock.
 func (l *handoverLock) disconnect() {
 	if l.session != nil {
-		_ = l.session.Raw(func(any) error { return driver.ErrBadConn })
+		sqlconn.Discard(l.session)
 		_ = l.session.Close()
 		l.session = nil
 	}

@@ -3,10 +3,10 @@ package follower
 import (
 	"context"
 	"database/sql"
-	"database/sql/driver"
 	"time"
 
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const (
@@ -27,7 +27,7 @@ type progressSession struct {
 
 func (s *progressSession) close() {
 	if s.conn != nil {
-		_ = s.conn.Raw(func(any) error { return driver.ErrBadConn })
+		sqlconn.Discard(s.conn)
 		s.conn = nil
 	}
 }
