@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -50,7 +51,7 @@ func (m *provisioner) adopt(ctx context.Context) error {
 	}
 	from := s.ClusterUID
 	s.ClusterUID = m.p.ClusterUID
-	if err := writeState(m.p.Layout.State, *s); err != nil {
+	if err := volume.WriteState(m.p.Layout.State, *s); err != nil {
 		return err
 	}
 	m.p.Log.Info("adopted the volume of an earlier Cluster", "from", from)

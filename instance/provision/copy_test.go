@@ -23,7 +23,7 @@ func TestAJoinWithACopyFunctionRetriesOnEmptyDirectories(t *testing.T) {
 	p.Donor = func(context.Context) (mysql.Source, error) { return mysql.Source{Host: "c1-1"}, nil }
 	var donors []string
 	p.Copy = func(ctx context.Context, donor mysql.Source, _ func(protocol.Provision)) error {
-		if found, err := s.Layout.Found(); found != "" || err != nil || s.Supervisor.State().Pid != 0 {
+		if found, err := provision.FirstEntry(s.Layout); found != "" || err != nil || s.Supervisor.State().Pid != 0 {
 			t.Errorf("the copy begins with %q (%v) and the server %+v", found, err, s.Supervisor.State())
 		}
 		if donors = append(donors, donor.Host); len(donors) == 1 {

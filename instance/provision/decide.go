@@ -17,18 +17,18 @@ func decide(s *State, clusterUID, instance, found string) (todo, error) {
 	case s == nil && found == "":
 		return prepare, nil
 	case s == nil:
-		return "", &Refusal{ReasonForeignData, fmt.Sprintf(
+		return "", &Refusal{Reason: ReasonForeignData, Message: fmt.Sprintf(
 			"the volume contains data that the operator did not create (%s): empty it or use another volume", found)}
 	case s.ClusterUID != clusterUID || s.Instance != instance:
-		return "", &Refusal{ReasonForeignVolume, fmt.Sprintf(
+		return "", &Refusal{Reason: ReasonForeignVolume, Message: fmt.Sprintf(
 			"the volume belongs to instance %q of the Cluster with UID %s, not to %q of %s: use another volume",
 			s.Instance, s.ClusterUID, instance, clusterUID)}
 	case s.Stage == Complete && found != "":
 		return start, nil
 	case s.Stage == Complete:
-		return "", &Refusal{ReasonForeignData, "the volume was provisioned, but its data directory is now empty: re-clone the instance with kubectl cnmsql reinit"}
+		return "", &Refusal{Reason: ReasonForeignData, Message: "the volume was provisioned, but its data directory is now empty: re-clone the instance with kubectl cnmsql reinit"}
 	case s.Stage == Initialising, s.Stage == Joining:
 		return prepare, nil
 	}
-	return "", &Refusal{ReasonUnreadableState, fmt.Sprintf("the volume is in state %q, which this version of the instance manager does not support", s.Stage)}
+	return "", &Refusal{Reason: ReasonUnreadableState, Message: fmt.Sprintf("the volume is in state %q, which this version of the instance manager does not support", s.Stage)}
 }

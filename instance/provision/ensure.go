@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/replicacluster/source"
 )
@@ -178,7 +179,7 @@ func (m *provisioner) inspect() (todo, error) {
 	if err != nil {
 		return "", err
 	}
-	found, err := m.p.Layout.found()
+	found, err := firstEntry(m.p.Layout)
 	if err != nil {
 		return "", err
 	}
@@ -198,7 +199,7 @@ func (m *provisioner) once(ctx context.Context) error {
 	}
 	if what == start {
 		// A manager that died during a snapshot leaves its mark, as does a volume that was restored by hand.
-		if err := m.p.Layout.volume().Unmark(); err != nil {
+		if err := snapshotVolume(m.p.Layout).Unmark(); err != nil {
 			m.p.Log.Error(err, "the volume keeps the mark of a snapshot")
 		}
 		// The data is complete, even if the start still has to wait.
@@ -299,7 +300,7 @@ func (m *provisioner) emptyServer(ctx context.Context, accounts Accounts) error 
 	if err := m.setStage(Initialising); err != nil {
 		return err
 	}
-	if err := m.p.Layout.wipeData(); err != nil {
+	if err := wipeData(m.p.Layout); err != nil {
 		return err
 	}
 	c, err := m.p.Command(ctx)
@@ -335,9 +336,9 @@ func (m *provisioner) initDB(ctx context.Context, accounts Accounts) error {
 
 func (m *provisioner) setStage(s Stage) error {
 	if s == Initialising && m.p.Importing.expected() {
-		s = importing
+		s = volume.Importing
 	}
-	return writeState(m.p.Layout.State, State{ClusterUID: m.p.ClusterUID, Instance: m.p.Instance, Stage: s, Since: time.Now().UTC()})
+	return volume.WriteState(m.p.Layout.State, State{ClusterUID: m.p.ClusterUID, Instance: m.p.Instance, Stage: s, Since: time.Now().UTC()})
 }
 
 func (m *provisioner) stopServer() {

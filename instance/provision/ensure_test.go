@@ -14,6 +14,7 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -312,7 +313,7 @@ func TestForeignDataIsRefusedUntilVolumeIsEmptied(t *testing.T) {
 		`belongs to instance "c1-2"`:       {ClusterUID: "cluster", Instance: "c1-2", Stage: provision.Complete},
 	} {
 		if state != nil {
-			g.Expect(provision.WriteState(s.Layout.State, *state)).To(gomega.Succeed())
+			g.Expect(volume.WriteState(s.Layout.State, *state)).To(gomega.Succeed())
 		} else {
 			g.Expect(os.RemoveAll(filepath.Join(s.Layout.State, "state.json"))).To(gomega.Succeed())
 		}

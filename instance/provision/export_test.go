@@ -9,16 +9,10 @@ import (
 // These are exported for the unit tests.
 var (
 	Decide     = decide
-	WriteState = writeState
 	LockVolume = lockVolume
-	Loosen     = loosen
+	FirstEntry = firstEntry
+	Wipe       = wipe
 )
-
-// Found is found.
-func (l Layout) Found() (string, error) { return l.found() }
-
-// Wipe is wipe.
-func (l Layout) Wipe() error { return l.wipe() }
 
 // Validate is validate.
 func (a Accounts) Validate() error { return a.validate() }

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,7 +45,7 @@ func (m *provisioner) await(ctx context.Context, restarts int, want func(mysqld.
 		return fmt.Errorf("waiting for mysqld to start: %w", context.Cause(ctx))
 	}
 	if failed(st) {
-		return fmt.Errorf("mysqld fails to start on the new data: %s: %s%s", st.LastExit, orUnknown(st.LastError), m.remedy(st))
+		return fmt.Errorf("mysqld fails to start on the new data: %s: %s%s", st.LastExit, cmp.Or(st.LastError, "mysqld logged no error"), m.remedy(st))
 	}
 	return nil
 }
@@ -98,14 +99,14 @@ func (m *provisioner) joinByCopy(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("finding an instance to clone: %w", err)
 	}
-	if err := m.p.Layout.wipeData(); err != nil {
+	if err := wipeData(m.p.Layout); err != nil {
 		return err
 	}
 	m.report(protocol.StepCloning, 0)
 	if err := m.p.Copy(ctx, donor, m.progress); err != nil {
 		return fmt.Errorf("cloning from %s: %w", donor.Host, err)
 	}
-	for _, dir := range m.p.Layout.directories() {
+	for _, dir := range directories(m.p.Layout) {
 		if err := m.retryStep(ctx, func() error { return flush(dir) }); err != nil {
 			return err
 		}

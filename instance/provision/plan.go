@@ -30,15 +30,6 @@ const (
 	Seed Origin = "seed"
 )
 
-// Layout has the directories on the volumes.
-type Layout struct {
-	// State is the manager's own directory on the data volume, for the state file and the lock.
-	State string
-	// Data is the server's data directory. Binlog is the directory of its binary and relay logs, or "" if they are in
-	// Data.
-	Data, Binlog string
-}
-
 // Plan is everything that Ensure needs. Each function is called when its result is needed. Those that take a context
 // may block until there is one.
 type Plan struct {

@@ -198,7 +198,7 @@ func (m *provisioner) planRecovery(ctx context.Context, request protocol.Recover
 	}
 	command, err := m.p.Command(ctx)
 	r.Host = scratch.Host{Dialect: m.p.Dialect, Reaper: m.p.Reaper, Command: command, RunDir: m.p.Recovery.RunDir, StartTimeout: m.p.Limit(), Log: m.p.Log}
-	r.Host.Volume = string(m.p.Layout.volume())
+	r.Host.Volume = string(snapshotVolume(m.p.Layout))
 	r.DataDir, r.LogDir, r.Progress = m.p.Layout.Data, cmp.Or(m.p.Layout.Binlog, m.p.Layout.Data), m.recoveryProgress
 	return r, err
 }

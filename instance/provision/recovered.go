@@ -47,18 +47,18 @@ func writeRecovered(stateDir string, r protocol.Recovered) error {
 }
 
 // wipeData empties the server's directories and forgets the recovery that filled them, if any.
-func (l Layout) wipeData() error {
+func wipeData(l Layout) error {
 	if err := recovery.Forget(l.Data); err != nil {
 		return err
 	}
 	if err := os.Remove(filepath.Join(l.State, recoveredFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing the outcome of an unfinished recovery: %w", err)
 	}
-	if err := os.RemoveAll(l.seedDir()); err != nil {
+	if err := os.RemoveAll(seedDir(l)); err != nil {
 		return fmt.Errorf("removing an unfinished clone of the source: %w", err)
 	}
-	if err := l.volume().Abandon(); err != nil {
+	if err := snapshotVolume(l).Abandon(); err != nil {
 		return err
 	}
-	return l.wipe()
+	return wipe(l)
 }

@@ -66,7 +66,7 @@ func (m *provisioner) seedData(ctx context.Context) error {
 		return transfer.VolumeFull(err, "spec.storage.size")
 	}
 	err = m.retryStep(ctx, func() error {
-		for _, dir := range m.p.Layout.directories() {
+		for _, dir := range directories(m.p.Layout) {
 			if err := flush(dir); err != nil {
 				return err
 			}

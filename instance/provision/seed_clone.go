@@ -28,16 +28,16 @@ const (
 )
 
 // seedDir takes a clone of the source. Cloning in place would restart the server with the source's accounts.
-func (l Layout) seedDir() string { return filepath.Join(l.State, "seed") }
+func seedDir(l Layout) string { return filepath.Join(l.State, "seed") }
 
 // cloneSource returns a scratch server on a clone of the source.
 func (m *provisioner) cloneSource(ctx context.Context, host scratch.Host, request SeedRequest) (*scratch.Server, error) {
 	m.report(protocol.StepCloning, 0)
 	if err := m.cloneAside(ctx, host, request); err != nil {
-		return nil, errors.Join(err, os.RemoveAll(m.p.Layout.seedDir()))
+		return nil, errors.Join(err, os.RemoveAll(seedDir(m.p.Layout)))
 	}
 	m.report(protocol.StepRestarting, 100)
-	if err := m.p.Layout.replaceData(m.p.Layout.seedDir()); err != nil {
+	if err := replaceData(m.p.Layout, seedDir(m.p.Layout)); err != nil {
 		return nil, fmt.Errorf("moving the clone into the data directory: %w", err)
 	}
 	s, err := host.Start(ctx)
@@ -52,12 +52,12 @@ func (m *provisioner) cloneSource(ctx context.Context, host scratch.Host, reques
 }
 
 // replaceData moves the content of a directory on the same volume into the emptied data directory.
-func (l Layout) replaceData(dir string) error {
+func replaceData(l Layout, dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
 	}
-	if err := l.wipe(); err != nil {
+	if err := wipe(l); err != nil {
 		return err
 	}
 	for _, e := range entries {
@@ -100,7 +100,7 @@ func (m *provisioner) cloneAside(ctx context.Context, host scratch.Host, request
 		defer close(done)
 		stop(m.watchScratchClone(cloning, s))
 	}()
-	err = s.Exec(cloning, flavor.CloneInto(donor, m.p.Layout.seedDir(), a.SSLMode != api.SSLDisabled))
+	err = s.Exec(cloning, flavor.CloneInto(donor, seedDir(m.p.Layout), a.SSLMode != api.SSLDisabled))
 	if err != nil && cloning.Err() != nil {
 		err = context.Cause(cloning)
 	}
@@ -156,7 +156,7 @@ func (m *provisioner) streamSource(ctx context.Context, host scratch.Host, reque
 	if err := askSource(ctx, request.Access, source.ReportHost, func(r *sql.Rows) error { return r.Scan(&a.Host) }); err != nil {
 		return nil, err
 	}
-	if err := m.p.Layout.wipeData(); err != nil {
+	if err := wipeData(m.p.Layout); err != nil {
 		return nil, err
 	}
 	if err := m.p.Seeding.Copy(ctx, a, m.copyProgress); err != nil {

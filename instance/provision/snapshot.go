@@ -7,6 +7,7 @@ import (
 
 	"cnmsql.co/operator/instance/internal/backup/snapshot"
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -23,12 +24,12 @@ type spentVolume struct {
 	at      time.Time
 }
 
-func (l Layout) volume() snapshot.Volume { return snapshot.Volume(filepath.Dir(l.State)) }
+func snapshotVolume(l Layout) snapshot.Volume { return snapshot.Volume(filepath.Dir(l.State)) }
 
 // foreignSnapshot reports whether the volume has another Cluster's data, and is the copy of a snapshot that the
 // operator created for this recovery.
 func (m *provisioner) foreignSnapshot(ctx context.Context) (bool, error) {
-	name := m.p.Layout.volume().Mark().Snapshot
+	name := snapshotVolume(m.p.Layout).Mark().Snapshot
 	s, _ := ReadState(m.p.Layout.State) // inspect reports an error.
 	if name == "" || s == nil || s.ClusterUID == m.p.ClusterUID || m.p.Recovery == nil || m.p.Recovery.Snapshot == nil {
 		return false, nil
@@ -42,19 +43,19 @@ func (m *provisioner) claimSnapshot(ctx context.Context) error {
 	if claimable, err := m.foreignSnapshot(ctx); !claimable {
 		return err
 	}
-	if err := m.p.Layout.volume().ForgetDonor(stateFile, lockFile); err != nil {
+	if err := snapshotVolume(m.p.Layout).ForgetDonor(volume.StateFile, lockFile); err != nil {
 		return err
 	}
-	m.p.Log.Info("the volume is a copy of a snapshot", "snapshot", m.p.Layout.volume().Mark().Snapshot)
+	m.p.Log.Info("the volume is a copy of a snapshot", "snapshot", snapshotVolume(m.p.Layout).Mark().Snapshot)
 	return m.setStage(Initialising)
 }
 
 // prepareVolume readies the volume for a base backup. snapshotName is empty unless that is a snapshot.
 func (m *provisioner) prepareVolume(ctx context.Context, request protocol.Recovery, snapshotName string) error {
 	if snapshotName == "" {
-		return m.p.Layout.wipeData()
+		return wipeData(m.p.Layout)
 	}
-	if m.p.Layout.volume().Require(snapshotName) == nil {
+	if snapshotVolume(m.p.Layout).Require(snapshotName) == nil {
 		m.spent = &spentVolume{request: request}
 		return nil
 	}

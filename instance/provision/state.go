@@ -1,70 +1,35 @@
 package provision
 
-import (
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
-	"time"
+import "cnmsql.co/operator/instance/internal/volume"
 
-	"cnmsql.co/operator/instance/internal/file"
+type (
+	// Layout has the directories on the volumes.
+	Layout = volume.Layout
+	// State is the content of the state file: the volume's owner and its provisioning stage.
+	State = volume.State
+	// Stage is how far the provisioning of a volume has got.
+	Stage = volume.Stage
+	// Refusal is a problem with the volume that the user has to fix. The volume was not changed.
+	Refusal = volume.Refusal
 )
-
-// Stage is how far the provisioning of a volume has got.
-type Stage string
 
 // The stages.
 const (
-	Initialising Stage = "initialising"
-	Joining      Stage = "joining"
-	Complete     Stage = "complete"
-	// importing is how the file has Initialising in a Cluster that waits for an import. A manager that would ignore the
-	// import does not know this stage, and refuses the volume.
-	importing Stage = "importing"
+	Initialising = volume.Initialising
+	Joining      = volume.Joining
+	Complete     = volume.Complete
 )
 
-// State is the content of the state file: the volume's owner and its provisioning stage.
-type State struct {
-	ClusterUID string    `json:"clusterUID"`
-	Instance   string    `json:"instance"`
-	Stage      Stage     `json:"state"`
-	Since      time.Time `json:"since"`
-	// ServerVersion is that of the server that last ran on the data. Older managers do not record it.
-	ServerVersion string `json:"serverVersion,omitempty"`
-}
-
-const stateFile = "state.json"
+// The reasons of a refusal.
+const (
+	ReasonForeignData     = volume.ReasonForeignData
+	ReasonForeignVolume   = volume.ReasonForeignVolume
+	ReasonUnreadableState = volume.ReasonUnreadableState
+)
 
 // ReadState reads the state file in a directory. It returns nil if there is none.
-func ReadState(dir string) (*State, error) {
-	path := filepath.Join(dir, stateFile)
-	b, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("reading the state of the volume: %w", err)
-	}
-	var s State
-	if err := json.Unmarshal(b, &s); err != nil {
-		return nil, &Refusal{ReasonUnreadableState, fmt.Sprintf("%s is damaged (%v): restore it, or re-clone the instance with kubectl cnmsql reinit", path, err)}
-	}
-	if s.Stage == importing {
-		s.Stage = Initialising
-	}
-	return &s, nil
-}
+func ReadState(dir string) (*State, error) { return volume.ReadState(dir) }
 
-// writeState returns once the state is durable.
-func writeState(dir string, s State) error {
-	b, err := json.Marshal(s)
-	if err != nil {
-		return fmt.Errorf("writing the state of the volume: %w", err)
-	}
-	if err := file.Replace(filepath.Join(dir, stateFile), append(b, '\n'), 0o640); err != nil {
-		return fmt.Errorf("writing the state of the volume: %w", err)
-	}
-	return nil
-}
+// RecordServerVersion records in the state file which server has run on the data. It writes nothing if the version is
+// unchanged or the data is not complete. The volume must be locked.
+func RecordServerVersion(dir, version string) error { return volume.RecordServerVersion(dir, version) }

@@ -13,7 +13,7 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/google/go-cmp/cmp"
 
-	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/provision"
 )
 
@@ -62,7 +62,7 @@ func TestStateRoundTrips(t *testing.T) {
 	}
 	want := provision.State{ClusterUID: "c", Instance: "c1-1", Stage: provision.Joining, Since: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	for range 2 {
-		if err := provision.WriteState(dir, want); err != nil {
+		if err := volume.WriteState(dir, want); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -90,7 +90,7 @@ func TestLostAndFoundIsIgnoredAndKept(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if found, err := l.Found(); found != "" || err != nil {
+	if found, err := provision.FirstEntry(l); found != "" || err != nil {
 		t.Errorf("found %q, %v", found, err)
 	}
 	stray := filepath.Join(l.Binlog, "binlog.000001")
@@ -100,10 +100,10 @@ func TestLostAndFoundIsIgnoredAndKept(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(l.Data, "app"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if found, err := l.Found(); found == "" || err != nil {
+	if found, err := provision.FirstEntry(l); found == "" || err != nil {
 		t.Errorf("found %q, %v", found, err)
 	}
-	if err := l.Wipe(); err != nil {
+	if err := provision.Wipe(l); err != nil {
 		t.Fatal(err)
 	}
 	for _, d := range []string{l.Data, l.Binlog} {
@@ -223,36 +223,6 @@ func TestContentOfNewServer(t *testing.T) {
 	}
 	if got := (provision.Database{}).Statements(false); got != nil {
 		t.Errorf("nothing became %q", got)
-	}
-}
-
-func TestUnknownOptionsAreIgnoredWhileInitializing(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "my.cnf")
-	text := "# comment\n\n[mysqld]\nport = 1\nloose-x=1\n ; other\n!include x\nskip_name_resolve\n"
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	original := []string{"mysqld", "--defaults-file=" + path, "--user=x"}
-	c := mysqld.Command{Args: original}
-	forget, err := provision.Loosen(&c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if original[1] != "--defaults-file="+path {
-		t.Error("the caller's arguments were changed")
-	}
-	loose := strings.TrimPrefix(c.Args[1], "--defaults-file=")
-	b, err := os.ReadFile(loose)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := "# comment\n\n[mysqld]\nloose_port = 1\nloose-x=1\n ; other\n!include x\nloose_skip_name_resolve\n"
-	if diff := cmp.Diff(want, string(b)); diff != "" {
-		t.Error(diff)
-	}
-	forget()
-	if _, err := os.Stat(loose); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the copy stays: %v", err)
 	}
 }
 

@@ -63,16 +63,16 @@ func lockVolume(ctx context.Context, dir string, held func()) (*Volume, error) {
 }
 
 // directories returns the server's directories.
-func (l Layout) directories() []string {
+func directories(l Layout) []string {
 	if l.Binlog == "" {
 		return []string{l.Data}
 	}
 	return []string{l.Data, l.Binlog}
 }
 
-// found returns the path of an entry in the server's directories, or "" if they are empty.
-func (l Layout) found() (string, error) {
-	for _, dir := range l.directories() {
+// firstEntry returns the path of an entry in the server's directories, or "" if they are empty.
+func firstEntry(l Layout) (string, error) {
+	for _, dir := range directories(l) {
 		entries, err := os.ReadDir(dir)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return "", fmt.Errorf("reading the data directory: %w", err)
@@ -87,8 +87,8 @@ func (l Layout) found() (string, error) {
 }
 
 // wipe empties the server's directories, and creates those that are missing.
-func (l Layout) wipe() error {
-	for _, dir := range l.directories() {
+func wipe(l Layout) error {
+	for _, dir := range directories(l) {
 		if err := os.MkdirAll(dir, 0o750); err != nil {
 			return fmt.Errorf("creating the data directory: %w", err)
 		}

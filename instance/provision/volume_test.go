@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
@@ -25,7 +26,7 @@ func TestLockedVolumeIsAwaited(t *testing.T) {
 func aHeldVolumeIsWaitedFor(t *testing.T) {
 	layout := provision.Layout{State: t.TempDir(), Data: t.TempDir()}
 	err := errors.Join(
-		provision.WriteState(layout.State, provision.State{ClusterUID: "c", Instance: "c1-2", Stage: provision.Complete}),
+		volume.WriteState(layout.State, provision.State{ClusterUID: "c", Instance: "c1-2", Stage: provision.Complete}),
 		os.WriteFile(filepath.Join(layout.Data, "ibdata1"), nil, 0o600),
 	)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"os"
 
-	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
+	"cnmsql.co/operator/instance/internal/binlog/logspace"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/mycnf"
 )
@@ -42,7 +42,7 @@ func (c *Configurer) write(text string) error {
 	}
 	before := string(stored)
 	if cluster := c.Cluster(); cluster != nil {
-		return c.replace(before, mycnf.WithArchiving(text, supervisor.Options(cluster)))
+		return c.replace(before, mycnf.WithArchiving(text, logspace.Archiving(cluster)))
 	}
 	return c.replace(before, text+before[len(withoutArchiving(before)):])
 }

@@ -21,10 +21,10 @@ import (
 	"cnmsql.co/operator/instance/internal/config/reload"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/control/report"
+	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/instance/provision"
 )
 
 // clusterWait is how long this process waits for the Cluster in total. After that the server starts with the previous
@@ -58,7 +58,7 @@ type Configurer struct {
 	Reloader *reload.Reloader
 
 	looked sync.Once
-	found  provision.Layout             // set by Layout
+	found  volume.Layout                // set by Layout
 	volume atomic.Pointer[mycnf.Volume] // set by pinVolume
 	size   atomic.Pointer[podSize]      // read with podSize
 	cloned atomic.Bool                  // whether a clone has begun since the data directory was initialized
@@ -85,7 +85,7 @@ type Configurer struct {
 
 // Layout returns the server's directories. It checks the volumes only once, because a later check could block on a hung
 // volume.
-func (c *Configurer) Layout() provision.Layout {
+func (c *Configurer) Layout() volume.Layout {
 	c.looked.Do(func() { c.found = c.Paths.Layout() })
 	return c.found
 }
@@ -145,7 +145,7 @@ func (c *Configurer) Prepare(ctx context.Context) (mysqld.Command, error) {
 // come up, the instance's revision is tried, unless the Cluster is unknown or mysqld rejects that configuration.
 func (c *Configurer) choose(ctx context.Context, before string, first bool) (string, error) {
 	switch {
-	case c.Stage() == provision.Initialising:
+	case c.Stage() == volume.Initialising:
 		// No server has run with the previous file yet, and a failed initialization takes much longer than a
 		// validation.
 		text, err := c.present(ctx, true)
@@ -240,12 +240,12 @@ func (c *Configurer) ran() bool {
 	c.mu.Lock()
 	unconfirmed := c.unconfirmed
 	c.mu.Unlock()
-	return !unconfirmed && c.Stage() == provision.Complete
+	return !unconfirmed && c.Stage() == volume.Complete
 }
 
 // Stage returns the provisioning stage, or "" if there is no data or the state file cannot be read.
-func (c *Configurer) Stage() provision.Stage {
-	s, err := provision.ReadState(c.Layout().State)
+func (c *Configurer) Stage() volume.Stage {
+	s, err := volume.ReadState(c.Layout().State)
 	if err != nil || s == nil {
 		return ""
 	}

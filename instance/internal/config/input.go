@@ -9,8 +9,8 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/control/certs"
 	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/provision"
 )
 
 // WantedInput returns the my.cnf input for this instance's revision and the server in the image.
@@ -62,7 +62,7 @@ func (c *Configurer) groupInput(cluster *api.Cluster) mycnf.Group {
 // generated password.
 func (c *Configurer) componentArgs(optionFile string) ([]string, error) {
 	statements := mycnf.InitFile(optionFile)
-	if statements == "" || c.Stage() == provision.Initialising {
+	if statements == "" || c.Stage() == volume.Initialising {
 		return nil, nil
 	}
 	path := filepath.Join(c.Paths.Run, "components.sql")

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"cnmsql.co/operator/instance/internal/control/certs"
+	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/provision"
 )
 
 // Paths are the container's directories. The fields are documented in manager.Paths, which converts to this type.
@@ -33,8 +33,8 @@ func (p Paths) ReplicationTLS() mycnf.TLS {
 func (p Paths) Socket() string { return filepath.Join(p.Run, "mysql.sock") }
 
 // Layout returns the directories on the volumes. If there is a second volume, it holds the binary logs.
-func (p Paths) Layout() provision.Layout {
-	l := provision.Layout{
+func (p Paths) Layout() volume.Layout {
+	l := volume.Layout{
 		State:  filepath.Join(p.Data, "cnmsql"),
 		Data:   filepath.Join(p.Data, "data"),
 		Binlog: filepath.Join(p.Data, "binlog"),

@@ -12,8 +12,8 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/provision"
 )
 
 // tuningInput returns the input of spec.mysql.tuning. It does not touch the volume, which may hang.
@@ -56,7 +56,7 @@ func (c *Configurer) pinVolume() error {
 
 // awaitsClone reports whether the data directory is an empty one that a clone will replace.
 func (c *Configurer) awaitsClone() bool {
-	if stage := c.Stage(); stage != provision.Initialising && (stage != provision.Joining || c.cloned.Load()) {
+	if stage := c.Stage(); stage != volume.Initialising && (stage != volume.Joining || c.cloned.Load()) {
 		return false
 	}
 	cluster := c.Cluster()

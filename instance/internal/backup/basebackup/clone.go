@@ -2,7 +2,6 @@ package basebackup
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,7 +14,6 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/instance/provision"
 )
 
 const (
@@ -41,14 +39,7 @@ const (
 
 // clone copies the donor into copyDir, through an empty server that is thrown away.
 func (b *taker) clone(ctx context.Context) error {
-	unused := provision.Accounts{
-		Root: rand.Text(), ReplicationSubject: "/CN=unused",
-		Control: provision.Account{User: "unused_control", Password: rand.Text()}, Replication: provision.Account{User: "unused_replication", Password: rand.Text()},
-	}
-	if err := provision.Initialise(ctx, b.work.Reaper, b.work.Command, b.work.DataDir, unused, b.work.Log); err != nil {
-		return err
-	}
-	s, err := b.work.Start(ctx)
+	s, err := b.work.StartEmpty(ctx)
 	if err != nil {
 		return err
 	}

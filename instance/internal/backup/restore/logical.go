@@ -2,7 +2,6 @@ package restore
 
 import (
 	"context"
-	"crypto/rand"
 	"slices"
 
 	"cnmsql.co/operator/instance/internal/backup/logical"
@@ -11,7 +10,6 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/internal/dump"
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/instance/provision"
 )
 
 // importLogical returns a new scratch server with the selected databases of a logical backup.
@@ -30,15 +28,7 @@ func importLogical(ctx context.Context, w scratch.Workspace, job protocol.Restor
 		return nil, err
 	}
 	progress.Start(protocol.StepInitialising, 0)
-	unused := provision.Accounts{
-		Root: rand.Text(), ReplicationSubject: "/CN=unused",
-		Control: provision.Account{User: "unused_control", Password: rand.Text()}, Replication: provision.Account{User: "unused_replication", Password: rand.Text()},
-	}
-	empty := provision.Plan{Dialect: w.Dialect, Reaper: w.Reaper, Layout: provision.Layout{Data: w.DataDir}, Log: w.Log}
-	if err := empty.Initialise(ctx, w.Command, unused); err != nil {
-		return nil, err
-	}
-	s, err := w.Start(ctx)
+	s, err := w.StartEmpty(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package scratch
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/tempserver"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -84,6 +86,14 @@ func (s Scratch) Prepare(ctx context.Context, settings protocol.ServerSettings) 
 	w.Command.Args = slices.Concat(w.Command.Args, mycnf.StartArgs(text), small, w.Dialect.Recovery().Small)
 	w.Server = Describe(in)
 	return w, nil
+}
+
+// StartEmpty initializes DataDir and starts a server on it. The password of root is random, and is not kept.
+func (w Workspace) StartEmpty(ctx context.Context) (*Server, error) {
+	if err := tempserver.Initialise(ctx, w.options(w.Dialect.Accounts.Initialize(rand.Text())...)); err != nil {
+		return nil, err
+	}
+	return w.Start(ctx)
 }
 
 func (s Scratch) workDir() string { return filepath.Join(s.Dir, "job") }

@@ -7,19 +7,16 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/go-logr/logr"
 	driver "github.com/go-sql-driver/mysql"
-	"golang.org/x/sys/unix"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/file"
+	"cnmsql.co/operator/instance/internal/tempserver"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/internal/sqlconn"
 )
@@ -63,35 +60,26 @@ type Server struct {
 	host    Host
 	dialect *flavor.Dialect
 	account string
-	process *mysqld.Process
-	lines   *mysqld.ServerLog
+	process *tempserver.Server
 }
 
 // Start starts the server with additional options and waits until it accepts connections.
 func (h Host) Start(ctx context.Context, options ...string) (*Server, error) {
 	socket := filepath.Join(h.RunDir, "isolated.sock")
-	// The lock of a killed server may name a process ID that is in use again.
-	if err := os.Remove(socket + ".lock"); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("removing a stale socket lock: %w", err)
-	}
 	d := h.Dialect.OrDefault()
 	config := sqlconn.Config{
 		Network: "unix", Address: socket, User: "cnmsql_tmp_" + rand.Text()[:16], Password: rand.Text() + "a1-",
 		Variables: map[string]string{d.Recovery().StatementTimeout: "0", "wait_timeout": "31536000", "sql_select_limit": "18446744073709551615"},
 		MaxPacket: 1 << 30, // the server's limit applies
 	}
-	s := &Server{SQL: d.Recovery(), host: h, dialect: d, account: flavor.Quote(config.User) + "@'localhost'", lines: mysqld.NewServerLogFor(d, h.Log)}
-	script, err := file.InMemory("SET sql_log_bin = 0;\n" + s.SQL.Account(s.account, config.Password) + ";\nGRANT ALL ON *.* TO " + s.account + " WITH GRANT OPTION;\n")
+	s := &Server{SQL: d.Recovery(), host: h, dialect: d, account: flavor.Quote(config.User) + "@'localhost'"}
+	o := h.options("SET sql_log_bin = 0", s.SQL.Account(s.account, config.Password), "GRANT ALL ON *.* TO "+s.account+" WITH GRANT OPTION")
+	o.Args, o.Socket = slices.Concat(overrides, s.SQL.Isolate, options), socket
+	process, err := tempserver.Start(o)
 	if err != nil {
 		return nil, err
 	}
-	defer script.Close()
-	c := h.Command
-	c.Args = slices.Concat(c.Args, overrides, s.SQL.Isolate, options, []string{"--socket=" + socket, fmt.Sprintf("--init-file=/proc/self/fd/%d", 3+len(c.Files))})
-	c.Files, c.Output = append(slices.Clone(c.Files), script), s.lines.Take
-	if s.process, err = h.Reaper.Start(c); err != nil {
-		return nil, fmt.Errorf("starting mysqld: %w", err)
-	}
+	s.process = process
 	s.DB = sqlconn.Open(config)
 	if err := s.connect(ctx, cmp.Or(h.StartTimeout, time.Hour)); err != nil {
 		s.Kill()
@@ -100,35 +88,21 @@ func (h Host) Start(ctx context.Context, options ...string) (*Server, error) {
 	return s, nil
 }
 
+func (h Host) options(initSQL ...string) tempserver.Options {
+	return tempserver.Options{Dialect: h.Dialect, Reaper: h.Reaper, Command: h.Command, InitSQL: initSQL, Log: h.Log}
+}
+
 func (s *Server) connect(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	for {
-		conn, err := s.DB.Conn(ctx)
-		if err == nil {
-			s.Session = conn
-			return s.Exec(ctx, "SET SESSION sql_mode = '', sql_safe_updates = OFF, completion_type = 0, sql_log_bin = 0")
-		}
-		select {
-		case <-s.process.Gone():
-			return s.exited(ctx)
-		case <-ctx.Done():
-			return fmt.Errorf("%w (last attempt: %w)", context.Cause(ctx), err)
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
-}
-
-// exited describes the exit of a server that is gone.
-func (s *Server) exited(ctx context.Context) error {
-	exit, err := s.process.Wait(ctx)
+	err := s.process.Poll(ctx, func(ctx context.Context) (err error) {
+		s.Session, err = s.DB.Conn(ctx)
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	if exit.Signal == unix.SIGKILL {
-		return errors.New("mysqld was killed, probably OOM-killed; raise the memory limit")
-	}
-	return fmt.Errorf("mysqld exited with %s: %s", exit, cmp.Or(s.lines.FirstError(), "its log has no error"))
+	return s.Exec(ctx, "SET SESSION sql_mode = '', sql_safe_updates = OFF, completion_type = 0, sql_log_bin = 0")
 }
 
 // Explain adds the server's exit to an error that it may have caused.
@@ -136,12 +110,7 @@ func (s *Server) Explain(ctx context.Context, err error) error {
 	if !errors.Is(err, driver.ErrInvalidConn) {
 		return err
 	}
-	select {
-	case <-s.process.Gone():
-		return fmt.Errorf("%w: %w", err, s.exited(ctx))
-	case <-time.After(time.Second):
-		return err
-	}
+	return s.process.Explain(ctx, err)
 }
 
 // Exec runs statements in Session. An error does not quote the statement, which may hold a password.
@@ -184,11 +153,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		return fmt.Errorf("dropping the temporary account: %w", err)
 	}
 	s.disconnect()
-	exit, err := s.process.Stop(ctx)
-	if err == nil && exit.Code != 0 {
-		err = cmp.Or(context.Cause(ctx), s.exited(ctx))
-	}
-	if err != nil {
+	if err := s.process.Stop(ctx); err != nil {
 		return fmt.Errorf("shutting down mysqld: %w", err)
 	}
 	return nil
@@ -208,8 +173,7 @@ func (s *Server) Restart(ctx context.Context, options ...string) error {
 
 // Kill stops the server at once, if it still runs. Its data is then unusable.
 func (s *Server) Kill() {
-	_ = s.process.Kill()
-	<-s.process.Gone()
+	s.process.Kill()
 	s.disconnect()
 }
 

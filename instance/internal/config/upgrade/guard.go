@@ -8,7 +8,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/internal/volume"
 )
 
 // Guard compares the image's server with the version in the volume's state file. Set the exported fields before use.
@@ -31,8 +31,8 @@ func (g *Guard) BeforeStart(server flavor.Server) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.server, g.answered = server, false
-	state, err := provision.ReadState(g.StateDir())
-	if err != nil || state == nil || state.Stage != provision.Complete {
+	state, err := volume.ReadState(g.StateDir())
+	if err != nil || state == nil || state.Stage != volume.Complete {
 		return err
 	}
 	g.recorded.Store(&state.ServerVersion)
@@ -60,7 +60,7 @@ func (g *Guard) Record() {
 	}
 	version := g.server.Version.String() + "-" + g.server.Dialect().Name
 	g.recorded.Store(&version)
-	if err := provision.RecordServerVersion(g.StateDir(), version); err != nil {
+	if err := volume.RecordServerVersion(g.StateDir(), version); err != nil {
 		g.Log.Error(err, "cannot record the server version; it is tried again at the next start")
 	}
 }

@@ -14,12 +14,12 @@ import (
 	. "github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/instance/provision"
 )
 
 // volume writes a state file, and returns a new manager's guard for it.
-func volume(t *testing.T, dir string, stage provision.Stage, more string) *Guard {
+func guardedVolume(t *testing.T, dir string, stage volume.Stage, more string) *Guard {
 	t.Helper()
 	state := fmt.Sprintf(`{"clusterUID":"u","instance":"c-1","state":%q,"since":"2026-01-02T03:04:05Z"%s}`, stage, more)
 	NewWithT(t).Expect(os.WriteFile(filepath.Join(dir, "state.json"), []byte(state), 0o600)).To(Succeed())
@@ -44,7 +44,7 @@ func TestServerDoesNotStartOnIncompatibleData(t *testing.T) {
 		{"", "9.7.4", ""},
 		{"damaged", "9.7.4", ""},
 	} {
-		guard := volume(t, t.TempDir(), provision.Complete, fmt.Sprintf(`,"serverVersion":%q`, tc.data))
+		guard := guardedVolume(t, t.TempDir(), volume.Complete, fmt.Sprintf(`,"serverVersion":%q`, tc.data))
 		err := guard.BeforeStart(server(t, tc.image))
 		if (err == nil) != (tc.refusal == "") || err != nil && !strings.Contains(err.Error(), tc.refusal) || guard.DataVersion() != tc.data {
 			t.Errorf("%+v: error %v, data version %q", tc, err, guard.DataVersion())
@@ -54,15 +54,15 @@ func TestServerDoesNotStartOnIncompatibleData(t *testing.T) {
 
 func TestVersionIsRecordedOnlyAfterStartOnCompleteData(t *testing.T) {
 	g, dir := NewWithT(t), t.TempDir()
-	state := func() (*provision.State, error) { return provision.ReadState(dir) }
-	guard := volume(t, dir, provision.Joining, "")
+	state := func() (*volume.State, error) { return volume.ReadState(dir) }
+	guard := guardedVolume(t, dir, volume.Joining, "")
 	g.Expect(guard.BeforeStart(server(t, "8.0.33"))).To(Succeed())
 	guard.Answered()
 	g.Expect(state()).To(HaveField("ServerVersion", ""))
 
-	volume(t, dir, provision.Complete, "")
+	guardedVolume(t, dir, volume.Complete, "")
 	guard.Record()
-	g.Expect(state()).To(And(HaveField("ServerVersion", "8.0.33-MySQL"), HaveField("ClusterUID", "u"), HaveField("Stage", provision.Complete)))
+	g.Expect(state()).To(And(HaveField("ServerVersion", "8.0.33-MySQL"), HaveField("ClusterUID", "u"), HaveField("Stage", volume.Complete)))
 
 	g.Expect(guard.BeforeStart(server(t, "8.4.2"))).To(Succeed())
 	guard.Record()

@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/archiver"
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/binlog/logspace"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/mycnf"
@@ -90,7 +91,7 @@ func (p *Purger) round(ctx context.Context) error {
 	if err := p.setRetention(ctx, c, since); err != nil {
 		return err
 	}
-	usages, err := p.gauge.read(p.BinlogDir(), RequestedSize(c), time.Now())
+	usages, err := p.gauge.read(p.BinlogDir(), logspace.RequestedSize(c), time.Now())
 	if err != nil {
 		return err
 	}
@@ -107,23 +108,14 @@ func (p *Purger) round(ctx context.Context) error {
 	return nil
 }
 
-// Options is the part of my.cnf that archiving adds.
-func Options(c *api.Cluster) mycnf.Archiving {
-	a := c.Archiving()
-	if !a.Enabled {
-		return mycnf.Archiving{}
-	}
-	return mycnf.Archiving{Enabled: true, MaxBinlogSize: int64(a.MaxBinlogSizeMB) << 20}
-}
-
 // setRetention applies or reverts the archiving options without a restart. It never touches a server that has not had
 // them.
 func (p *Purger) setRetention(ctx context.Context, c *api.Cluster, since time.Time) error {
-	options := Options(c)
+	options := logspace.Archiving(c)
 	own := c.ForInstance(p.Instance).Spec.MySQL
 	want := mycnf.Retention(own.Parameters, own.AdditionalConfigFiles, options)
 	if !options.Enabled && !mycnf.Sets(own.Parameters, own.AdditionalConfigFiles, "max_binlog_size") {
-		want.MaxSize = mycnf.LogFileSize(RequestedSize(c))
+		want.MaxSize = mycnf.LogFileSize(logspace.RequestedSize(c))
 	}
 	if p.applied.server.Equal(since) && p.applied.retention == want {
 		return nil

@@ -1,42 +1,23 @@
 package supervisor
 
 import (
-	"cmp"
-	"fmt"
 	"io/fs"
 	"path/filepath"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/backup/archiver"
+	"cnmsql.co/operator/instance/internal/binlog/logspace"
 )
 
 // pausePerFile spaces the walks through a volume, so that they take under 1% of a CPU with any number of tables.
 const pausePerFile = 500 * time.Microsecond
 
-// RequestedSize is the size that the PVCs with the binary logs request, in bytes.
-func RequestedSize(c *api.Cluster) uint64 {
-	status := cmp.Or(c.Status.GrownStorage, &api.GrownStorage{})
-	size, grown := c.Spec.Storage.Size.Value(), status.Size
-	if s := c.Spec.BinlogStorage; s != nil {
-		size, grown = s.Size.Value(), status.BinlogSize
-	}
-	if grown != nil {
-		size = max(size, grown.Value())
-	}
-	return uint64(max(size, 0))
-}
-
 // VolumeUsage returns the space on the file system of a directory.
 func VolumeUsage(dir string) (archiver.Usage, error) {
-	var s unix.Statfs_t
-	if err := unix.Statfs(dir, &s); err != nil {
-		return archiver.Usage{}, fmt.Errorf("reading the free space of %s: %w", dir, err)
-	}
-	block := uint64(max(s.Bsize, 0))
-	return archiver.Usage{Used: (s.Blocks - s.Bfree) * block, Available: s.Bavail * block}, nil
+	used, available, err := logspace.Measure(dir)
+	return archiver.Usage{Used: used, Available: available}, err
 }
 
 // gauge measures the volume with the binary logs.

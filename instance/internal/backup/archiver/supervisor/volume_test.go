@@ -5,28 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/resource"
-
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/backup/archiver"
 	"cnmsql.co/operator/instance/mycnf"
 )
-
-func TestTheRequestedSizeIsThatOfTheLogVolume(t *testing.T) {
-	var c api.Cluster
-	expect := func(want uint64) {
-		t.Helper()
-		if got := RequestedSize(&c); got != want {
-			t.Errorf("got %d, want %d", got, want)
-		}
-	}
-	c.Spec.Storage.Size = resource.MustParse("100")
-	expect(100)
-	c.Status.GrownStorage = &api.GrownStorage{Size: new(resource.MustParse("125"))}
-	expect(125)
-	c.Spec.BinlogStorage = &api.StorageConfiguration{Size: resource.MustParse("20")}
-	expect(20)
-}
 
 func TestDataBeyondTheNominalSizeLeavesSpaceForLogs(t *testing.T) {
 	if u := nominalUsage(100, 40, 50); !u.AtLeast(archiver.EarlyPurgeAt) {

@@ -1,4 +1,4 @@
-package provision
+package volume
 
 // Refusal is a problem with the volume that the user has to fix. The volume was not changed.
 type Refusal struct {

@@ -1,4 +1,4 @@
-package provision
+package tempserver
 
 import (
 	"context"
@@ -10,24 +10,23 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/file"
-	"cnmsql.co/operator/instance/mysqld"
 )
 
-// bootstrap initializes a server whose system tables come from scripts in the image. The accounts are created in the
-// same run, so no server ever listens with the default ones.
-func (p Plan) bootstrap(ctx context.Context, c mysqld.Command, accounts string) error {
-	tools := p.Dialect.DataTools()
-	system, err := systemScript(tools, baseDir(c.Args))
+// bootstrap initializes a server whose system tables come from scripts in the image. InitSQL creates the accounts in
+// the same run, so no server ever listens with the default ones.
+func bootstrap(ctx context.Context, o Options) error {
+	tools := o.Dialect.DataTools()
+	system, err := systemScript(tools, baseDir(o.Command.Args))
 	if err != nil {
 		return err
 	}
-	script, err := file.InMemory(system + accounts)
+	input, err := file.InMemory(system + script(o.InitSQL))
 	if err != nil {
 		return err
 	}
-	defer script.Close()
-	c.Args, c.Stdin = slices.Concat(c.Args, tools.Bootstrap), script
-	return p.runToEnd(ctx, c)
+	defer input.Close()
+	o.Args, o.Command.Stdin, o.InitSQL = slices.Concat(o.Args, tools.Bootstrap), input, nil
+	return runToEnd(ctx, o)
 }
 
 // baseDir is where the server with these arguments is installed.
