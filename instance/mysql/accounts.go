@@ -9,6 +9,7 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // accountSession is the session that checks and repairs accounts. It stays open, because a session keeps its global
@@ -17,28 +18,24 @@ var accountSession = map[string]string{"sql_log_bin": "0", "lock_wait_timeout": 
 
 // Denied reports whether the server rejected an account, as opposed to not answering.
 func (s *Server) Denied(err error) bool {
-	return among(err, s.d.Errors.Denied) || errors.Is(err, driver.ErrUnknownPlugin) || errors.Is(err, driver.ErrCleartextPassword)
+	return sqlconn.HasErrno(err, s.d.Errors.Denied...) || errors.Is(err, driver.ErrUnknownPlugin) || errors.Is(err, driver.ErrCleartextPassword)
 }
 
 // PluginNotLoaded reports whether a login failed because the server lacks the account's authentication plugin.
-func PluginNotLoaded(err error) bool { return number(err) == flavor.ErrnoPluginNotLoaded }
+func PluginNotLoaded(err error) bool { return sqlconn.Errno(err) == flavor.ErrnoPluginNotLoaded }
 
 // MissingTable reports whether a statement failed on a table that does not exist.
-func MissingTable(err error) bool { return number(err) == flavor.ErrnoNoSuchTable }
+func MissingTable(err error) bool { return sqlconn.Errno(err) == flavor.ErrnoNoSuchTable }
 
 // Account returns the result of flavor.AccountsSQL.Read by column name, or nil if the grant tables lack the account.
 func (s *Server) Account(ctx context.Context, user, host string) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	rows, err := s.accounts.QueryContext(ctx, s.d.Accounts.Read(user, host))
-	if err != nil {
+	rows, err := sqlconn.NamedRows(ctx, s.accounts, s.d.Accounts.Read(user, host))
+	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
-	defer rows.Close()
-	if !rows.Next() {
-		return nil, rows.Err()
-	}
-	return row(rows)
+	return rows[0], nil
 }
 
 // Login opens a new connection and closes it again. Ping may use one from before a change of the account.

@@ -8,6 +8,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mysql/internal/processlist"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // RequestAck commits a transaction that changes no user data, and returns once it is acknowledged. It creates its table
@@ -20,7 +21,7 @@ func RequestAck(ctx context.Context, s *Server) error {
 	}
 	err := s.write(ctx, func(conn *sql.Conn) error {
 		err := run(ctx, conn, request.NoWait, request.Write)
-		if n := number(err); n == flavor.ErrnoUnknownDatabase || n == flavor.ErrnoNoSuchTable {
+		if n := sqlconn.Errno(err); n == flavor.ErrnoUnknownDatabase || n == flavor.ErrnoNoSuchTable {
 			return run(ctx, conn, s.d.Heartbeat.CreateDatabase, request.CreateTable)
 		}
 		return err

@@ -3,27 +3,21 @@ package mysql
 import (
 	"context"
 	"fmt"
+
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // ReplicaHosts returns the report_host of each connected replica. Replicas that report none are omitted.
 func (s *Server) ReplicaHosts(ctx context.Context) ([]string, error) {
-	rows, err := s.reader.QueryContext(ctx, s.d.Replication.ShowReplicas)
+	rows, err := sqlconn.NamedRows(ctx, s.reader, s.d.Replication.ShowReplicas)
 	if err != nil {
 		return nil, fmt.Errorf("listing the connected replicas: %w", err)
 	}
-	defer rows.Close()
 	var hosts []string
-	for rows.Next() {
-		r, err := row(rows)
-		if err != nil {
-			return nil, fmt.Errorf("listing the connected replicas: %w", err)
-		}
+	for _, r := range rows {
 		if host := r[s.d.Replication.Columns.ReplicaHost]; host != "" {
 			hosts = append(hosts, host)
 		}
-	}
-	if err := rows.Err(); err != nil {
-		return nil, fmt.Errorf("listing the connected replicas: %w", err)
 	}
 	return hosts, nil
 }

@@ -13,6 +13,7 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Clone replaces all data of this server with the source's, and waits until that finishes or ctx ends. On success the
@@ -30,14 +31,14 @@ func (s *Server) Clone(ctx context.Context, source Source) error {
 	}
 	statement := s.d.Clone.Start(source)
 	err := s.Execute(ctx, statement)
-	if among(err, s.d.Errors.CloneConfig) {
+	if sqlconn.HasErrno(err, s.d.Errors.CloneConfig...) {
 		if matchErr := s.matchCharsets(ctx, source); matchErr != nil {
 			return fmt.Errorf("cloning from %s: %w; %w", address, err, matchErr)
 		}
 		err = s.Execute(ctx, statement)
 	}
 	switch {
-	case err == nil, among(err, s.d.Errors.CloneRestart), ctx.Err() == nil && disconnected(err):
+	case err == nil, sqlconn.HasErrno(err, s.d.Errors.CloneRestart...), ctx.Err() == nil && disconnected(err):
 		return nil
 	}
 	return fmt.Errorf("cloning from %s: %w", address, withPlatformRemedy(s.d, err))

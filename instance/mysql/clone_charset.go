@@ -11,9 +11,8 @@ import (
 	"strconv"
 	"time"
 
-	driver "github.com/go-sql-driver/mysql"
-
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // matchCharsets gives this server the donor's values of the dynamic variables that CLONE requires to be equal. They
@@ -52,14 +51,9 @@ func openDonor(donor Source, timeout time.Duration) (*sql.DB, error) {
 	if !roots.AppendCertsFromPEM(ca) {
 		return nil, fmt.Errorf("%s contains no certificate", donor.CA)
 	}
-	c := driver.NewConfig()
-	c.Net, c.Addr = "tcp", net.JoinHostPort(donor.Host, strconv.Itoa(int(donor.Port)))
-	c.User, c.Passwd = donor.User, donor.Password
-	c.Timeout, c.Logger = timeout, &driver.NopLogger{}
-	c.TLS = &tls.Config{ServerName: donor.Host, RootCAs: roots, Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12}
-	one, err := driver.NewConnector(c)
-	if err != nil {
-		return nil, err
-	}
-	return sql.OpenDB(one), nil
+	return sqlconn.Open(sqlconn.Config{
+		Network: "tcp", Address: net.JoinHostPort(donor.Host, strconv.Itoa(int(donor.Port))), DialTimeout: timeout,
+		TLS:  &tls.Config{ServerName: donor.Host, RootCAs: roots, Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12},
+		User: donor.User, Password: donor.Password,
+	}), nil
 }

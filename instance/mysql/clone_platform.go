@@ -4,11 +4,12 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // withPlatformRemedy adds the remedy to the error of a clone across CPU architectures, which no retry fixes.
 func withPlatformRemedy(d *flavor.Dialect, err error) error {
-	if !among(err, d.Errors.ClonePlatform) {
+	if !sqlconn.HasErrno(err, d.Errors.ClonePlatform...) {
 		return err
 	}
 	return fmt.Errorf("%w (all instances must run on the primary's CPU architecture: "+

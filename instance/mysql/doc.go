@@ -1,16 +1,22 @@
-// Package mysql runs SQL on the server: it reads the facts and runs one step at a time. It is the only package that
-// holds an *sql.DB.
+// Package mysql runs the manager's SQL on its own server: it reads the facts, and runs the steps of replication, role
+// changes and account changes. Features with statements of their own, such as declared accounts and replica clusters,
+// borrow its connections through Execute, Rows, NamedRows, WriteLogged, Session and OpenPool. Temporary servers, custom
+// queries and external sources have their own connections; all are opened by internal/sqlconn.
+//
+// Operations are methods of Server. The exported functions that take a *Server keep their released signatures.
 //
 // Invariants:
 //
-//   - Every call is bounded by the caller's context. A read is also bounded by Options.Timeout.
-//   - Connections use the Unix socket and the control account. Passwords are reread for each connection, and appear
-//     in no log line or error.
-//   - No statement creates a transaction on a replica. A test compares gtid_executed before and after every step.
-//   - A value that cannot be read is an error, never an empty value.
-//   - Every step is idempotent.
-//   - Only Stamp and FillStamps write periodically, and their transactions are in no GTID set that this package
-//     returns. KeepEvents writes after a promotion, and after a scheduled event was enabled or disabled.
+//   - A call is bounded by the caller's context, unless it must finish or undo what it began. Most reads are also
+//     bounded by Options.Timeout.
+//   - A Server's connections use the Unix socket and the account of Options. On MariaDB, writes that replicate use a
+//     second account; see openWriter. Clone also connects to the donor, with TLS.
+//   - Passwords are reread for each connection, and appear in no log line or error.
+//   - No step creates a transaction on a replica. A test compares gtid_executed before and after every step.
+//   - A fact that cannot be read is an error, never an empty value.
+//   - Every step is idempotent. A caller is responsible for the statements that it supplies.
+//   - The transactions of Stamp and FillStamps are in no GTID set that this package returns. Other writes happen on
+//     demand: KeepEvents, InheritEvents, ChangeAccounts, RequestAck, CommitEmpty and WriteLogged.
 //
 // The heartbeat is one write a second, which identifiers call a stamp. A partitioned primary may therefore have
 // heartbeat transactions that no other server has. Under the server's own UUID they would make every such primary
@@ -25,5 +31,5 @@
 //   - A heartbeat write waits for acknowledgements like any commit. If it waits, commits are stalled. If it fails, no
 //     client can write.
 //
-// Statements, column names and error numbers come from the tables of instance/flavor.
+// The package's own statements and error numbers come from instance/flavor.
 package mysql

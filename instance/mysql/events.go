@@ -73,26 +73,23 @@ type eventStore struct{ s *Server }
 func (k eventStore) events(ctx context.Context) (all int, disabled, replicated []event, err error) {
 	ctx, cancel := context.WithTimeout(ctx, k.s.o.Timeout)
 	defer cancel()
-	rows, err := k.s.reader.QueryContext(ctx, k.s.d.Events.List)
-	if err != nil {
-		return 0, nil, nil, err
-	}
-	defer rows.Close()
 	disabled = []event{} // encodes as [] in the record, not as null
-	for ; rows.Next(); all++ {
+	err = sqlconn.Each(ctx, k.s.reader, k.s.d.Events.List, func(rows *sql.Rows) error {
 		var e event
 		var status string
 		if err := rows.Scan(&e[0], &e[1], &status); err != nil {
-			return 0, nil, nil, err
+			return err
 		}
+		all++
 		if !flavor.EventEnabled(status) {
 			disabled = append(disabled, e)
 		}
 		if flavor.EventReplicated(status) {
 			replicated = append(replicated, e)
 		}
-	}
-	return all, disabled, replicated, rows.Err()
+		return nil
+	})
+	return all, disabled, replicated, err
 }
 
 func (k eventStore) eventRecord(ctx context.Context) (eventRecord, error) {
@@ -144,7 +141,7 @@ func (k eventStore) enableEvents(ctx context.Context, events []event) error {
 			continue
 		}
 		err = fmt.Errorf("enabling the scheduled event %s.%s: %w", e[0], e[1], err)
-		if number(err) != flavor.ErrnoUnknownEvent {
+		if sqlconn.Errno(err) != flavor.ErrnoUnknownEvent {
 			return err
 		}
 		unknown = err
@@ -181,7 +178,7 @@ func (k eventStore) recordEvents(ctx context.Context, disabled []event) error {
 		}
 		record := k.s.d.Events.WriteRecord(uuid, string(text))
 		err := run(ctx, conn, record)
-		if n := number(err); n == flavor.ErrnoUnknownDatabase || n == flavor.ErrnoNoSuchTable {
+		if n := sqlconn.Errno(err); n == flavor.ErrnoUnknownDatabase || n == flavor.ErrnoNoSuchTable {
 			err = run(ctx, conn, k.s.d.Heartbeat.CreateDatabase, k.s.d.Events.CreateTable, record)
 		}
 		return err

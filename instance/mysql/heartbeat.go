@@ -98,11 +98,7 @@ func (h *heartbeat) split(m *protocol.MySQL) {
 func (h *heartbeat) next(ctx context.Context, conn *sql.Conn, server uint32, generation int64) (number uint64, unreserve func(), err error) {
 	number, before, continues := h.count(generation)
 	if !continues {
-		rows, err := conn.QueryContext(ctx, h.d.Heartbeat.Read)
-		if err != nil {
-			return 0, nil, err
-		}
-		all, err := stampsOf(rows)
+		all, err := h.read(ctx, conn)
 		if err != nil {
 			return 0, nil, err
 		}
@@ -218,7 +214,7 @@ func (s *Server) Stamp(ctx context.Context, generation int64) error {
 	}
 	defer end()
 	err = s.heartbeat.stamp(ctx, conn, server, generation)
-	switch number(err) {
+	switch sqlconn.Errno(err) {
 	case flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable:
 		err = run(ctx, conn, s.d.Heartbeat.CreateDatabase, s.d.Heartbeat.CreateTable)
 	case flavor.ErrnoUnknownColumn:
@@ -410,35 +406,30 @@ type Stamp struct {
 func (s *Server) Stamps(ctx context.Context) ([]Stamp, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	rows, err := s.reader.QueryContext(ctx, s.d.Heartbeat.Read)
-	switch number(err) {
+	all, err := s.heartbeat.read(ctx, s.reader)
+	switch sqlconn.Errno(err) {
 	case flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn:
 		return nil, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("reading the heartbeat: %w", err)
 	}
-	all, err := stampsOf(rows)
-	if err != nil {
-		return nil, fmt.Errorf("reading the heartbeat: %w", err)
-	}
 	return all, nil
 }
 
-// stampsOf reads all rows and closes them.
-func stampsOf(rows *sql.Rows) ([]Stamp, error) {
-	defer rows.Close()
-	var all []Stamp
-	for rows.Next() {
+// read returns the rows of the heartbeat table that have a valid time.
+func (h *heartbeat) read(ctx context.Context, q sqlconn.Querier) (all []Stamp, err error) {
+	err = sqlconn.Each(ctx, q, h.d.Heartbeat.Read, func(rows *sql.Rows) error {
 		var s Stamp
 		var text string
 		if err := rows.Scan(&s.ServerID, &text, &s.Generation); err != nil {
-			return nil, err
+			return err
 		}
 		var err error
 		if s.At, err = flavor.ParseStamp(text); err == nil {
 			all = append(all, s)
 		}
-	}
-	return all, rows.Err()
+		return nil
+	})
+	return all, err
 }

@@ -15,7 +15,7 @@ import (
 var ErrCommitsInFlight = errors.New("killing a session could report an unacknowledged commit as successful")
 
 // mayKillSessions returns ErrCommitsInFlight unless client sessions can be killed safely.
-func mayKillSessions(ctx context.Context, s *Server) error {
+func (s *Server) mayKillSessions(ctx context.Context) error {
 	if !s.d.KillEndsAckWait {
 		return nil
 	}
@@ -63,7 +63,7 @@ func (c *readOnlySwitch) unblock(ctx context.Context, o DemoteOptions) error {
 	if err := c.awaitQueued(ctx); err != nil || c.finished() {
 		return err
 	}
-	err := mayKillSessions(ctx, s)
+	err := s.mayKillSessions(ctx)
 	if errors.Is(err, ErrCommitsInFlight) {
 		return c.disconnectSoftly(ctx)
 	}

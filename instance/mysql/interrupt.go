@@ -22,11 +22,11 @@ const interruptEvery = 50 * time.Millisecond
 // MariaDB's semi-sync receiver also connects to its source once more as it exits. No signal ends that DNS lookup, and
 // the DNS server may have been on the source's node.
 func (s *Server) stopReceiving(ctx context.Context, what string, threads flavor.Thread) error {
-	return stopThreads(ctx, s, what, func(d flavor.Server) string { return d.StopReplica(threads) })
+	return s.stopThreads(ctx, what, func(d flavor.Server) string { return d.StopReplica(threads) })
 }
 
 // stopThreads runs a statement that stops a receiver, of any channel.
-func stopThreads(ctx context.Context, s *Server, what string, statement func(flavor.Server) string) error {
+func (s *Server) stopThreads(ctx context.Context, what string, statement func(flavor.Server) string) error {
 	if s.o.PinSource != nil {
 		defer s.o.PinSource()()
 	}

@@ -2,7 +2,6 @@ package mysql
 
 import (
 	"context"
-	"database/sql"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/internal/sqlconn"
@@ -17,28 +16,7 @@ func Rows(ctx context.Context, s *Server, query string) ([][]string, error) {
 
 // RowsUntil is Rows for a query that may block: it waits until ctx ends.
 func RowsUntil(ctx context.Context, s *Server, query string) ([][]string, error) {
-	rows, err := s.db.QueryContext(ctx, query)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	names, err := rows.Columns()
-	var all [][]string
-	for err == nil && rows.Next() {
-		values, into, texts := make([]sql.NullString, len(names)), make([]any, len(names)), make([]string, len(names))
-		for i := range values {
-			into[i] = &values[i]
-		}
-		err = rows.Scan(into...)
-		for i, v := range values {
-			texts[i] = v.String
-		}
-		all = append(all, texts)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return all, rows.Err()
+	return sqlconn.Rows(ctx, s.db, query)
 }
 
 // WriteLogged lends do a session whose statements replicate. The session cannot write on a read-only server, waits at
@@ -65,7 +43,7 @@ func WriteLogged(ctx context.Context, s *Server, long bool, do func(exec func(st
 	}
 	return do(func(statement string) error {
 		err := run(ctx, conn, statement)
-		if number(err) == flavor.ErrnoOptionPrevents && s.confirmReadOnly(ctx) == nil {
+		if sqlconn.Errno(err) == flavor.ErrnoOptionPrevents && s.confirmReadOnly(ctx) == nil {
 			return ErrReadOnly
 		}
 		return redactSyntaxError(err)

@@ -5,9 +5,8 @@ import (
 	"database/sql/driver"
 	"sync"
 
-	mysqldriver "github.com/go-sql-driver/mysql"
-
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // login remembers the last password that worked. The server's password changes only through SQL, but the mounted Secret
@@ -39,7 +38,7 @@ func connect[C any](present func() (string, error), with func(password string) (
 			l.succeeded(password)
 			return c, nil
 		}
-		if number(err) != flavor.ErrnoAccessDenied {
+		if sqlconn.Errno(err) != flavor.ErrnoAccessDenied {
 			return c, err
 		}
 	}
@@ -55,7 +54,7 @@ func connect[C any](present func() (string, error), with func(password string) (
 
 // connector opens the connections of one pool.
 type connector struct {
-	config  *mysqldriver.Config
+	config  sqlconn.Config
 	present func() (string, error)
 	others  func() []string
 	login   *login
@@ -64,16 +63,12 @@ type connector struct {
 // Connect implements driver.Connector.
 func (c connector) Connect(ctx context.Context) (driver.Conn, error) {
 	with := func(password string) (driver.Conn, error) {
-		config := c.config.Clone()
-		config.Passwd = password
-		one, err := mysqldriver.NewConnector(config)
-		if err != nil {
-			return nil, err
-		}
-		return one.Connect(ctx)
+		config := c.config
+		config.Password = password
+		return config.Connect(ctx)
 	}
 	conn, err := connect(c.present, with, c.login)
-	if number(err) != flavor.ErrnoAccessDenied || c.others == nil {
+	if sqlconn.Errno(err) != flavor.ErrnoAccessDenied || c.others == nil {
 		return conn, err
 	}
 	denied, _ := c.present()
@@ -90,4 +85,4 @@ func (c connector) Connect(ctx context.Context) (driver.Conn, error) {
 }
 
 // Driver implements driver.Connector.
-func (c connector) Driver() driver.Driver { return mysqldriver.MySQLDriver{} }
+func (c connector) Driver() driver.Driver { return c.config.Driver() }

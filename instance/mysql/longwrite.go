@@ -2,11 +2,13 @@ package mysql
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"regexp"
 
 	"cnmsql.co/operator/instance/mysql/internal/processlist"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // schemaChange matches the statements that may rebuild a table or an index, after any comments.
@@ -15,12 +17,7 @@ var schemaChange = regexp.MustCompile(`(?is)^(\s|/\*!\d*|/\*.*?\*/|(--|#)[^\n]*\
 // OldestLongWrite returns the oldest schema change or large transaction of a client, or nil. One that is rolling back
 // counts. One that waits for a metadata lock does not, because that wait may not end.
 func OldestLongWrite(ctx context.Context, s *Server) (oldest *protocol.LongWrite, err error) {
-	rows, err := s.db.QueryContext(ctx, s.d.Sessions.Active)
-	if err != nil {
-		return nil, fmt.Errorf("reading the active sessions: %w", err)
-	}
-	defer rows.Close()
-	for rows.Next() {
+	err = sqlconn.Each(ctx, s.db, s.d.Sessions.Active, func(rows *sql.Rows) error {
 		var (
 			c         processlist.Session
 			statement string
@@ -28,12 +25,16 @@ func OldestLongWrite(ctx context.Context, s *Server) (oldest *protocol.LongWrite
 			large     bool
 		)
 		if err := rows.Scan(&c.ID, &c.User, &c.Command, &c.State, &statement, &seconds, &large); err != nil {
-			return nil, fmt.Errorf("reading the active sessions: %w", err)
+			return err
 		}
 		long := s.sessions.IsClient(c) && !waitsForLock(c) && (large || schemaChange.MatchString(statement))
 		if long && (oldest == nil || seconds > oldest.Seconds) {
 			oldest = &protocol.LongWrite{Session: c.ID, Seconds: seconds}
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("reading the active sessions: %w", err)
 	}
-	return oldest, rows.Err()
+	return oldest, nil
 }

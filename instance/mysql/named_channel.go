@@ -5,6 +5,7 @@ import (
 	"database/sql"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // This file has what a caller needs to control a named replication channel with its own statements.
@@ -13,20 +14,7 @@ import (
 func NamedRows(ctx context.Context, s *Server, query string) ([]map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
-	rows, err := s.reader.QueryContext(ctx, query)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	var all []map[string]string
-	for rows.Next() {
-		r, err := row(rows)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, r)
-	}
-	return all, rows.Err()
+	return sqlconn.NamedRows(ctx, s.reader, query)
 }
 
 // Session returns a connection of the manager's account for exclusive use. The caller must close it.
@@ -37,5 +25,5 @@ func KillSession(ctx context.Context, s *Server, id uint64) error { return s.ses
 
 // StopThreads runs a statement that stops a receiver, and interrupts a receiver that is connecting.
 func StopThreads(ctx context.Context, s *Server, statement string) error {
-	return stopThreads(ctx, s, "stopping replication", func(flavor.Server) string { return statement })
+	return s.stopThreads(ctx, "stopping replication", func(flavor.Server) string { return statement })
 }

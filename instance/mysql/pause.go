@@ -34,7 +34,7 @@ func PauseApplier(ctx context.Context, s *Server) (*Pause, error) {
 	s.applierPaused.Store(true)
 	var m *protocol.MySQL
 	if err = run(ctx, conn, server.StopReplica(flavor.Applier)); err == nil {
-		m, err = readUnmasked(ctx, s)
+		m, err = s.readUnmasked(ctx)
 	}
 	if err == nil && (m.Replication == nil || m.Replication.SQLRunning) {
 		err = errors.New("it is applying a long transaction")

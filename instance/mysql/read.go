@@ -14,7 +14,7 @@ import (
 // parsed is an error. Heartbeat writes are in none of the sets.
 func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 	paused := s.applierPaused.Load()
-	m, err := readUnmasked(ctx, s)
+	m, err := s.readUnmasked(ctx)
 	if err == nil && m.Replication != nil && m.Replication.SQLErrno == 0 && (paused || s.applierPaused.Load()) {
 		m.Replication.SQLRunning, m.Replication.Paused = true, true
 	}
@@ -22,7 +22,7 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 }
 
 // readUnmasked reports a paused applier as stopped.
-func readUnmasked(ctx context.Context, s *Server) (*protocol.MySQL, error) {
+func (s *Server) readUnmasked(ctx context.Context) (*protocol.MySQL, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	if err := s.ordered.killUnanswered(ctx); err != nil {

@@ -8,6 +8,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Source is a server to follow or to clone from. CA, Cert and Key are paths of files that the server reads.
@@ -26,7 +27,7 @@ func (s *Server) StopReplica(ctx context.Context) error {
 // StartReplica starts receiver and applier. It returns ErrReceivedMore if that would delete unapplied transactions.
 func (s *Server) StartReplica(ctx context.Context) error {
 	if !s.d.KeepsRelayLog {
-		if err := prepareStart(ctx, s); err != nil {
+		if err := s.prepareStart(ctx); err != nil {
 			return fmt.Errorf("starting replication: %w", err)
 		}
 	}
@@ -40,7 +41,7 @@ func (s *Server) StartReplicaSQL(ctx context.Context) error {
 
 // ResetReplicaAll stops replication, and removes the source and the relay log, including unapplied transactions.
 func (s *Server) ResetReplicaAll(ctx context.Context) error {
-	if err := rollBackPartialTransaction(ctx, s); err != nil {
+	if err := s.rollBackPartialTransaction(ctx); err != nil {
 		return fmt.Errorf("rolling back a partly received transaction: %w", err)
 	}
 	if err := s.StopReplica(ctx); err != nil {
@@ -52,7 +53,7 @@ func (s *Server) ResetReplicaAll(ctx context.Context) error {
 // rollBackPartialTransaction kills an applier that waits for the rest of a transaction that can no longer arrive. If it
 // were stopped instead, it would keep waiting for a minute, with the transaction's rows locked. The killed applier
 // reports an error until replication is reset.
-func rollBackPartialTransaction(ctx context.Context, s *Server) error {
+func (s *Server) rollBackPartialTransaction(ctx context.Context) error {
 	query := s.d.Replication.ApplierInTransaction
 	if query == "" {
 		return nil
@@ -117,7 +118,7 @@ func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) erro
 		return err
 	}
 	if !s.d.KeepsRelayLog {
-		if err := reposition(ctx, s); err != nil {
+		if err := s.reposition(ctx); err != nil {
 			return fmt.Errorf("changing the replication source: %w", err)
 		}
 	}
@@ -125,7 +126,7 @@ func (s *Server) Follow(ctx context.Context, source Source, known gtid.Set) erro
 		return fmt.Errorf("pointing replication at %s: %w", source.Host, err)
 	}
 	err = s.replica(ctx, "starting replication", func(d flavor.Server) string { return d.StartReplica(flavor.BothThreads) })
-	if !among(err, s.d.Errors.RelayLogLost) {
+	if !sqlconn.HasErrno(err, s.d.Errors.RelayLogLost...) {
 		return err
 	}
 	return s.followWithNewRelayLog(ctx, source, m.Replication)
@@ -156,7 +157,7 @@ func (s *Server) ApplyAtOnce(ctx context.Context) (err error) {
 		func(d flavor.Server) string { return d.StartReplica(flavor.Applier) },
 	} {
 		err := s.replica(ctx, "removing the replication delay", statement)
-		if among(err, s.d.Errors.BackupLock) {
+		if sqlconn.HasErrno(err, s.d.Errors.BackupLock...) {
 			err = errors.Join(s.KillClients(ctx), s.replica(ctx, "removing the replication delay", statement))
 		}
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // prepareStart precedes the start of both threads on a server that deletes its relay log if both were stopped.
-func prepareStart(ctx context.Context, s *Server) error {
+func (s *Server) prepareStart(ctx context.Context) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
 	m, err := s.Read(ctx)
@@ -21,7 +21,7 @@ func prepareStart(ctx context.Context, s *Server) error {
 		return nil
 	case m.Unapplied().IsEmpty():
 		// A former primary may still have its successor as the source, with the position from before its promotion.
-		return reposition(ctx, s)
+		return s.reposition(ctx)
 	case !r.SQLRunning:
 		return fmt.Errorf("%w: %s", ErrReceivedMore, m.Unapplied())
 	}
@@ -30,7 +30,7 @@ func prepareStart(ctx context.Context, s *Server) error {
 
 // reposition stops the applier, and makes the receiver start after everything that the server has executed. The receiver
 // must be stopped, and the relay log applied.
-func reposition(ctx context.Context, s *Server) error {
+func (s *Server) reposition(ctx context.Context) error {
 	if err := s.replica(ctx, "stopping the applier", func(d flavor.Server) string { return d.StopReplica(flavor.BothThreads) }); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/mysql/internal/processlist"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const (
@@ -24,7 +25,7 @@ var scrapeSession = map[string]string{"lock_wait_timeout": "1"}
 // openScrapes opens Ask's pool. It has its own connection, so that no other call waits for a scrape.
 func openScrapes(o Options, l *login) *sql.DB {
 	c := o.config(scrapeSession)
-	c.DBName = scrapeDatabase
+	c.Database = scrapeDatabase
 	db := sql.OpenDB(connector{config: c, present: o.password, others: o.OtherPasswords, login: l})
 	db.SetMaxOpenConns(1)
 	return db
@@ -33,26 +34,11 @@ func openScrapes(o Options, l *login) *sql.DB {
 // Ask runs a query for the metrics, one at a time, and calls row for each row. The values are valid until row returns,
 // and times are in UTC. Ask returns when ctx ends, but the query may keep running in the server; see EndScrapes.
 func (s *Server) Ask(ctx context.Context, query string, row func(columns []string, values []sql.RawBytes)) error {
-	rows, err := s.scrapes.QueryContext(ctx, query)
-	if err != nil {
-		return fmt.Errorf("querying metrics: %w", err)
-	}
-	defer rows.Close()
-	columns, err := rows.Columns()
-	if err != nil {
-		return fmt.Errorf("querying metrics: %w", err)
-	}
-	values, into := make([]sql.RawBytes, len(columns)), make([]any, len(columns))
-	for i := range values {
-		into[i] = &values[i]
-	}
-	for rows.Next() {
-		if err := rows.Scan(into...); err != nil {
-			return fmt.Errorf("querying metrics: %w", err)
-		}
+	err := sqlconn.Stream(ctx, s.scrapes, query, func(columns []string, values []sql.RawBytes) error {
 		row(columns, values)
-	}
-	if err := rows.Err(); err != nil {
+		return nil
+	})
+	if err != nil {
 		return fmt.Errorf("querying metrics: %w", err)
 	}
 	return nil

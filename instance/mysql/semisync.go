@@ -70,12 +70,7 @@ func (s *Server) Acknowledgements(ctx context.Context) (Acknowledgements, error)
 		return a, err
 	}
 	n := server.SemiSync
-	rows, err := s.reader.QueryContext(ctx, s.d.Variables.Status(n.StatusWaiting, n.StatusYes, n.StatusNo))
-	if err != nil {
-		return a, fmt.Errorf("reading the acknowledgements: %w", err)
-	}
-	defer rows.Close()
-	status, err := pairs(rows)
+	status, err := readPairs(ctx, s.reader, s.d.Variables.Status(n.StatusWaiting, n.StatusYes, n.StatusNo))
 	if err != nil {
 		return a, fmt.Errorf("reading the acknowledgements: %w", err)
 	}

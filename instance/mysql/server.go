@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
-	driver "github.com/go-sql-driver/mysql"
 	"golang.org/x/sync/semaphore"
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mysql/internal/facts"
 	"cnmsql.co/operator/instance/mysql/internal/processlist"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Timeouts of calls whose context has no earlier deadline.
@@ -144,20 +144,17 @@ func open(o Options, several bool, l *login, session map[string]string) *sql.DB 
 }
 
 // config returns the connection settings, without the password.
-func (o Options) config(session map[string]string) *driver.Config {
-	c := driver.NewConfig()
-	c.Net, c.Addr, c.User = "unix", o.Socket, o.User
-	c.Timeout, c.DialFunc = o.Timeout, o.Dial
-	c.Logger = &driver.NopLogger{}
-	c.Params = map[string]string{"autocommit": "1"} // the manager sends no COMMIT
+func (o Options) config(session map[string]string) sqlconn.Config {
+	c := sqlconn.Config{Network: "unix", Address: o.Socket, Dial: o.Dial, DialTimeout: o.Timeout, User: o.User}
+	c.Variables = map[string]string{"autocommit": "1"} // the manager sends no COMMIT
 	if !o.ServerSession {
 		// The user's session defaults must not change the meaning of the manager's statements.
-		maps.Copy(c.Params, map[string]string{"sql_mode": "''", "time_zone": "'+00:00'", "completion_type": "0", "wait_timeout": "86400"})
+		maps.Copy(c.Variables, map[string]string{"sql_mode": "''", "time_zone": "'+00:00'", "completion_type": "0", "wait_timeout": "86400"})
 		if !o.logged {
-			maps.Copy(c.Params, o.Dialect.OrDefault().Sessions.Variables)
+			maps.Copy(c.Variables, o.Dialect.OrDefault().Sessions.Variables)
 		}
-		maps.Copy(c.Params, session)
-		maps.DeleteFunc(c.Params, func(_, value string) bool { return value == "" }) // keep the server's default
+		maps.Copy(c.Variables, session)
+		maps.DeleteFunc(c.Variables, func(_, value string) bool { return value == "" }) // keep the server's default
 	}
 	return c
 }

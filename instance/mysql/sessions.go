@@ -15,7 +15,7 @@ import (
 func (s *Server) KillClients(ctx context.Context) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
-	if err := mayKillSessions(ctx, s); err != nil {
+	if err := s.mayKillSessions(ctx); err != nil {
 		return err
 	}
 	return s.sessions.Disconnect(ctx, s.sessions.IsClient)
@@ -48,7 +48,7 @@ func (s *Server) KillRefusedWriters(ctx context.Context) error {
 	}
 	ctx, cancel := step(ctx)
 	defer cancel()
-	if err := mayKillSessions(ctx, s); err != nil {
+	if err := s.mayKillSessions(ctx); err != nil {
 		return err
 	}
 	return s.sessions.Disconnect(ctx, func(c processlist.Session) bool { return s.sessions.IsClient(c) && slices.Contains(ids, c.ID) })
@@ -84,7 +84,7 @@ func (s *Server) endAll(ctx context.Context) error {
 	if err := s.short(ctx, "refusing clients before shutdown", s.d.Writes.RefuseClients); err != nil {
 		return err
 	}
-	if err := mayKillSessions(ctx, s); err != nil {
+	if err := s.mayKillSessions(ctx); err != nil {
 		return err
 	}
 	s.keepIdle(0, 1) // keep one connection for the rest, which gives the others time to close

@@ -2,7 +2,6 @@ package mysql
 
 import (
 	"context"
-	"database/sql"
 	"fmt"
 	"maps"
 	"slices"
@@ -45,14 +44,4 @@ func (s *Server) Settings(ctx context.Context) (Settings, error) {
 	}
 	out.Plugins, out.Components = slices.Sorted(maps.Keys(plugins)), slices.Sorted(maps.Keys(components))
 	return out, nil
-}
-
-// readPairs reads two columns.
-func readPairs(ctx context.Context, db *sql.DB, query string) (map[string]string, error) {
-	rows, err := db.QueryContext(ctx, query)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	return pairs(rows)
 }

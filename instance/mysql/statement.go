@@ -3,14 +3,12 @@ package mysql
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
-	"slices"
 
 	driver "github.com/go-sql-driver/mysql"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/mysql/internal/facts"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Execute runs one statement. No error contains its text.
@@ -41,34 +39,23 @@ func step(ctx context.Context) (context.Context, context.CancelFunc) {
 
 // redactSyntaxError removes the quoted statement from a syntax error, because it may contain a password.
 func redactSyntaxError(err error) error {
-	if number(err) == flavor.ErrnoSyntax {
+	if sqlconn.Errno(err) == flavor.ErrnoSyntax {
 		return &driver.MySQLError{Number: flavor.ErrnoSyntax, Message: "SQL syntax error (the statement is withheld because it may contain a password)"}
 	}
 	return err
 }
 
-// number returns the server's error number, or 0 for any other error.
-func number(err error) uint16 {
-	if e, ok := errors.AsType[*driver.MySQLError](err); ok {
-		return e.Number
-	}
-	return 0
-}
-
-// among reports whether the server returned one of these error numbers.
-func among(err error, numbers []uint16) bool { return slices.Contains(numbers, number(err)) }
-
-func pairs(rows *sql.Rows) (map[string]string, error) {
-	out := map[string]string{}
-	for rows.Next() {
+// readPairs reads a result of names and values. NULL is an error.
+func readPairs(ctx context.Context, db *sql.DB, query string) (map[string]string, error) {
+	pairs := map[string]string{}
+	err := sqlconn.Each(ctx, db, query, func(rows *sql.Rows) error {
 		var name, value string
-		if err := rows.Scan(&name, &value); err != nil {
-			return nil, err
-		}
-		out[name] = value
+		err := rows.Scan(&name, &value)
+		pairs[name] = value
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
-	return out, rows.Err()
+	return pairs, nil
 }
-
-// row returns the current row by column name. NULL columns are absent.
-func row(rows *sql.Rows) (map[string]string, error) { return facts.Row(rows) }

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"cnmsql.co/operator/instance/mysql/internal/processlist"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // orderedSender sends statements that must never run late: those that make the server writable or change what commits
@@ -36,7 +37,7 @@ func (o *orderedSender) send(ctx context.Context, pool *sql.DB, statement string
 		}
 	}
 	_, err = conn.ExecContext(ctx, statement)
-	if err != nil && number(err) == 0 {
+	if err != nil && sqlconn.Errno(err) == 0 {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		o.unanswered = append(o.unanswered, id)

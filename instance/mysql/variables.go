@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // variables reads global variables that are numbers or semi-sync switches. Variables that the server lacks are absent.
@@ -16,12 +17,7 @@ func (s *Server) variables(ctx context.Context, n flavor.SemiSync, names ...stri
 		return nil, err
 	}
 	values, err := withVariables(s.d, n, names, func(statement string) (map[string]string, error) {
-		rows, err := s.db.QueryContext(ctx, statement)
-		if err != nil {
-			return nil, err
-		}
-		defer rows.Close()
-		return pairs(rows)
+		return readPairs(ctx, s.db, statement)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("reading variables: %w", err)
@@ -36,7 +32,7 @@ func (s *Server) variables(ctx context.Context, n flavor.SemiSync, names ...stri
 func withVariables[T any](d *flavor.Dialect, n flavor.SemiSync, names []string, read func(statement string) (T, error)) (T, error) {
 	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "" }) // the flavor has no such variable
 	result, err := read(d.Variables.Select(names, []string{n.SourceEnabled, n.ReplicaEnabled}))
-	if number(err) == flavor.ErrnoUnknownVariable {
+	if sqlconn.Errno(err) == flavor.ErrnoUnknownVariable {
 		return read(d.Variables.Show(names...))
 	}
 	return result, err

@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // positions reads the results of a flavor with GTID positions, and what takes further queries there.
@@ -108,7 +109,7 @@ func receiverCause(p *flavor.PositionSQL, r *protocol.Replication) protocol.Rece
 // externalDumps returns the external replicas if one of them acknowledges commits. The server only counts its semi-sync
 // clients, so that shows as more of them than the Cluster has replicas connected.
 func (f *Reader) externalDumps(ctx context.Context, clients int) ([]string, error) {
-	results, err := f.query(ctx, f.Dialect.Sessions.List)
+	results, err := sqlconn.NamedResults(ctx, f.DB, f.Dialect.Sessions.List)
 	if err != nil {
 		return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)
 	}
@@ -173,7 +174,7 @@ func (f *Reader) startOf(ctx context.Context, file string) (gtid.Set, error) {
 
 // queryOldestLog skips files that were deleted without the server's knowledge.
 func (f *Reader) queryOldestLog(ctx context.Context) (oldestLog, error) {
-	results, err := f.query(ctx, f.Dialect.Facts.Positions.BinaryLogs)
+	results, err := sqlconn.NamedResults(ctx, f.DB, f.Dialect.Facts.Positions.BinaryLogs)
 	if err != nil {
 		return oldestLog{}, err
 	}
@@ -189,7 +190,7 @@ func (f *Reader) queryOldestLog(ctx context.Context) (oldestLog, error) {
 const grantsLast = 5 * time.Second
 
 func (f *Reader) queryReadOnlyAdmins(ctx context.Context) ([]string, error) {
-	results, err := f.query(ctx, f.Dialect.Facts.Positions.ReadOnlyAdmins)
+	results, err := sqlconn.NamedResults(ctx, f.DB, f.Dialect.Facts.Positions.ReadOnlyAdmins)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/cache"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Reader reads one server. It is safe for concurrent use.
@@ -40,7 +41,7 @@ func (f *Reader) Forget() {
 
 // Read returns the server's state. variables is the statement that lists the variables for SemiSync.
 func (f *Reader) Read(ctx context.Context, names flavor.SemiSync, variables string) (*protocol.MySQL, error) {
-	results, err := f.query(ctx, f.Dialect.Facts.Read+"; "+variables+"; "+f.Dialect.Facts.SemiSyncStatus)
+	results, err := sqlconn.NamedResults(ctx, f.DB, f.Dialect.Facts.Read+"; "+variables+"; "+f.Dialect.Facts.SemiSyncStatus)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +73,7 @@ func (f *Reader) Read(ctx context.Context, names flavor.SemiSync, variables stri
 
 // ReadWith returns the global variables of a flavor with GTID sets, and the results of further statements.
 func (f *Reader) ReadWith(ctx context.Context, statements string) (*protocol.MySQL, [][]map[string]string, error) {
-	results, err := f.query(ctx, f.Dialect.Facts.Globals+"; "+statements)
+	results, err := sqlconn.NamedResults(ctx, f.DB, f.Dialect.Facts.Globals+"; "+statements)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -84,13 +85,4 @@ func (f *Reader) ReadWith(ctx context.Context, statements string) (*protocol.MyS
 		m.Committing, err = parseOwned(results[0][0]["owned"])
 	}
 	return m, results[1:], err
-}
-
-func (f *Reader) query(ctx context.Context, statements string) ([][]map[string]string, error) {
-	rows, err := f.DB.QueryContext(ctx, statements)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	return collect(rows)
 }

@@ -2,6 +2,7 @@ package facts
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // The variables that decide whether a commit is durable when it returns, and a relay log event when it is acknowledged.
@@ -71,20 +73,19 @@ func SemiSync(n flavor.SemiSync, variables, status []map[string]string) (protoco
 // externalAckers returns the external replicas that acknowledge commits. They are not instances, and replicate with
 // their own account. A commit that only such a replica has acknowledged may be lost with the primary.
 func (f *Reader) externalAckers(ctx context.Context) (all []string, err error) {
-	rows, err := f.DB.QueryContext(ctx, f.Dialect.Replication.Acknowledgers)
-	if err != nil {
-		return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)
-	}
-	defer rows.Close()
-	for rows.Next() {
+	err = sqlconn.Each(ctx, f.DB, f.Dialect.Replication.Acknowledgers, func(rows *sql.Rows) error {
 		var user, host string
 		if err := rows.Scan(&user, &host); err != nil {
-			return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)
+			return err
 		}
 		if !slices.Contains(f.KeepUsers, user) {
 			all = append(all, user+"@"+host)
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("listing the semi-sync replicas: %w", err)
 	}
 	slices.Sort(all)
-	return all, rows.Err()
+	return all, nil
 }

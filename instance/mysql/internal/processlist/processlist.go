@@ -2,19 +2,16 @@
 package processlist
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	driver "github.com/go-sql-driver/mysql"
-
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Poll is how often the list is read while killed sessions exit.
@@ -62,62 +59,44 @@ func (l *List) Connect(ctx context.Context, pool *sql.DB) (conn *sql.Conn, id ui
 func (l *List) Read(ctx context.Context) ([]Session, error) {
 	ctx, cancel := context.WithTimeout(ctx, l.Timeout)
 	defer cancel()
-	rows, err := l.DB.QueryContext(ctx, l.SQL.List)
-	if err != nil {
-		return nil, fmt.Errorf("reading the process list: %w", err)
-	}
-	defer rows.Close()
 	var out []Session
-	for rows.Next() {
-		c, err := scan(rows)
-		if err != nil {
-			return nil, fmt.Errorf("reading the process list: %w", err)
-		}
+	err := sqlconn.Stream(ctx, l.DB, l.SQL.List, func(columns []string, values []sql.RawBytes) error {
+		c, err := sessionOf(columns, values)
 		out = append(out, c)
-	}
-	if err := rows.Err(); err != nil {
+		return err
+	})
+	if err != nil {
 		return nil, fmt.Errorf("reading the process list: %w", err)
 	}
 	return out, nil
 }
 
-// scan finds the columns by name, because their number differs between servers.
-func scan(rows *sql.Rows) (Session, error) {
-	names, err := rows.Columns()
-	if err != nil {
-		return Session{}, err
+// sessionOf finds the columns by name, because their number differs between servers.
+func sessionOf(columns []string, values []sql.RawBytes) (Session, error) {
+	value := func(column string) string {
+		if i := slices.Index(columns, column); i >= 0 {
+			return string(values[i])
+		}
+		return ""
 	}
-	var id, user, database, command, state, other sql.NullString
-	wanted := map[string]*sql.NullString{"Id": &id, "User": &user, "db": &database, "Command": &command, "State": &state}
-	into := make([]any, len(names))
-	for i, name := range names {
-		into[i] = cmp.Or(wanted[name], &other)
-	}
-	if err := rows.Scan(into...); err != nil {
-		return Session{}, err
-	}
-	c := Session{User: user.String, Database: database.String, Command: command.String, State: state.String}
-	c.ID, err = strconv.ParseUint(id.String, 10, 64)
-	return c, err
+	id, err := strconv.ParseUint(value("Id"), 10, 64)
+	return Session{ID: id, User: value("User"), Database: value("db"), Command: value("Command"), State: value("State")}, err
 }
 
 // IDs returns the numbers that a query selects. what names them in an error.
 func (l *List) IDs(ctx context.Context, what, query string) (ids []uint64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, l.Timeout)
 	defer cancel()
-	rows, err := l.DB.QueryContext(ctx, query)
+	err = sqlconn.Each(ctx, l.DB, query, func(rows *sql.Rows) error {
+		var id uint64
+		err := rows.Scan(&id)
+		ids = append(ids, id)
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", what, err)
 	}
-	defer rows.Close()
-	for rows.Next() {
-		var id uint64
-		if err := rows.Scan(&id); err != nil {
-			return nil, fmt.Errorf("reading %s: %w", what, err)
-		}
-		ids = append(ids, id)
-	}
-	return ids, rows.Err()
+	return ids, nil
 }
 
 // IsClient reports whether a session must be killed when the primary steps down. That excludes the server's threads,
@@ -172,7 +151,7 @@ func (l *List) Kill(ctx context.Context, id uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, l.Timeout)
 	defer cancel()
 	_, err := l.DB.ExecContext(ctx, l.SQL.Kill(id))
-	if e, ok := errors.AsType[*driver.MySQLError](err); err == nil || ok && e.Number == flavor.ErrnoUnknownThread {
+	if err == nil || sqlconn.Errno(err) == flavor.ErrnoUnknownThread {
 		return nil
 	}
 	return fmt.Errorf("killing a session: %w", err)
