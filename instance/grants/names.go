@@ -12,6 +12,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/systemschema"
 )
 
 // Limits of the servers. All but maxPassword count characters.
@@ -23,9 +24,8 @@ const (
 )
 
 var (
-	systemSchemas = []string{"mysql", "sys", "information_schema", "performance_schema", flavor.HeartbeatDatabase, flavor.LocalDatabase}
-	hostPattern   = regexp.MustCompile(`^[A-Za-z0-9%_.:/-]{1,255}$`)
-	optionName    = regexp.MustCompile(`^[A-Za-z0-9_]{0,64}$`)
+	hostPattern = regexp.MustCompile(`^[A-Za-z0-9%_.:/-]{1,255}$`)
+	optionName  = regexp.MustCompile(`^[A-Za-z0-9_]{0,64}$`)
 )
 
 // Host returns a host pattern as the server stores it. Empty means %.
@@ -120,4 +120,4 @@ func CheckComment(text string) error {
 }
 
 // IsSystemSchema reports whether a schema belongs to the server or the operator.
-func IsSystemSchema(name string) bool { return slices.Contains(systemSchemas, strings.ToLower(name)) }
+func IsSystemSchema(name string) bool { return systemschema.Reserved(name) }

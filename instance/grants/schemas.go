@@ -9,6 +9,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/flavor/grantsql"
+	"cnmsql.co/operator/internal/systemschema"
 )
 
 // wildcard is the only special character of a declared schema name. An underscore stands for itself.
@@ -75,7 +76,7 @@ var credentialTables = []string{"global_priv", "password_history", "servers", "s
 func (r Rules) checkSystemTarget(on grantsql.Target) error {
 	name := strings.ToLower(on.Schema)
 	switch {
-	case r.Internal || !slices.Contains(systemSchemas, name):
+	case r.Internal || !systemschema.All().Contains(name):
 		return nil
 	case systemPrivileges[name] == nil:
 		return errors.New("needs no grant, because every account can read it: remove the entry")

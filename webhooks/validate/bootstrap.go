@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/systemschema"
 )
 
 // Limits of the server, in characters.
@@ -20,7 +21,6 @@ const (
 )
 
 var (
-	serverDatabases = []string{"mysql", "sys", "performance_schema", "information_schema", "heartbeat", "cnmsql_local"}
 	// characterSets are MySQL's, in 8.0 as in 9.7.
 	characterSets = strings.Fields(`armscii8 ascii big5 binary cp1250 cp1251 cp1256 cp1257 cp850 cp852 cp866 cp932 dec8 eucjpms euckr gb18030 gb2312 gbk
 		geostd8 greek hebrew hp8 keybcs2 koi8r koi8u latin1 latin2 latin5 latin7 macce macroman sjis swe7 tis620 ucs2 ujis utf16 utf16le utf32 utf8mb3 utf8mb4`)
@@ -42,7 +42,7 @@ func bootstrap(c *api.Cluster) field.ErrorList {
 		name(path.Child("owner"), initdb.Owner, maxUserName),
 		importSource(c),
 	)
-	if slices.Contains(serverDatabases, strings.ToLower(initdb.Database)) {
+	if systemschema.Reserved(initdb.Database) {
 		errs = append(errs, field.Invalid(path.Child("database"), initdb.Database, "is reserved for a system schema: use another name"))
 	}
 	if api.ReservedAccount(initdb.Owner) {

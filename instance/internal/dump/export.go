@@ -12,10 +12,8 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/systemschema"
 )
-
-// operatorDatabases belong to one Cluster, and are never exported.
-var operatorDatabases = []string{"heartbeat", flavor.LocalDatabase}
 
 // ExportOptions configures Export.
 type ExportOptions struct {
@@ -84,7 +82,7 @@ func (e *exporter) readDatabases(ctx context.Context) error {
 	}
 	var have, missing []string
 	for _, s := range schemas {
-		if slices.Contains(operatorDatabases, s.name) || strings.HasPrefix(s.name, protocol.RestoreLedger) {
+		if systemschema.Operator().Contains(s.name) || strings.HasPrefix(s.name, protocol.RestoreLedger) {
 			continue
 		}
 		if have = append(have, flavor.Identifier(s.name)); len(e.Databases) == 0 || slices.Contains(e.Databases, s.name) {

@@ -9,18 +9,16 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/systemschema"
 )
 
 // systemSchemas belong to the server, and are not copied.
-const systemSchemas = "('mysql', 'sys', 'information_schema', 'performance_schema', '#mysql50#lost+found')"
-
-// providerTables selects the tables that hosted services keep in the schema mysql, and write to with logging.
-const providerTables = "TABLE_SCHEMA = 'mysql' AND (TABLE_NAME LIKE 'rds%' OR TABLE_NAME = 'heartbeat')"
+var systemSchemas = systemschema.Server().With(systemschema.LostAndFound).SQL()
 
 // userTables selects the tables that are always copied, and anyTables those that may be.
-const (
+var (
 	userTables = "TABLE_SCHEMA NOT IN " + systemSchemas
-	anyTables  = "(" + userTables + " OR " + providerTables + ")"
+	anyTables  = "(" + userTables + " OR " + systemschema.ProviderTables + ")"
 )
 
 // Name is the name of a table or another object in a schema.
@@ -79,7 +77,7 @@ func readTables(ctx context.Context, s *session, d dialect, providers bool) ([]*
 func readSomeTables(ctx context.Context, s *session, d dialect, providers bool, want func(Name) bool) ([]*table, error) {
 	which := userTables
 	if providers {
-		which += " OR ENGINE = 'InnoDB' AND " + providerTables
+		which += " OR ENGINE = 'InnoDB' AND " + systemschema.ProviderTables
 	}
 	rows, err := s.rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE, TABLE_ROWS, DATA_LENGTH FROM information_schema.TABLES"+
 		" WHERE TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND ("+which+")")

@@ -1,0 +1,50 @@
+// Package systemschema names the schemas that hold no user data: the server's and the operator's. It also selects the
+// tables that hosted services add to the server's.
+//
+// The package is pure.
+package systemschema
+
+import (
+	"slices"
+	"strings"
+
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// Set is a list of schema names in lower case.
+type Set []string
+
+// Server returns the schemas that MySQL and MariaDB create themselves.
+func Server() Set { return Set{"mysql", "sys", "performance_schema", "information_schema"} }
+
+// Operator returns the schemas that the operator creates in a Cluster. On any other server, they may hold user data.
+func Operator() Set { return Set{flavor.HeartbeatDatabase, flavor.LocalDatabase} }
+
+// All returns the server's schemas and the operator's.
+func All() Set { return slices.Concat(Server(), Operator()) }
+
+// LostAndFound is the schema that a server lists for the directory lost+found in its data directory.
+const LostAndFound = "#mysql50#lost+found"
+
+// ProviderTables is a condition on information_schema.TABLES. It selects the tables that hosted services keep in the
+// schema mysql, and write to with logging.
+const ProviderTables = "TABLE_SCHEMA = 'mysql' AND (TABLE_NAME LIKE 'rds%' OR TABLE_NAME = 'heartbeat')"
+
+// Reserved reports whether users may not give a schema this name. It ignores case, as a server with
+// lower_case_table_names does.
+func Reserved(name string) bool { return All().Contains(strings.ToLower(name)) }
+
+// Contains reports whether the set has exactly this name. On a case-sensitive server, SYS is a user's schema.
+func (s Set) Contains(name string) bool { return slices.Contains(s, name) }
+
+// With returns a copy of the set with one more name.
+func (s Set) With(name string) Set { return slices.Concat(s, Set{name}) }
+
+// SQL returns the set as the operand of IN, with its parentheses.
+func (s Set) SQL() string {
+	literals := make([]string, len(s))
+	for i, name := range s {
+		literals[i] = flavor.Quote(name)
+	}
+	return "(" + strings.Join(literals, ", ") + ")"
+}
