@@ -75,13 +75,68 @@ func flavorName(n ast.Node) string {
 	return ""
 }
 
-func TestOnlyValidationNamesMariaDB(t *testing.T) {
-	inspect(t, []string{"api", "cmd", "controllers", "instance", "plugin", "webhooks"}, func(path string, n ast.Node) {
-		selector, _ := n.(*ast.SelectorExpr)
-		named := flavorName(n) == "MariaDB" || selector != nil && selector.Sel.Name == "FlavorMariaDB"
-		support := strings.HasPrefix(path, "controllers/topology/sim/") || strings.HasPrefix(path, "controllers/topology/internal/ruletest/")
-		if named && !strings.HasPrefix(path, "instance/flavor/") && !strings.HasPrefix(path, "webhooks/validate/") && !support {
-			t.Errorf("%s names the MariaDB flavor: add a field to flavor.Dialect instead", path)
+// capabilityUsers lists, for capabilities that only one flavor has, the path prefixes of the code that uses them.
+var capabilityUsers = map[string]string{
+	"DataTools": `controllers/internal/accounts/passwords/ controllers/internal/backup/ instance/internal/backup/basebackup/
+		instance/manager/ instance/provision/join instance/provision/seed`,
+	"Positions":      "instance/mysql/ instance/internal/replicacluster/follower/status",
+	"TruncateOption": "instance/internal/async/relaylog/",
+	"AckRequest":     "instance/internal/async/ackrequest/",
+	"ClonePlugin":    "instance/mycnf/",
+	"KeepsRelayLog": `controllers/topology/internal/catchup/ controllers/topology/sim/ instance/agent/ instance/mysql/
+		instance/internal/async/relaylog/ instance/internal/replicacluster/follower/connection`,
+	"KillEndsAckWait": "instance/mysql/",
+	"OneAck":          "controllers/semisync/",
+	"EarlyStopHangs":  "instance/mysqld/",
+	"Stamps": `instance/internal/replicacluster/follower/heartbeats instance/manager/ instance/mysql/ instance/provision/
+		internal/replicacluster/source/read plugin/internal/dumpfilter/`,
+}
+
+// checked returns the expressions that a node tests, compares or returns.
+func checked(n ast.Node) []ast.Expr {
+	switch n := n.(type) {
+	case *ast.BinaryExpr:
+		return []ast.Expr{n.X, n.Y}
+	case *ast.UnaryExpr:
+		return []ast.Expr{n.X}
+	case *ast.IfStmt:
+		return append(assigned(n.Init), n.Cond)
+	case *ast.SwitchStmt:
+		return assigned(n.Init)
+	case *ast.CaseClause:
+		return n.List
+	case *ast.ReturnStmt:
+		return n.Results
+	}
+	return nil
+}
+
+func assigned(s ast.Stmt) []ast.Expr {
+	if a, ok := s.(*ast.AssignStmt); ok {
+		return slices.Clone(a.Rhs)
+	}
+	return nil
+}
+
+// member is Y for the expressions x.Y and x.Y(), otherwise empty.
+func member(e ast.Expr) string {
+	if call, ok := e.(*ast.CallExpr); ok && len(call.Args) == 0 {
+		e = call.Fun
+	}
+	if s, ok := e.(*ast.SelectorExpr); ok {
+		return s.Sel.Name
+	}
+	return ""
+}
+
+func TestOnlyTheUsersOfACapabilityCheckForIt(t *testing.T) {
+	inspect(t, []string{"cmd", "controllers", "instance", "internal", "plugin", "webhooks"}, func(path string, n ast.Node) {
+		within := func(prefix string) bool { return strings.HasPrefix(path, prefix) }
+		for _, e := range checked(n) {
+			users, listed := capabilityUsers[member(e)]
+			if listed && !within("instance/flavor/") && !slices.ContainsFunc(strings.Fields(users), within) {
+				t.Errorf("%s checks for %s: call IsMariaDB if it means the flavor, or else add it to capabilityUsers", path, member(e))
+			}
 		}
 	})
 }

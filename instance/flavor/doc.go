@@ -1,6 +1,10 @@
 // Package flavor holds what differs between server products and their versions, as tables. A [Dialect] is the table of
 // one product: statements, column names, error numbers, options, programs and capabilities. A [Server] is a product in
-// one version. No other package asks which flavor or version it deals with; it reads a field or calls a method.
+// one version.
+//
+// Code that needs another statement, name or number reads it from a table. Code that needs another procedure, or has
+// SQL of its own, asks for the flavor by name: [Dialect.IsMariaDB]. Only code that goes on to use a capability checks
+// for it. So giving MySQL [DataTools] would change how physical copies are made, and nothing else.
 //
 // # Invariants
 //
@@ -11,8 +15,9 @@
 //     NO_BACKSLASH_ESCAPES, so the manager's sessions set their own sql_mode.
 //   - No statement here writes a transaction of its own on a replica.
 //
-// To add a flavor, add its table to dialects. The files mysql*.go and mariadb*.go have the tables. Statements that are
-// package constants or functions are MySQL's; the instance manager reads them through its Dialect.
+// To add a flavor, add its table to dialects, and review the code that names MariaDB. The files mysql*.go and
+// mariadb*.go have the tables. Statements that are package constants or functions are MySQL's; the instance manager
+// reads them through its Dialect.
 //
 // Imports: the standard library and instance/gtid. Pure: no clock, no environment, no I/O.
 package flavor

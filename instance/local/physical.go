@@ -114,7 +114,7 @@ func optionFile(base format.Manifest, d *flavor.Dialect, password string) (strin
 
 func instructions(plan *protocol.PlanAnswer, server format.Server, d *flavor.Dialect) string {
 	client, reader := d.Programs.Client+" --defaults-file=my.cnf", "mysqlbinlog"
-	if d.DataTools() != nil {
+	if d.IsMariaDB() {
 		reader = "mariadb-binlog"
 	}
 	var replay string

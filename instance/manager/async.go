@@ -68,7 +68,7 @@ func newAsync(m *manager, client kube.API, others *peers.Client, guard *watchdog
 			return nil
 		},
 	}
-	if m.Dialect.OrDefault().Heartbeat.AckRequest == nil {
+	if !m.Dialect.IsMariaDB() {
 		acks.Release = func() { a.ReleaseCommits() }
 	}
 	a.acks, a.reconnect = ackrequest.New(acks), ackrequest.NewReconnector(acks)

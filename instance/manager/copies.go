@@ -143,7 +143,7 @@ func (c *copies) join() func(context.Context, mysql.Source, func(protocol.Provis
 
 // upgrade runs before each start, with the command that is about to start the server.
 func (c *copies) upgrade(ctx context.Context, command mysqld.Command) error {
-	if c == nil {
+	if c == nil || !c.tools.Dialect.IsMariaDB() {
 		return nil
 	}
 	version, err := c.version(ctx)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/accounts/logincache"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -27,7 +26,7 @@ func (c *loginCache) apply(ctx context.Context, d protocol.Declaration) (protoco
 
 func (c *loginCache) run(ctx context.Context) error {
 	m := c.m
-	if m.server.Dialect().Flavor != flavor.MySQL {
+	if m.server.Dialect().IsMariaDB() {
 		return nil
 	}
 	return logincache.New(logincache.Options{

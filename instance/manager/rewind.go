@@ -10,9 +10,9 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// newRewinder returns nil for a flavor that truncates its binary log itself.
+// newRewinder returns nil for MariaDB, which truncates its binary log itself.
 func (m *manager) newRewinder() *rewind.Rewinder {
-	if m.Dialect.OrDefault().RelayLog.TruncateOption != "" {
+	if m.Dialect.IsMariaDB() {
 		return nil
 	}
 	layout := m.configurer.Layout()

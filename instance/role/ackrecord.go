@@ -73,7 +73,7 @@ func Rewindable(cluster *api.Cluster) bool {
 	if cluster == nil || !cluster.Spec.RewindEnabled() || !cluster.SemiSyncEnabled() || cluster.Status.FollowsSource() {
 		return false
 	}
-	if dialect, err := flavor.DialectOf(flavor.Flavor(cluster.Spec.Flavor)); err != nil || dialect.RelayLog.TruncateOption != "" {
+	if dialect, err := flavor.DialectOf(flavor.Flavor(cluster.Spec.Flavor)); err != nil || dialect.IsMariaDB() {
 		return false // the server truncates its binary log itself
 	}
 	timeout := cluster.Spec.MySQL.SemiSync.TimeoutMillis

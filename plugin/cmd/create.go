@@ -127,7 +127,7 @@ func (s scaffold) replication(c *api.Cluster) error {
 		c.Spec.MinSyncReplicas = s.sync
 		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
 		c.Spec.FailoverPolicy = &api.FailoverPolicy{Fencing: api.FencingAcknowledgements}
-		if dialect, _ := flavor.DialectOf(flavor.Flavor(c.Spec.Flavor)); dialect.OrDefault().KillEndsAckWait {
+		if c.Spec.Flavor == api.FlavorMariaDB {
 			// KILL makes MariaDB confirm unacknowledged commits, so its replicas cannot fence it.
 			c.Spec.FailoverPolicy.Fencing = api.FencingLease
 		}

@@ -23,7 +23,7 @@ func newScript(o Options, c *api.Cluster, d *flavor.Dialect, clientArgs []string
 	return &script{filter: dumpfilter.New(o.In, dumpfilter.Options{
 		Dialect:   d,
 		Database:  defaultDatabase(clientArgs),
-		Heartbeat: c.HeartbeatEnabled() || !d.Stamps,
+		Heartbeat: c.HeartbeatEnabled() || d.IsMariaDB(),
 		Skipping: func(schema string, line int) {
 			what := "the mysql schema, which would replace the operator's accounts. " + d.Scripts().SchemaAdvice
 			switch schema {

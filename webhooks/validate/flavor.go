@@ -22,7 +22,7 @@ func dialect(c *api.Cluster) *flavor.Dialect {
 	return d
 }
 
-func isMariaDB(c *api.Cluster) bool { return dialect(c).Flavor == flavor.MariaDB }
+func isMariaDB(c *api.Cluster) bool { return dialect(c).IsMariaDB() }
 
 // mariadbCharacters refuses a character set or collation that only MySQL has. MariaDB 11.4.5 added the _0900_
 // collations as aliases.

@@ -38,7 +38,7 @@ type dialect struct {
 
 func dialectOf(d *flavor.Dialect) dialect {
 	d = d.OrDefault()
-	if d.DataTools() != nil {
+	if d.IsMariaDB() {
 		return dialect{
 			Dialect: d, snapshotPosition: true, needsProviderTables: true, namedRoles: true, quotesDefaults: true,
 			executed:       "SELECT @@global.gtid_current_pos",

@@ -163,10 +163,10 @@ func (c *copier) setPosition(ctx context.Context, position gtid.Set) error {
 		return fmt.Errorf("reading log_bin: %w", err)
 	}
 	quoted := flavor.Quote(position.String())
-	switch tools := c.dialect.DataTools(); {
-	case tools != nil && logging == "1":
-		err = c.target.exec(ctx, tools.SetPosition(position.String())...)
-	case tools != nil:
+	switch {
+	case c.dialect.IsMariaDB() && logging == "1":
+		err = c.target.exec(ctx, c.dialect.DataTools().SetPosition(position.String())...)
+	case c.dialect.IsMariaDB():
 		err = c.target.exec(ctx, flavor.SetGlobal("gtid_slave_pos", quoted))
 	default:
 		if err = c.target.exec(ctx, "RESET BINARY LOGS AND GTIDS"); hasErrno(err, flavor.ErrnoSyntax) {

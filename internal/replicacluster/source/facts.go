@@ -7,13 +7,11 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/systemschema"
 )
 
 // maxTables is how many tables a problem lists.
 const maxTables = 20
-
-// systemSchemas are neither checked nor copied.
-var systemSchemas = []string{"mysql", "sys", "performance_schema", "information_schema"}
 
 var checkedVariables = slices.Concat(stateVariables, []string{
 	"binlog_format", "log_replica_updates", "log_slave_updates", "binlog_expire_logs_seconds", "binlog_expire_logs_auto_purge",
@@ -91,7 +89,7 @@ func (s *session) filters(ctx context.Context) ([]string, error) {
 
 func (s *session) otherEngines(ctx context.Context) ([]string, error) {
 	rows, err := s.rows(ctx, fmt.Sprintf("SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name FROM information_schema.TABLES"+
-		" WHERE ENGINE <> 'InnoDB' AND TABLE_SCHEMA NOT IN ('%s') ORDER BY 1, 2 LIMIT %d", strings.Join(systemSchemas, "', '"), maxTables+1))
+		" WHERE ENGINE <> 'InnoDB' AND TABLE_SCHEMA NOT IN %s ORDER BY 1, 2 LIMIT %d", systemschema.Server().SQL(), maxTables+1))
 	var tables []string
 	for _, row := range rows {
 		tables = append(tables, flavor.Identifier(row["db"])+"."+flavor.Identifier(row["name"]))

@@ -66,7 +66,7 @@ func otherFlavor(source, cluster *flavor.Dialect) problems {
 
 func versionProblems(f facts, want Requirements) problems {
 	oldest, own := flavor.Version{Major: 5, Minor: 7}, want.Server.Version
-	if positions(f.dialect) {
+	if f.dialect.IsMariaDB() {
 		oldest = flavor.Version{Major: 10, Minor: 3}
 	}
 	switch {
@@ -83,15 +83,15 @@ func cloneProblems(f facts, want Requirements) problems {
 	own := want.Server.Version
 	known := own != flavor.Version{}
 	// Before 8.0.37, the clone plugin accepts no other patch release.
-	samePatch := !positions(f.dialect) && (!own.AtLeast(8, 0, 37) || !f.version.AtLeast(8, 0, 37))
+	samePatch := !f.dialect.IsMariaDB() && (!own.AtLeast(8, 0, 37) || !f.version.AtLeast(8, 0, 37))
 	switch {
 	case want.Seed != api.SeedClone:
-	case positions(f.dialect) && !managed(f.variables):
+	case f.dialect.IsMariaDB() && !managed(f.variables):
 		return one(api.ReasonSourceVersion, "A %s source can be cloned only if it is a Cluster: %s.", f.dialect.Name, useDump)
 	case known && !own.ClonesFrom(f.version) && f.version.Compare(own) > 0: // see versionProblems
 	case known && (!own.ClonesFrom(f.version) || samePatch && own != f.version):
 		return one(api.ReasonSourceVersion, "%s %s cannot clone the source's %s: %s, or use an image of the source's version.", f.dialect.Name, own, f.version, useDump)
-	case !positions(f.dialect) && !f.clonePlugin:
+	case !f.dialect.IsMariaDB() && !f.clonePlugin:
 		return one(api.ReasonSourceSettings, "The source lacks the clone plugin: %s, or run there: INSTALL PLUGIN clone SONAME 'mysql_clone.so';", useDump)
 	}
 	return nil
@@ -107,7 +107,7 @@ func binaryLogOff(v variables) problems {
 // gtidsOff lists the steps that remain to enable GTIDs online.
 func gtidsOff(d *flavor.Dialect, v variables) problems {
 	mode := v["gtid_mode"]
-	if positions(d) || mode == "ON" {
+	if d.IsMariaDB() || mode == "ON" {
 		return nil
 	}
 	var steps []string

@@ -8,6 +8,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/systemschema"
 )
 
 // privileges are those of the account on the source.
@@ -36,7 +37,7 @@ func parseGrants(user string, grants []string) privileges {
 		if m := globalGrant.FindStringSubmatch(line); m != nil {
 			p.global = append(p.global, privilegeList(m[1])...)
 		}
-		if m := partialRevoke.FindStringSubmatch(line); m != nil && !slices.Contains(systemSchemas, m[2]) {
+		if m := partialRevoke.FindStringSubmatch(line); m != nil && !systemschema.Server().Contains(m[2]) {
 			for _, name := range privilegeList(m[1]) {
 				p.revoked[name] = append(p.revoked[name], m[2])
 			}
@@ -56,7 +57,7 @@ func privilegeList(text string) []string {
 
 func followPrivileges(d *flavor.Dialect, v flavor.Version) []string {
 	list := []string{"REPLICATION SLAVE", "REPLICATION CLIENT"}
-	if positions(d) && v.AtLeast(10, 5, 9) {
+	if d.IsMariaDB() && v.AtLeast(10, 5, 9) {
 		list = append(list, "SLAVE MONITOR")
 	}
 	return list
@@ -66,7 +67,7 @@ func seedPrivileges(f facts, method api.SeedMethod) []string {
 	switch {
 	case method == api.SeedDump:
 		return []string{"SELECT", "SHOW VIEW", "TRIGGER", "EVENT", "LOCK TABLES"}
-	case method != api.SeedClone || positions(f.dialect) || !f.version.AtLeast(8, 0, 0):
+	case method != api.SeedClone || f.dialect.IsMariaDB() || !f.version.AtLeast(8, 0, 0):
 		return nil
 	case managed(f.variables):
 		return []string{"BACKUP_ADMIN"}

@@ -109,7 +109,7 @@ func (c channel) active(executed gtid.Set) bool {
 func (s *session) channels(ctx context.Context) ([]channel, error) {
 	query := "SHOW SLAVE STATUS"
 	switch {
-	case positions(s.dialect):
+	case s.dialect.IsMariaDB():
 		query = "SHOW ALL SLAVES STATUS"
 	case s.version.AtLeast(8, 0, 22):
 		query = flavor.ShowReplicaStatus

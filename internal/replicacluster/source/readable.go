@@ -19,7 +19,7 @@ func CheckReadable(ctx context.Context, db *sql.DB) error {
 		return fmt.Errorf("reading the account's privileges: %w", err)
 	}
 	needed := []string{"SELECT", "LOCK TABLES"}
-	if positions(s.dialect) { // it reports the position of a snapshot, so nothing is locked
+	if s.dialect.IsMariaDB() { // it reports the position of a snapshot, so nothing is locked
 		needed = needed[:1]
 	}
 	if problems := held.lacking(needed); problems != nil {

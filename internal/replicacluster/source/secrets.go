@@ -108,7 +108,7 @@ func (r *secretReader) value(field string, ref *api.SecretKeySelector, fault fun
 // passwordFault finds what a client accepts, but a replication channel does not.
 func passwordFault(password string, d *flavor.Dialect) string {
 	limit := flavor.MaxReplicationPassword
-	if positions(d) {
+	if d.IsMariaDB() {
 		limit = maxMariaDBPassword
 	}
 	switch {

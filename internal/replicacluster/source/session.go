@@ -49,9 +49,6 @@ func (s *session) identify(ctx context.Context) error {
 	return nil
 }
 
-// positions reports whether the dialect's GTIDs are MariaDB's positions.
-func positions(d *flavor.Dialect) bool { return d.Facts.Positions != nil }
-
 // rows returns a result by column name. NULL columns are absent.
 func (s *session) rows(ctx context.Context, query string) ([]map[string]string, error) {
 	return sqlconn.NamedRows(ctx, s.conn, query)

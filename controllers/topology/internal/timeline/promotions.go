@@ -1,15 +1,14 @@
 package timeline
 
 import (
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
-	"cnmsql.co/operator/instance/flavor"
 )
 
 // recordPromotions maintains status.promotions. The list starts again when rewind or semi-sync is enabled, so a former
 // primary from before that is not rewound.
 func recordPromotions(p *plan.Plan) {
-	dialect, _ := flavor.DialectOf(flavor.Flavor(p.Cluster.Spec.Flavor))
-	truncatesItself := dialect.OrDefault().RelayLog.TruncateOption != "" // it has the timeline instead
+	truncatesItself := p.Cluster.Spec.Flavor == api.FlavorMariaDB // it has the timeline instead
 	if truncatesItself || !p.Cluster.Spec.RewindEnabled() || !p.SemiSync() {
 		p.Status.Promotions = nil
 		return

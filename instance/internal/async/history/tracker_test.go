@@ -72,7 +72,7 @@ func TestResetOfThePrimaryLeavesItsReplicaInAnotherHistory(t *testing.T) {
 	g, ctx, pki := gomega.NewWithT(t), t.Context(), mysqltest.NewPKI(t)
 	a := &instance{Server: mysqltest.Start(t, "a", mysqltest.Options{PKI: pki})}
 	b := &instance{Server: mysqltest.Start(t, "b", mysqltest.Options{PKI: pki}), primary: a}
-	reset, mariadb := "RESET BINARY LOGS AND GTIDS", !a.SQL.Dialect().KeepsRelayLog
+	reset, mariadb := "RESET BINARY LOGS AND GTIDS", a.SQL.Dialect().IsMariaDB()
 	if mariadb {
 		reset = "RESET MASTER"
 	}

@@ -60,7 +60,7 @@ func (g *Guard) readData(ctx context.Context) (m *protocol.MySQL, hidden gtid.Se
 		return nil, hidden, fmt.Errorf("waiting for the binary log to be restarted: %w", err)
 	}
 	defer w.reading.Release(1)
-	if m, err = g.Server.Read(ctx); err != nil || g.Dialect().Facts.Positions == nil {
+	if m, err = g.Server.Read(ctx); err != nil || !g.Dialect().IsMariaDB() {
 		return m, hidden, err
 	}
 	if !g.onlyReplicates(m) {
@@ -137,7 +137,7 @@ func (g *Guard) removeInBackground(ctx context.Context) error {
 // caller holds turn.
 func (g *Guard) removeWithoutData(ctx context.Context) error {
 	w := &g.withoutData
-	if g.Dialect().Facts.Positions == nil {
+	if !g.Dialect().IsMariaDB() {
 		return nil
 	}
 	m, hidden, err := g.readData(ctx)

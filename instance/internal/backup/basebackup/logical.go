@@ -71,7 +71,7 @@ func (b *taker) dumpCopy(ctx context.Context, space scratch.Scratch) (m logical.
 	}
 	m = logical.Manifest{ID: b.job.ID, Name: b.job.Name, Instance: b.job.Donor.Instance, Server: b.work.Server, ConsistentAt: b.manifest.ConsistentAt}
 	// A stream has its position, and a clone has it in its data.
-	if m.GTIDs = b.manifest.GTIDs; s.SQL.SetExecuted == nil {
+	if m.GTIDs = b.manifest.GTIDs; b.work.Dialect.DataTools() == nil {
 		if m.GTIDs, err = s.Executed(ctx); err != nil {
 			return m, nil, err
 		}

@@ -142,7 +142,7 @@ func (o opening) recover(ctx context.Context) (gtid.Set, error) {
 func (o opening) executed(ctx context.Context, s *scratch.Server) (gtid.Set, error) {
 	stored, err := s.Executed(ctx)
 	switch {
-	case err != nil || s.SQL.SetExecuted == nil:
+	case err != nil || !o.host.Dialect.IsMariaDB():
 		return stored, err
 	case !o.mark.Binlog:
 		return o.mark.GTIDs.Union(stored), nil

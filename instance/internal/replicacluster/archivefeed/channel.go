@@ -69,7 +69,7 @@ func (c channel) start(ctx context.Context) (size int64, err error) {
 func (c channel) startStatements(file string) []string {
 	d, apply := c.server.Dialect(), c.sql().Apply(file)
 	create, start := apply[0], apply[1]
-	if d.Facts.Positions != nil {
+	if d.IsMariaDB() {
 		// MariaDB's parallel applier crashes the server if the source's log file has no name.
 		create += ", MASTER_LOG_FILE = 'relay-log-replay.000000', MASTER_LOG_POS = 4"
 	}

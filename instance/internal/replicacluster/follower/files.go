@@ -21,7 +21,7 @@ const connectionList = "multi-master.info"
 // MariaDB does not flush those files, and does not start if a power loss has damaged them. It would discard the relay log
 // anyway.
 func DiscardChannel(d *flavor.Dialect, dataDir, logDir string) error {
-	if d.OrDefault().KeepsRelayLog {
+	if !d.IsMariaDB() {
 		return nil
 	}
 	if err := unlist(filepath.Join(dataDir, connectionList)); err != nil {

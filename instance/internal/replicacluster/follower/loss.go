@@ -155,7 +155,7 @@ func (w *lossWatch) save(path string) error {
 // the source has them. MariaDB would skip them for their server_id, and apply the later ones without an error.
 func (c *Connection) checkOwnWrites(ctx context.Context) error {
 	final := c.final()
-	if final.IsEmpty() || !c.sql.positional() {
+	if final.IsEmpty() || !c.sql.d.IsMariaDB() {
 		return nil
 	}
 	m, err := c.o.Server.Read(ctx)

@@ -25,11 +25,9 @@ const neverRetry = 365 * 24 * 60 * 60
 // statements builds the SQL for the source channel.
 type statements struct{ d *flavor.Dialect }
 
-// positional is true on MariaDB, which names the channel after the verb and not at the end.
-func (s statements) positional() bool { return s.d.Facts.Positions != nil }
-
+// on names the channel in a statement: after the verb on MariaDB, and at the end on MySQL.
 func (s statements) on(verb, rest string) string {
-	if s.positional() {
+	if s.d.IsMariaDB() {
 		return verb + " " + flavor.Quote(ChannelName) + rest
 	}
 	return verb + rest + " FOR CHANNEL " + flavor.Quote(ChannelName)
@@ -37,14 +35,14 @@ func (s statements) on(verb, rest string) string {
 
 // status lists all channels, because naming one that does not exist is an error.
 func (s statements) status() string {
-	if s.positional() {
+	if s.d.IsMariaDB() {
 		return "SHOW ALL SLAVES STATUS"
 	}
 	return flavor.ShowReplicaStatus
 }
 
 func (s statements) receivedColumn() string {
-	if s.positional() {
+	if s.d.IsMariaDB() {
 		return s.d.Facts.Positions.Received
 	}
 	return "Retrieved_Gtid_Set"
@@ -62,12 +60,12 @@ func (s statements) start(a protocol.SourceAccess, until gtid.Set) string {
 	rest := ""
 	switch {
 	case until.IsEmpty():
-	case s.positional():
+	case s.d.IsMariaDB():
 		rest = " UNTIL master_gtid_pos = " + flavor.Quote(until.String())
 	default:
 		rest = " UNTIL SQL_AFTER_GTIDS = " + flavor.Quote(until.String())
 	}
-	if !s.positional() {
+	if !s.d.IsMariaDB() {
 		rest += " USER = " + flavor.Quote(a.User) + " PASSWORD = " + flavor.Quote(a.Password)
 	}
 	return s.on(s.d.Replication.Start, rest)
@@ -76,7 +74,7 @@ func (s statements) start(a protocol.SourceAccess, until gtid.Set) string {
 // change sets options, which are named without the prefix SOURCE_ or MASTER_, followed by the literal ones.
 func (s statements) change(options []flavor.Setting, literal ...string) string {
 	verb, prefix, to := "CHANGE REPLICATION SOURCE", "SOURCE_", " TO "
-	if s.positional() {
+	if s.d.IsMariaDB() {
 		verb, prefix = "CHANGE MASTER", "MASTER_"
 	}
 	list := make([]string, 0, len(options)+len(literal))
@@ -94,7 +92,7 @@ func delaySetting(delay time.Duration) flavor.Setting {
 
 // create configures a new channel.
 func (s statements) create(a protocol.SourceAccess, files sourceaccess.Files, delay time.Duration) string {
-	if s.positional() {
+	if s.d.IsMariaDB() {
 		return s.connect(a, files, delaySetting(delay), setting("USE_GTID", "slave_pos"))
 	}
 	return s.connect(a, files, delaySetting(delay), setting("AUTO_POSITION", "1"))
@@ -122,7 +120,7 @@ func (s statements) connect(a protocol.SourceAccess, files sourceaccess.Files, f
 		setting("SSL_CERT", flavor.Quote(files.Cert)), setting("SSL_KEY", flavor.Quote(files.Key)),
 		setting("CONNECT_RETRY", strconv.Itoa(neverRetry)), setting("HEARTBEAT_PERIOD", fmt.Sprintf("%g", flavor.HeartbeatPeriod.Seconds())),
 	}, further...)
-	if s.positional() {
+	if s.d.IsMariaDB() {
 		return s.change(append(options, setting("PASSWORD", flavor.Quote(a.Password))))
 	}
 	// Without TLS, caching_sha2_password needs the source's public key.
@@ -157,7 +155,7 @@ func (s statements) replayFrom(file string, offset uint64, delay time.Duration) 
 // appliers lists the session IDs of the applier's threads. MariaDB does not show their connection, but a primary has only
 // this one.
 func (s statements) appliers(channel string) string {
-	if s.positional() {
+	if s.d.IsMariaDB() {
 		return "SELECT ID AS id FROM information_schema.PROCESSLIST WHERE USER = 'system user' AND COMMAND IN ('Slave_SQL', 'Slave_worker')"
 	}
 	threads := func(table string) string {
@@ -169,7 +167,7 @@ func (s statements) appliers(channel string) string {
 
 // workerError returns the message of the first applier worker that failed. It is empty on MariaDB, whose status has it.
 func (s statements) workerError() string {
-	if s.positional() {
+	if s.d.IsMariaDB() {
 		return ""
 	}
 	return "SELECT LAST_ERROR_MESSAGE AS message FROM performance_schema.replication_applier_status_by_worker WHERE CHANNEL_NAME = " +
@@ -183,7 +181,7 @@ const maxPositionalPassword = 96
 // MariaDB would quote it in its error. A line break would corrupt MariaDB's file.
 func (s statements) unusablePassword(password string) *protocol.SourceProblem {
 	limit := flavor.MaxReplicationPassword
-	if s.positional() {
+	if s.d.IsMariaDB() {
 		limit = maxPositionalPassword
 	}
 	if len(password) <= limit && utf8.ValidString(password) && !strings.ContainsAny(password, "\x00\r\n") {
