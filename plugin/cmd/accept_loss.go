@@ -17,7 +17,6 @@ import (
 )
 
 func acceptLossCommand(o Options) *cobra.Command {
-	w, yes := waiting{}, false
 	cmd := &cobra.Command{
 		Use:   "accept-loss [CLUSTER] INSTANCE",
 		Short: "Force a promotion that loses transactions",
@@ -29,22 +28,23 @@ func acceptLossCommand(o Options) *cobra.Command {
 		Example:           "  kubectl cnmsql accept-loss demo 2 --wait",
 		Args:              arguments(1, 2),
 		ValidArgsFunction: complete(o),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, cluster, instance, err := instanceOf(cmd.Context(), o, args)
+	}
+	return confirmedVerb{
+		until:   "the instance is the primary; fail if the request is refused",
+		timeout: 2 * time.Minute,
+		submit: func(ctx context.Context, args []string, yes bool) (*submitted, error) {
+			c, cluster, instance, err := instanceOf(ctx, o, args)
 			if err != nil {
-				return err
+				return nil, err
 			}
 			a := acceptance{promotion: promotion{request: request{o, c, cluster}, asked: instance}}
-			if err := a.ask(cmd.Context(), yes); err != nil || !w.wait || a.incomplete {
-				return err
+			if err := a.ask(ctx, yes); err != nil || a.incomplete {
+				return nil, err
 			}
-			undo := fmt.Sprintf("kubectl annotate mysql %s %s- (unless the promotion has started)", a.cluster.Name, api.AnnotationAcceptLoss)
-			return w.until(cmd.Context(), o.Out, undo, a.look)
+			undo := undoAnnotation(a.cluster.Name, api.AnnotationAcceptLoss, "unless the promotion has started")
+			return &submitted{look: a.look, undo: undo}, nil
 		},
-	}
-	w.flags(cmd, "the instance is the primary; fail if the request is refused", 2*time.Minute)
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
-	return cmd
+	}.command(o, cmd)
 }
 
 // acceptance is a request to promote an instance with a loss.

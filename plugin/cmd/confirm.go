@@ -9,12 +9,19 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/spf13/cobra"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
 )
 
 // errNotConfirmed is returned if the user did not confirm. Nothing was changed.
 var errNotConfirmed = errors.New("not confirmed: nothing was changed")
+
+// yesFlag adds --yes.
+func yesFlag(cmd *cobra.Command, yes *bool) {
+	cmd.Flags().BoolVarP(yes, "yes", "y", false, "do not ask for confirmation")
+}
 
 // confirm prompts the user, unless yes is set. Without a terminal it returns an error.
 func confirm(o Options, yes bool, question string) error {

@@ -2,7 +2,6 @@ package cmd
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -14,11 +13,17 @@ import (
 
 func databaseCommand(o Options) *cobra.Command {
 	return group(&cobra.Command{Use: "database", Short: "Create, list and drop schemas as Database objects"},
-		databaseCreateCommand(o), listCommand(o, "database", "List the Database objects of a Cluster", listDatabases), databaseDropCommand(o))
+		databaseCreateCommand(o), databaseListCommand(o), databaseDropCommand(o))
+}
+
+var databaseKind = declaredKind[*api.Database]{
+	name:        "Database",
+	newList:     func() client.ObjectList { return &api.DatabaseList{} },
+	declaration: ofDatabase,
 }
 
 func ofDatabase(d *api.Database) declaration {
-	return declaration{kind: "Database", object: d, status: &d.Status.AppliedStatus, policy: &d.Spec.ReclaimPolicy}
+	return declaration{kind: "Database", cluster: d.Spec.Cluster.Name, object: d, status: &d.Status.AppliedStatus, policy: &d.Spec.ReclaimPolicy}
 }
 
 func databaseCreateCommand(o Options) *cobra.Command {
@@ -43,64 +48,25 @@ func databaseCreateCommand(o Options) *cobra.Command {
 	return cmd
 }
 
+func databaseListCommand(o Options) *cobra.Command {
+	return databaseKind.listCommand(o, []string{"SCHEMA", "OBJECT"}, func(d *api.Database) []string {
+		return []string{d.SchemaName(), d.Name}
+	})
+}
+
 func databaseDropCommand(o Options) *cobra.Command {
-	w, yes := waiting{}, false
-	cmd := named(o, &cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "drop",
 		Short: "Drop a schema with all its tables",
 		Long: "Drop the schema NAME and the accounts that its Database object declares, and delete that object. " +
 			"To delete the object and keep the data, use kubectl delete with reclaimPolicy retain.",
 		Example: "  kubectl cnmsql database drop demo scratch --wait",
-	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
-		if err := refuseDeferredDrop(c); err != nil {
-			return err
+	}
+	return databaseKind.dropCommand(o, cmd, "the schema is dropped", func(name string) dropTarget[*api.Database] {
+		return dropTarget[*api.Database]{
+			what:       "the schema " + name,
+			extent:     " with all its tables",
+			declaredBy: func(d *api.Database) bool { return d.SchemaName() == name },
 		}
-		all, err := databases(ctx, r, c)
-		if err != nil {
-			return err
-		}
-		var found []declaration
-		for _, d := range all {
-			if d.SchemaName() == name {
-				found = append(found, ofDatabase(d))
-			}
-		}
-		d, err := only(found, "the schema "+name, "database", c)
-		if err != nil {
-			return err
-		}
-		if err := confirm(o, yes, fmt.Sprintf("Drop the schema %s of %s with all its tables?", name, c.Name)); err != nil {
-			return err
-		}
-		return r.drop(ctx, d, w)
 	})
-	w.flags(cmd, "the schema is dropped", appliedTimeout)
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
-	return cmd
-}
-
-func databases(ctx context.Context, r *request, c *api.Cluster) (out []*api.Database, err error) {
-	list := &api.DatabaseList{}
-	if err := r.c.List(ctx, list, client.InNamespace(c.Namespace)); err != nil {
-		return nil, declarationError(err, "list Databases")
-	}
-	for n := range list.Items {
-		if d := &list.Items[n]; d.Spec.Cluster.Name == c.Name {
-			out = append(out, d)
-		}
-	}
-	return out, nil
-}
-
-func listDatabases(ctx context.Context, r *request, c *api.Cluster) error {
-	all, err := databases(ctx, r, c)
-	if err != nil {
-		return err
-	}
-	rows := [][]string{{"SCHEMA", "OBJECT", "STATE"}}
-	for _, d := range all {
-		_, state := appliedState(&d.Status.AppliedStatus, d.Generation)
-		rows = append(rows, []string{d.SchemaName(), d.Name, state})
-	}
-	return r.table(rows, c.Name+" has no Database objects")
 }

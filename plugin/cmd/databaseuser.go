@@ -15,12 +15,18 @@ import (
 
 func databaseUserCommand(o Options) *cobra.Command {
 	return group(&cobra.Command{Use: "databaseuser", Short: "Create, list and drop accounts as DatabaseUser objects"},
-		databaseUserCreateCommand(o), listCommand(o, "databaseuser", "List the DatabaseUser objects of a Cluster", listDatabaseUsers),
+		databaseUserCreateCommand(o), databaseUserListCommand(o),
 		databaseUserDropCommand(o))
 }
 
+var databaseUserKind = declaredKind[*api.DatabaseUser]{
+	name:        "DatabaseUser",
+	newList:     func() client.ObjectList { return &api.DatabaseUserList{} },
+	declaration: ofDatabaseUser,
+}
+
 func ofDatabaseUser(u *api.DatabaseUser) declaration {
-	return declaration{kind: "DatabaseUser", object: u, status: &u.Status.AppliedStatus, policy: &u.Spec.ReclaimPolicy}
+	return declaration{kind: "DatabaseUser", cluster: u.Spec.Cluster.Name, object: u, status: &u.Status.AppliedStatus, policy: &u.Spec.ReclaimPolicy}
 }
 
 func databaseUserCreateCommand(o Options) *cobra.Command {
@@ -79,64 +85,27 @@ func (r *request) generatePassword(ctx context.Context, u *api.DatabaseUser) err
 	return nil
 }
 
+func databaseUserListCommand(o Options) *cobra.Command {
+	return databaseUserKind.listCommand(o, []string{"ACCOUNT", "OBJECT", "GRANTS"}, func(u *api.DatabaseUser) []string {
+		return []string{u.UserName() + "@" + api.AccountHost(u.Spec.Host), u.Name, describeGrants(u.Spec.AccountOptions, u.Spec.Grants)}
+	})
+}
+
 func databaseUserDropCommand(o Options) *cobra.Command {
-	w, yes, host := waiting{}, false, ""
-	cmd := named(o, &cobra.Command{
+	cmd := &cobra.Command{
 		Use:     "drop",
 		Short:   "Drop an account",
 		Long:    "Drop the account NAME and delete its DatabaseUser object. Its Secret is kept.",
 		Example: "  kubectl cnmsql databaseuser drop demo bob --wait",
-	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
-		if err := refuseDeferredDrop(c); err != nil {
-			return err
-		}
-		all, err := databaseUsers(ctx, r, c)
-		if err != nil {
-			return err
-		}
-		var found []declaration
-		for _, u := range all {
-			if u.UserName() == name && api.AccountHost(u.Spec.Host) == api.AccountHost(host) {
-				found = append(found, ofDatabaseUser(u))
-			}
-		}
-		d, err := only(found, fmt.Sprintf("the account %s@%s", name, host), "databaseuser", c)
-		if err != nil {
-			return err
-		}
-		if err := confirm(o, yes, fmt.Sprintf("Drop the account %s@%s of %s?", name, host, c.Name)); err != nil {
-			return err
-		}
-		return r.drop(ctx, d, w)
-	})
-	w.flags(cmd, "the account is dropped", appliedTimeout)
+	}
+	var host string
 	cmd.Flags().StringVar(&host, "host", api.AnyHost, "host pattern of the account")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
-	return cmd
-}
-
-func databaseUsers(ctx context.Context, r *request, c *api.Cluster) (out []*api.DatabaseUser, err error) {
-	list := &api.DatabaseUserList{}
-	if err := r.c.List(ctx, list, client.InNamespace(c.Namespace)); err != nil {
-		return nil, declarationError(err, "list DatabaseUsers")
-	}
-	for n := range list.Items {
-		if u := &list.Items[n]; u.Spec.Cluster.Name == c.Name {
-			out = append(out, u)
+	return databaseUserKind.dropCommand(o, cmd, "the account is dropped", func(name string) dropTarget[*api.DatabaseUser] {
+		return dropTarget[*api.DatabaseUser]{
+			what: "the account " + name + "@" + host,
+			declaredBy: func(u *api.DatabaseUser) bool {
+				return u.UserName() == name && api.AccountHost(u.Spec.Host) == api.AccountHost(host)
+			},
 		}
-	}
-	return out, nil
-}
-
-func listDatabaseUsers(ctx context.Context, r *request, c *api.Cluster) error {
-	all, err := databaseUsers(ctx, r, c)
-	if err != nil {
-		return err
-	}
-	rows := [][]string{{"ACCOUNT", "OBJECT", "GRANTS", "STATE"}}
-	for _, u := range all {
-		_, state := appliedState(&u.Status.AppliedStatus, u.Generation)
-		rows = append(rows, []string{u.UserName() + "@" + api.AccountHost(u.Spec.Host), u.Name, describeGrants(u.Spec.AccountOptions, u.Spec.Grants), state})
-	}
-	return r.table(rows, c.Name+" has no DatabaseUser objects")
+	})
 }

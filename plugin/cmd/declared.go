@@ -2,13 +2,11 @@ package cmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"text/tabwriter"
 	"time"
 
-	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -25,8 +23,8 @@ const appliedTimeout = 2 * time.Minute
 
 // declaration is a Database or a DatabaseUser.
 type declaration struct {
-	kind   string
-	object client.Object
+	kind, cluster string
+	object        client.Object
 	// status and policy point into object.
 	status *api.AppliedStatus
 	policy *api.DropPolicy
@@ -146,53 +144,4 @@ func (r *request) table(rows [][]string, none string) error {
 		_, _ = fmt.Fprintln(out, strings.Join(row, "\t"))
 	}
 	return out.Flush()
-}
-
-// listCommand is the verb list of a group.
-func listCommand(o Options, parent, short string, list func(context.Context, *request, *api.Cluster) error) *cobra.Command {
-	return &cobra.Command{
-		Use:               "list [CLUSTER]",
-		Short:             short,
-		Long:              short + ". " + namesCluster,
-		Example:           "  kubectl cnmsql " + parent + " list demo",
-		Args:              arguments(0, 1),
-		ValidArgsFunction: complete(o),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			r, c, err := newRequest(cmd.Context(), o, first(args))
-			if err != nil {
-				return err
-			}
-			return list(cmd.Context(), r, c)
-		},
-	}
-}
-
-// named is a verb with the arguments [CLUSTER] NAME.
-func named(o Options, cmd *cobra.Command, run func(ctx context.Context, r *request, c *api.Cluster, name string) error) *cobra.Command {
-	cmd.Use += " [CLUSTER] NAME"
-	cmd.Long += " " + namesCluster
-	cmd.Args, cmd.ValidArgsFunction = arguments(1, 2), completeCluster(o)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		cluster, name := splitLast(args)
-		r, c, err := newRequest(cmd.Context(), o, cluster)
-		if err != nil {
-			return err
-		}
-		return run(cmd.Context(), r, c, name)
-	}
-	return cmd
-}
-
-// errAmbiguous is returned when several objects declare one name.
-var errAmbiguous = errors.New("several objects declare it: delete the right one with kubectl")
-
-// only returns the one declaration of a name.
-func only(found []declaration, what, parent string, c *api.Cluster) (declaration, error) {
-	switch len(found) {
-	case 0:
-		return declaration{}, fmt.Errorf("no object declares %s in %s: see kubectl cnmsql %s list %s", what, c.Name, parent, c.Name)
-	case 1:
-		return found[0], nil
-	}
-	return declaration{}, fmt.Errorf("%s: %w", what, errAmbiguous)
 }

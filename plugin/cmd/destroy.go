@@ -41,7 +41,7 @@ func destroyCommand(o Options) *cobra.Command {
 			return d.run(cmd.Context(), cluster, instance, yes)
 		},
 	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+	yesFlag(cmd, &yes)
 	return cmd
 }
 

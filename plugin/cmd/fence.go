@@ -55,7 +55,7 @@ func fenceVerb(o Options, on bool, cmd *cobra.Command, until string) *cobra.Comm
 	}
 	w.flags(cmd, until, 2*time.Minute)
 	if on {
-		cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+		yesFlag(cmd, &yes)
 	}
 	return cmd
 }

@@ -29,18 +29,14 @@ func groupRecoverCommand(o Options) *cobra.Command {
 		Example:           "  kubectl cnmsql group recover demo",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: complete(o),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			r, c, err := newRequest(cmd.Context(), o, first(args))
-			if err != nil {
-				return err
-			}
+		RunE: onCluster(o, func(ctx context.Context, r *request, c *api.Cluster) error {
 			g := groupRecovery{promotion: promotion{request: *r}, shown: c}
-			if err := g.ask(cmd.Context(), yes); err != nil || !w.wait {
+			if err := g.ask(ctx, yes); err != nil || !w.wait {
 				return err
 			}
-			undo := fmt.Sprintf("kubectl annotate mysql %s %s- (unless the operator has accepted it)", c.Name, api.AnnotationGroupRecover)
-			return w.until(cmd.Context(), o.Out, undo, g.look)
-		},
+			undo := undoAnnotation(c.Name, api.AnnotationGroupRecover, "unless the operator has accepted it")
+			return w.until(ctx, o.Out, undo, g.look)
+		}),
 	}
 	w.flags(cmd, "the group has a primary; fail if the request is refused", 5*time.Minute)
 	// Unlike other requests, this one is made during an outage, where the outcome always matters.

@@ -37,7 +37,7 @@ func passwordCommand(o Options) *cobra.Command {
 		return w.until(ctx, o.Out, "write the previous password into the Secret "+p.secret.Name, p.look)
 	})
 	w.flags(rotate, "the new password works", 5*time.Minute)
-	rotate.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+	yesFlag(rotate, &yes)
 	return group(&cobra.Command{Use: "password", Short: "Rotate passwords"}, rotate)
 }
 

@@ -16,7 +16,6 @@ import (
 )
 
 func reinitCommand(o Options) *cobra.Command {
-	w, yes := waiting{}, false
 	cmd := &cobra.Command{
 		Use:   "reinit [CLUSTER] INSTANCE [INSTANCE...]",
 		Short: "Discard a replica's data and re-clone it from the primary",
@@ -27,21 +26,22 @@ func reinitCommand(o Options) *cobra.Command {
 		Example:           "  kubectl cnmsql reinit demo 3 --wait",
 		Args:              arguments(1, -1),
 		ValidArgsFunction: complete(o),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			r := reinit{request: request{o: o}}
-			if err := r.means(cmd.Context(), args); err != nil {
-				return err
-			}
-			if err := r.ask(cmd.Context(), yes); err != nil || !w.wait {
-				return err
-			}
-			undo := fmt.Sprintf("kubectl annotate mysql %s %s- (for instances whose data is not yet deleted)", r.cluster.Name, api.AnnotationReinit)
-			return w.until(cmd.Context(), o.Out, undo, r.look)
-		},
 	}
-	w.flags(cmd, "the instances are ready; fail if the request is refused", 15*time.Minute)
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
-	return cmd
+	return confirmedVerb{
+		until:   "the instances are ready; fail if the request is refused",
+		timeout: 15 * time.Minute,
+		submit: func(ctx context.Context, args []string, yes bool) (*submitted, error) {
+			r := reinit{request: request{o: o}}
+			if err := r.means(ctx, args); err != nil {
+				return nil, err
+			}
+			if err := r.ask(ctx, yes); err != nil {
+				return nil, err
+			}
+			undo := undoAnnotation(r.cluster.Name, api.AnnotationReinit, "for instances whose data is not yet deleted")
+			return &submitted{look: r.look, undo: undo}, nil
+		},
+	}.command(o, cmd)
 }
 
 // reinit is a request to re-clone instances.

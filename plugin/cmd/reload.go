@@ -24,22 +24,19 @@ func reloadCommand(o Options) *cobra.Command {
 		Example:           "  kubectl cnmsql reload demo --wait",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: complete(o),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			r, c, err := newRequest(cmd.Context(), o, first(args))
-			if err != nil {
-				return err
-			}
+		RunE: onCluster(o, func(ctx context.Context, r *request, c *api.Cluster) error {
+			var err error
 			see := r.rolledOut
 			if strategy := c.UpdateStrategy(); strategy != api.UpdateManual {
 				r.say("the update strategy of %s is %s, so a rollout applies changed parameters: nothing to request", c.Name, strategy)
-			} else if see, err = r.requestReload(cmd.Context()); err != nil {
+			} else if see, err = r.requestReload(ctx); err != nil {
 				return err
 			}
 			if !w.wait {
 				return nil
 			}
-			return w.until(cmd.Context(), o.Out, "revert the parameters and reload again", see)
-		},
+			return w.until(ctx, o.Out, "revert the parameters and reload again", see)
+		}),
 	}
 	w.flags(cmd, "all instances have applied them", 2*time.Minute)
 	return cmd

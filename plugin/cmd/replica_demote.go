@@ -24,20 +24,16 @@ func replicaDemoteCommand(o Options) *cobra.Command {
 		Example:           "  kubectl cnmsql replica demote demo --source west --wait",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: completeCluster(o),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			r, c, err := newRequest(cmd.Context(), o, first(args))
-			if err != nil {
+		RunE: onCluster(o, func(ctx context.Context, r *request, c *api.Cluster) error {
+			if err := r.demote(ctx, c, source, yes); err != nil || !w.wait {
 				return err
 			}
-			if err := r.demote(cmd.Context(), c, source, yes); err != nil || !w.wait {
-				return err
-			}
-			return w.until(cmd.Context(), o.Out, "kubectl cnmsql replica promote "+c.Name, r.demoted)
-		},
+			return w.until(ctx, o.Out, "kubectl cnmsql replica promote "+c.Name, r.demoted)
+		}),
 	}
 	w.flags(cmd, "writes have stopped and the final GTID set is recorded", 2*time.Minute)
 	cmd.Flags().StringVar(&source, "source", "", sourceUsage)
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+	yesFlag(cmd, &yes)
 	return cmd
 }
 

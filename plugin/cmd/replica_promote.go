@@ -31,21 +31,17 @@ func replicaPromoteCommand(o Options) *cobra.Command {
 		Example:           "  kubectl cnmsql replica promote demo --wait",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: completeCluster(o),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			r, c, err := newRequest(cmd.Context(), o, first(args))
-			if err != nil {
-				return err
-			}
+		RunE: onCluster(o, func(ctx context.Context, r *request, c *api.Cluster) error {
 			p := &cutover{request: r, shown: c, force: force && c.Status.FollowsSource(), started: o.Now()}
-			if err := p.submit(cmd.Context(), yes, min(w.timeout, promotionStart)); err != nil || !w.wait {
+			if err := p.submit(ctx, yes, min(w.timeout, promotionStart)); err != nil || !w.wait {
 				return err
 			}
-			return w.until(cmd.Context(), o.Out, p.undo(), p.look)
-		},
+			return w.until(ctx, o.Out, p.undo(), p.look)
+		}),
 	}
 	w.flags(cmd, "the -rw Service accepts writes", 5*time.Minute)
 	cmd.Flags().BoolVar(&force, "force", false, "promote without the source's confirmation")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+	yesFlag(cmd, &yes)
 	return cmd
 }
 

@@ -25,20 +25,16 @@ func replicaVerifyCommand(o Options) *cobra.Command {
 		Example:           "  kubectl cnmsql replica verify demo",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: completeCluster(o),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			r, c, err := newRequest(cmd.Context(), o, first(args))
-			if err != nil {
-				return err
-			}
+		RunE: onCluster(o, func(ctx context.Context, r *request, c *api.Cluster) error {
 			if err := verifiable(c); err != nil {
 				return err
 			}
-			result, err := r.compareWithSource(cmd.Context(), c)
+			result, err := r.compareWithSource(ctx, c)
 			if err != nil {
 				return err
 			}
 			return r.reportComparison(result)
-		},
+		}),
 	}
 }
 

@@ -64,6 +64,11 @@ func (r *request) annotate(ctx context.Context, annotation string, next func(c *
 	})
 }
 
+// undoAnnotation is the command that withdraws a request annotation. limit is how far that still cancels the request.
+func undoAnnotation(cluster, annotation, limit string) string {
+	return fmt.Sprintf("kubectl annotate mysql %s %s- (%s)", cluster, annotation, limit)
+}
+
 // pod returns an instance's Pod; nil if there is none.
 func (r *request) pod(ctx context.Context, instance string) (*corev1.Pod, error) {
 	pod := &corev1.Pod{}

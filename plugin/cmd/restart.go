@@ -17,7 +17,6 @@ import (
 )
 
 func restartCommand(o Options) *cobra.Command {
-	w, yes := waiting{}, false
 	cmd := &cobra.Command{
 		Use:   "restart [CLUSTER [INSTANCE...]]",
 		Short: "Restart instances one at a time, the primary last",
@@ -29,22 +28,23 @@ func restartCommand(o Options) *cobra.Command {
 			"  kubectl cnmsql restart demo 2 3",
 		Args:              arguments(0, -1),
 		ValidArgsFunction: complete(o),
-		RunE: func(cmd *cobra.Command, args []string) error {
+	}
+	return confirmedVerb{
+		until:   "all restarted instances are ready",
+		timeout: 15 * time.Minute,
+		submit: func(ctx context.Context, args []string, yes bool) (*submitted, error) {
 			r := restart{request: request{o: o}, asked: args}
 			var err error
 			if r.c, r.cluster.Namespace, err = o.Connect(); err != nil {
-				return err
+				return nil, err
 			}
-			if err := r.ask(cmd.Context(), yes); err != nil || !w.wait {
-				return err
+			if err := r.ask(ctx, yes); err != nil {
+				return nil, err
 			}
-			undo := fmt.Sprintf("kubectl annotate mysql %s %s- (for instances that have not restarted yet)", r.cluster.Name, api.AnnotationRestart)
-			return w.until(cmd.Context(), o.Out, undo, r.look)
+			undo := undoAnnotation(r.cluster.Name, api.AnnotationRestart, "for instances that have not restarted yet")
+			return &submitted{look: r.look, undo: undo}, nil
 		},
-	}
-	w.flags(cmd, "all restarted instances are ready", 15*time.Minute)
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
-	return cmd
+	}.command(o, cmd)
 }
 
 // restart is a request to restart instances.

@@ -35,19 +35,16 @@ func rolloutStatusCommand(o Options) *cobra.Command {
 		Example:           "  kubectl cnmsql rollout status demo --wait",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: complete(o),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			r, c, err := newRequest(cmd.Context(), o, first(args))
+		RunE: onCluster(o, func(ctx context.Context, r *request, c *api.Cluster) error {
 			switch {
-			case err != nil:
-				return err
 			case w.wait:
-				return w.until(cmd.Context(), o.Out, undoRollout, r.upToDate)
+				return w.until(ctx, o.Out, undoRollout, r.upToDate)
 			case halted(c), view.CatalogStopped(c):
 				return errors.New(view.Rollout(c))
 			}
 			r.say("%s", view.Rollout(c))
 			return nil
-		},
+		}),
 	}
 	w.flags(cmd, "all instances run the current spec", rolloutTimeout)
 	return cmd
@@ -63,21 +60,17 @@ func rolloutRetryCommand(o Options) *cobra.Command {
 		Example:           "  kubectl cnmsql rollout retry demo --wait",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: complete(o),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			r, c, err := newRequest(cmd.Context(), o, first(args))
-			if err != nil {
-				return err
-			}
+		RunE: onCluster(o, func(ctx context.Context, r *request, c *api.Cluster) error {
 			if !halted(c) {
 				r.say("the rollout of %s has not halted: nothing to retry", c.Name)
-			} else if err := r.request(cmd.Context(), api.AnnotationRolloutRetry, "retry"); err != nil {
+			} else if err := r.request(ctx, api.AnnotationRolloutRetry, "retry"); err != nil {
 				return err
 			}
 			if !w.wait {
 				return nil
 			}
-			return w.until(cmd.Context(), o.Out, undoRollout, r.upToDate)
-		},
+			return w.until(ctx, o.Out, undoRollout, r.upToDate)
+		}),
 	}
 	w.flags(cmd, "all instances run the current spec", rolloutTimeout)
 	return cmd
@@ -93,16 +86,12 @@ func rolloutNowCommand(o Options) *cobra.Command {
 		Example:           "  kubectl cnmsql rollout now demo --wait",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: complete(o),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			r, _, err := newRequest(cmd.Context(), o, first(args))
-			if err != nil {
+		RunE: onCluster(o, func(ctx context.Context, r *request, _ *api.Cluster) error {
+			if err := r.rollOutNow(ctx, min(w.timeout, time.Minute), yes); err != nil || !w.wait {
 				return err
 			}
-			if err := r.rollOutNow(cmd.Context(), min(w.timeout, time.Minute), yes); err != nil || !w.wait {
-				return err
-			}
-			return w.until(cmd.Context(), o.Out, undoRollout, r.upToDate)
-		},
+			return w.until(ctx, o.Out, undoRollout, r.upToDate)
+		}),
 	}
 	w.flags(cmd, "all instances run the current spec", rolloutTimeout)
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before using an image that failed on other Clusters")

@@ -34,7 +34,7 @@ func upgradeCommand(o Options) *cobra.Command {
 	w.flags(cmd, "all instances run the image", rolloutTimeout)
 	cmd.Flags().StringVar(&u.image, "image", "", "server image; replaces a catalog reference")
 	cmd.Flags().StringVar(&u.series, "series", "", "series in the Cluster's image catalog, such as 8.4")
-	cmd.Flags().BoolVarP(&u.yes, "yes", "y", false, "do not ask for confirmation")
+	yesFlag(cmd, &u.yes)
 	return cmd
 }
 

@@ -68,7 +68,7 @@ func userDropCommand(o Options) *cobra.Command {
 	})
 	w.flags(cmd, "the account is dropped", appliedTimeout)
 	cmd.Flags().StringVar(&role.Host, "host", api.AnyHost, "host pattern of the account")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+	yesFlag(cmd, &yes)
 	return cmd
 }
 
