@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/bootstrap"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -66,7 +67,7 @@ func (f *facts) accessFailure() *metav1.Condition {
 		switch id, old := f.identities[instance], f.tooOldFor(instance, f.cluster.BackupStore()); {
 		case old != nil:
 			failures[instance] = old
-		case f.recovering(), f.importing(): // The identities are for the source's store.
+		case bootstrap.Pending(f.cluster): // The identities are for the source's store.
 			if access != nil && access.Failure != nil {
 				failures[instance] = condition(metav1.ConditionFalse, string(access.Failure.Cause), access.Failure.Message)
 			}

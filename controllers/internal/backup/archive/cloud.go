@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/bootstrap"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -20,20 +21,12 @@ const (
 
 // neededStore is the store that the instances need now. It is not set while they load a Backup that is given by name.
 func (f *facts) neededStore() api.Store {
-	c := f.cluster
-	var source string
-	switch {
-	case f.recovering():
-		source = c.Recovery().Source
-	case f.importing():
-		source = c.Spec.Import().Source
-	default:
-		return c.BackupStore()
+	source := bootstrap.SourceOf(f.cluster)
+	if source == nil {
+		return f.cluster.BackupStore()
 	}
-	if i := slices.IndexFunc(c.Spec.ExternalClusters, func(e api.ExternalCluster) bool { return e.Name == source }); i >= 0 {
-		return c.Spec.ExternalClusters[i].Store
-	}
-	return api.Store{}
+	store, _ := source.External()
+	return store
 }
 
 // workloadIdentity is the provider whose workload identity the instances need now; empty if there is none.

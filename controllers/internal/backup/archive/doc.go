@@ -1,6 +1,7 @@
 // Package archive reconciles what a Cluster needs to write to and recover from a backup store: the Secret
 // <cluster>-store, the servers of volume stores, the backup status and metrics, automatic Backups, the Jobs that prune
-// and verify, and the deletion of the archive. It never talks to a store.
+// and verify, and the deletion of the archive. It never talks to a store. Package bootstrap has the rules of a recovery
+// and an import.
 //
 // Invariants:
 //   - Only the current primary's report of the current generation changes the archive's status. Without one the last

@@ -90,9 +90,6 @@ func (f *facts) disownedChanged() bool {
 	return state != nil && state.Disowned.String() != stored
 }
 
-// recovering reports whether bootstrap.recovery still applies.
-func (f *facts) recovering() bool { return f.cluster.Recovery() != nil && !f.cluster.Established() }
-
 // inArchive reports whether a Backup's data is in this Cluster's archive in its present store.
 func (f *facts) inArchive(b *api.Backup) bool {
 	return b.Status.ArchiveID == string(f.cluster.UID) && stores.SameLocation(b.Status.Store, f.cluster.BackupStore())

@@ -66,7 +66,7 @@ func healthy() *facts {
 func (f *facts) step(d time.Duration) *api.ClusterStatus {
 	f.now = f.now.Add(d)
 	next := f.cluster.Status.DeepCopy()
-	recordRecovery(f, next)
+	f.bootstrap().RecordRecovery(next)
 	summarize(f, next)
 	f.cluster.Status = *next
 	return next

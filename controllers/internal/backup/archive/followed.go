@@ -4,6 +4,7 @@ import (
 	"context"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/bootstrap"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -35,7 +36,7 @@ func (p *pass) followedFile(ctx context.Context, f file) file {
 
 // warnOfFollowedStore reports why the instances do not get the present settings of the source's store.
 func (p *pass) warnOfFollowedStore() {
-	if !p.recovering() && !p.importing() && p.sourceProblem.blocks() {
+	if !bootstrap.Pending(p.cluster) && p.sourceProblem.blocks() {
 		p.warn("source", api.ReasonSourceSecretInvalid, "cannot use the store of the replica cluster's source: %s", p.sourceProblem.message)
 	} else {
 		delete(p.memory.warned, "source")

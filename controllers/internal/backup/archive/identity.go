@@ -3,7 +3,6 @@ package archive
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -11,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/bootstrap"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -35,19 +35,12 @@ func (i identity) outdated() bool { return i.wanted != "" && i.wanted != i.role 
 
 // usesRole reports whether the store that the instances need now is reached with an IAM role.
 func (f *facts) usesRole() bool {
-	inherits := func(s api.Store) bool { return s.ObjectStore != nil && s.ObjectStore.Credentials.InheritFromIAMRole }
-	var r api.BackupReference
-	switch {
-	case f.recovering():
-		r = api.BackupReference{Backup: f.cluster.Recovery().Backup, Source: f.cluster.Recovery().Source}
-	case f.importing():
-		r = f.cluster.Spec.Import().BackupReference
-	default:
-		return inherits(f.cluster.BackupStore())
+	if s := f.neededStore(); s.ObjectStore != nil && s.ObjectStore.Credentials.InheritFromIAMRole {
+		return true
 	}
 	// A Backup's store is not known here, so a role in the template stands for its use.
-	return r.Backup != nil && objects.ServiceAccount(f.cluster, "").Annotations[annotationRole] != "" ||
-		slices.ContainsFunc(f.cluster.Spec.ExternalClusters, func(e api.ExternalCluster) bool { return e.Name == r.Source && inherits(e.Store) })
+	source := bootstrap.SourceOf(f.cluster)
+	return source != nil && source.Backup != nil && objects.ServiceAccount(f.cluster, "").Annotations[annotationRole] != ""
 }
 
 func (r *Reconciler) observeIdentities(ctx context.Context, f *facts) error {

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/bootstrap"
 	"cnmsql.co/operator/controllers/internal/backup/snapshots"
 	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/controllers/internal/reconcile/memo"
@@ -106,7 +107,7 @@ func (p *pass) run(ctx context.Context) error {
 	if changed, err := p.setFinalizer(ctx, reclaims(p.cluster)); changed || err != nil {
 		return err
 	}
-	recordRecovery(p.facts, p.next)
+	p.bootstrap().RecordRecovery(p.next)
 	// An error in one step must not keep disownedGTIDs from the status.
 	failed := errors.Join(p.syncStores(ctx), p.provideRecoveryVolume(ctx), p.cleanUpJobs(ctx))
 	summarize(p.facts, p.next)
@@ -114,8 +115,7 @@ func (p *pass) run(ctx context.Context) error {
 		failed = errors.Join(failed, p.backUp(ctx), p.prune(ctx), p.verify(ctx))
 	}
 	p.warnOfPurges()
-	p.warnOfRecovery()
-	p.warnOfImport()
+	p.warnOfBootstrap()
 	p.warnOfFollowedStore()
 	p.measure()
 	p.poll()
@@ -125,7 +125,7 @@ func (p *pass) run(ctx context.Context) error {
 // poll covers what sends no notification: progress, the user's claim, and objects that the Cluster does not own.
 func (p *pass) poll() {
 	switch c := p.cluster; {
-	case p.recovering(), p.importing(), p.storeProblem.waits(), p.sourceProblem.waits():
+	case bootstrap.Pending(c), p.storeProblem.waits(), p.sourceProblem.waits():
 		p.requeue(pollBusy)
 	case c.Archiving().Enabled && !c.Hibernated(), p.storeProblem != nil, p.followsArchive():
 		p.requeue(statusInterval)

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/bootstrap"
 	"cnmsql.co/operator/controllers/internal/backup/snapshots"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/objects"
@@ -43,7 +44,7 @@ func (p *pass) listSourceSnapshots(ctx context.Context, source string) protocol.
 // provideRecoveryVolume gives the first instance a data volume from the snapshot that its plan has chosen. It records
 // the snapshot in one pass and deletes the PVC in a later one, because the PVC is recreated from the stored status.
 func (p *pass) provideRecoveryVolume(ctx context.Context) error {
-	if !p.recovering() {
+	if !bootstrap.Recovering(p.cluster) {
 		p.next.RecoverySnapshot = nil
 		return nil
 	}

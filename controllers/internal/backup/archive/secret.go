@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/bootstrap"
 	"cnmsql.co/operator/controllers/internal/backup/snapshots"
 	"cnmsql.co/operator/controllers/internal/backup/stores"
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
@@ -62,6 +63,9 @@ func classify(err error) (*problem, error) {
 	if p, ok := errors.AsType[*problem](err); ok {
 		return p, nil
 	}
+	if _, ok := errors.AsType[*bootstrap.UnfinishedError](err); ok {
+		return waiting("%s", err), nil
+	}
 	if f, ok := errors.AsType[*protocol.Failure](err); ok {
 		return &problem{string(f.Cause), err.Error()}, nil
 	}
@@ -107,36 +111,10 @@ func (p *pass) destination(s protocol.Store) protocol.Destination {
 
 func (p *pass) recoveryFile(ctx context.Context) file {
 	f := file{key: protocol.RecoveryFile, server: objects.SourceStoreServer, problem: &p.sourceProblem}
-	if p.importing() {
-		return p.importFile(ctx, f)
+	if source := bootstrap.SourceOf(p.cluster); source != nil {
+		return p.bootstrapFile(ctx, f, source)
 	}
-	if !p.recovering() {
-		return p.followedFile(ctx, f)
-	}
-	c := p.cluster
-	var named *api.Backup
-	if ref := c.Recovery().Backup; ref != nil {
-		named = &api.Backup{}
-		if err := p.Client.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: ref.Name}, named); apierrors.IsNotFound(err) {
-			named = nil
-		} else if err != nil {
-			f.err = fmt.Errorf("reading Backup %s: %w", ref.Name, err)
-			return f
-		}
-	}
-	q, err := recoveryRequest(c, named)
-	switch {
-	case err != nil:
-	case named != nil:
-		q.Store, err = p.reachBackup(ctx, fieldRecovery, named)
-	default:
-		q.Store, err = p.reach(ctx, q.field, q.source, f.server)
-	}
-	if f.err = err; err == nil {
-		q.Snapshots = p.listSourceSnapshots(ctx, q.Cluster)
-		f.content, f.served = q.Recovery, q.Store.Server != nil
-	}
-	return f
+	return p.followedFile(ctx, f)
 }
 
 // reach resolves a store as instances reach it: a volume through its server.

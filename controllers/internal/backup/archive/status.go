@@ -24,8 +24,8 @@ const (
 
 // summarize computes the status except for the results of Jobs.
 func summarize(f *facts, next *api.ClusterStatus) {
-	f.set(next, api.ConditionRecovered, recovered(f, next))
-	f.set(next, api.ConditionImported, imported(f))
+	f.set(next, api.ConditionRecovered, f.bootstrap().Recovered(next))
+	f.set(next, api.ConditionImported, f.bootstrap().Imported())
 	f.set(next, api.ConditionStoreAccessible, storeAccessible(f))
 	if !f.cluster.Archiving().Enabled {
 		if next.ContinuousArchiving != nil {
@@ -176,7 +176,7 @@ func lag(a *protocol.Archive, now time.Time) time.Duration {
 }
 
 func condition(status metav1.ConditionStatus, reason, message string) *metav1.Condition {
-	return &metav1.Condition{Status: status, Reason: reason, Message: truncate(message)}
+	return &metav1.Condition{Status: status, Reason: reason, Message: message}
 }
 
 // set replaces a condition; nil removes it.
@@ -188,7 +188,7 @@ func (f *facts) set(s *api.ClusterStatus, kind string, c *metav1.Condition) {
 		return
 	}
 	meta.SetStatusCondition(&s.Conditions, metav1.Condition{
-		Type: kind, Status: c.Status, Reason: c.Reason, Message: c.Message,
+		Type: kind, Status: c.Status, Reason: c.Reason, Message: truncate(c.Message),
 		ObservedGeneration: f.cluster.Generation, LastTransitionTime: *seconds(f.now),
 	})
 }
