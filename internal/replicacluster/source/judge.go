@@ -8,6 +8,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/shortlist"
 )
 
 const (
@@ -163,13 +164,11 @@ func otherEngines(tables []string) problems {
 		return nil
 	}
 	var statements []string
-	for _, table := range tables[:min(len(tables), maxTables)] {
+	for _, table := range tables {
 		statements = append(statements, "ALTER TABLE "+table+" ENGINE=InnoDB;")
 	}
-	if len(tables) > maxTables {
-		statements = append(statements, "There are more; information_schema.TABLES lists them.")
-	}
-	return one(api.ReasonSourceEngines, "The source has tables that are not InnoDB, and cannot be copied consistently. Run there: %s", strings.Join(statements, " "))
+	remedy := shortlist.Join(statements, maxTables, " ", " There are more; information_schema.TABLES lists them.")
+	return one(api.ReasonSourceEngines, "The source has tables that are not InnoDB, and cannot be copied consistently. Run there: %s", remedy)
 }
 
 func serverIDConflict(v variables, want Requirements) problems {
