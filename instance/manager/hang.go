@@ -5,7 +5,6 @@ import (
 
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/hangwatch"
-	"cnmsql.co/operator/instance/mysql"
 )
 
 // newHangWatcher needs the watcher and the reporter.
@@ -18,7 +17,7 @@ func newHangWatcher(m *manager) *hangwatch.Watcher {
 	return hangwatch.New(hangwatch.Options{
 		Instance: m.Instance, Process: m.supervisor, Socket: p.Socket(), Volumes: dirs, PendingWrite: m.reporter.PendingWrite,
 		Paused:     m.pauser.Active,
-		Committing: func(ctx context.Context) ([]uint64, error) { return mysql.Committing(ctx, m.server) },
+		Committing: func(ctx context.Context) ([]uint64, error) { return m.server.Committing(ctx) },
 		Cluster:    m.watcher.Cluster, Report: m.reporter.Report, Changed: m.reporter.Send, Clock: clock.Boot{}, Log: m.log.WithName("hang"),
 	})
 }

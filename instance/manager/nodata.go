@@ -7,7 +7,6 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/nodata"
-	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -34,7 +33,7 @@ func newGTIDReconciler(m *manager, others nodata.Peers) *nodata.Reconciler {
 		Cluster: func() *api.Cluster { return m.watcher.Cluster() },
 		Read:    func(ctx context.Context) (*protocol.MySQL, error) { return m.read(ctx) },
 		Commit: func(ctx context.Context, id gtid.Set, at time.Time) error {
-			return mysql.CommitEmpty(ctx, m.server, id, at)
+			return m.server.CommitEmpty(ctx, id, at)
 		},
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -33,8 +32,8 @@ func (p *preflight) Read(ctx context.Context) *protocol.Preflight {
 	defer cancel()
 	var out protocol.Preflight
 	var err error
-	if out.LongWrite, err = mysql.OldestLongWrite(ctx, p.m.server); err == nil && c.Spec.WantsReplica() {
-		out.Standby, err = mysql.StandbyProgress(ctx, p.m.server, c.Spec.Replica.Source)
+	if out.LongWrite, err = p.m.server.OldestLongWrite(ctx); err == nil && c.Spec.WantsReplica() {
+		out.Standby, err = p.m.server.StandbyProgress(ctx, c.Spec.Replica.Source)
 	}
 	if err != nil {
 		p.m.log.V(1).Info("cannot check what would prolong a switchover", "error", err.Error())

@@ -6,7 +6,6 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
 )
 
 func TestASourceSeesTheProgressOfItsStandby(t *testing.T) {
@@ -14,10 +13,10 @@ func TestASourceSeesTheProgressOfItsStandby(t *testing.T) {
 	a, b := sourceAndFollower(t)
 	g, written := gomega.NewWithT(t), a.write()
 	g.Eventually(func() (bool, error) {
-		set, err := mysql.StandbyProgress(t.Context(), a.server, b.mode.(*async).replicaSelf())
+		set, err := a.server.StandbyProgress(t.Context(), b.mode.(*async).replicaSelf())
 		return set != nil && set.Contains(written.Position()), err
 	}).WithTimeout(replicaWait).Should(gomega.BeTrue())
-	g.Expect(mysql.StandbyProgress(t.Context(), a.server, "another")).To(gomega.BeNil())
+	g.Expect(a.server.StandbyProgress(t.Context(), "another")).To(gomega.BeNil())
 	g.Expect((&preflight{m: a.manager}).Read(t.Context())).NotTo(gomega.BeNil())
 	g.Expect((&preflight{m: b.manager}).Read(t.Context())).To(gomega.BeNil())
 }

@@ -10,7 +10,7 @@ import (
 
 // Committing returns the ids of the clients and appliers that are in a commit. It returns none while any commit waits for a
 // lock or a semi-sync acknowledgement, because the others queue behind that one.
-func Committing(ctx context.Context, s *Server) ([]uint64, error) {
+func (s *Server) Committing(ctx context.Context) ([]uint64, error) {
 	list, err := s.sessions.Read(ctx)
 	if err != nil || slices.ContainsFunc(list, delaysCommits) {
 		return nil, err

@@ -16,7 +16,7 @@ var schemaChange = regexp.MustCompile(`(?is)^(\s|/\*!\d*|/\*.*?\*/|(--|#)[^\n]*\
 
 // OldestLongWrite returns the oldest schema change or large transaction of a client, or nil. One that is rolling back
 // counts. One that waits for a metadata lock does not, because that wait may not end.
-func OldestLongWrite(ctx context.Context, s *Server) (oldest *protocol.LongWrite, err error) {
+func (s *Server) OldestLongWrite(ctx context.Context) (oldest *protocol.LongWrite, err error) {
 	err = sqlconn.Each(ctx, s.db, s.d.Sessions.Active, func(rows *sql.Rows) error {
 		var (
 			c         processlist.Session

@@ -7,7 +7,6 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -17,7 +16,7 @@ func TestWhichWritesAreLong(t *testing.T) {
 	g, s := gomega.NewWithT(t), unacknowledged(t)
 	must(t, s.SQL.SetSemiSync(t.Context(), false, false, 1))
 	s.Exec(t, "CREATE TABLE app.d (n INT PRIMARY KEY)", "INSERT INTO app.d VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9)")
-	oldest := func() (*protocol.LongWrite, error) { return mysql.OldestLongWrite(t.Context(), s.SQL) }
+	oldest := func() (*protocol.LongWrite, error) { return s.SQL.OldestLongWrite(t.Context()) }
 	// InnoDB refreshes its list of transactions only when that has not been read for 100 ms.
 	g.SetDefaultEventuallyPollingInterval(150 * time.Millisecond)
 	g.SetDefaultEventuallyTimeout(waitTimeout)

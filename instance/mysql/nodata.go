@@ -11,7 +11,7 @@ import (
 
 // CommitEmpty commits an empty transaction under one GTID on a writable MySQL server. A replica that had the GTID when it
 // connected does not acknowledge it, so the commit may wait for a later one.
-func CommitEmpty(ctx context.Context, s *Server, id gtid.Set, at time.Time) error {
+func (s *Server) CommitEmpty(ctx context.Context, id gtid.Set, at time.Time) error {
 	// The next heartbeat write does not help if it is in the same commit group.
 	push := time.AfterFunc(pushAfter, func() {
 		if err := s.heartbeat.push(ctx); err != nil {

@@ -18,7 +18,7 @@ func progressVariable(standby string) string {
 }
 
 // ShowProgress sets the executed set of s, the primary of the Cluster standby, in a session on its source.
-func ShowProgress(ctx context.Context, s *Server, source *sql.Conn, standby string) error {
+func (s *Server) ShowProgress(ctx context.Context, source *sql.Conn, standby string) error {
 	m, err := s.Read(ctx)
 	if err != nil {
 		return err
@@ -28,7 +28,7 @@ func ShowProgress(ctx context.Context, s *Server, source *sql.Conn, standby stri
 
 // StandbyProgress returns what a standby has shown on this server in the last seconds, or nil. Only an account that reads
 // the binary log counts.
-func StandbyProgress(ctx context.Context, s *Server, standby string) (*gtid.Set, error) {
+func (s *Server) StandbyProgress(ctx context.Context, standby string) (*gtid.Set, error) {
 	var text sql.NullString
 	err := s.db.QueryRowContext(ctx, s.d.Sessions.ReplicaVariable(progressVariable(standby))).Scan(&text)
 	if errors.Is(err, sql.ErrNoRows) {

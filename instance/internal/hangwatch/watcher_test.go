@@ -1,7 +1,6 @@
 package hangwatch
 
 import (
-	"context"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -14,7 +13,6 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/hang"
 )
@@ -36,7 +34,7 @@ func watch(t *testing.T) *watched {
 	s.Exec(t, "CREATE DATABASE hangs", "CREATE TABLE hangs.t (id INT PRIMARY KEY)")
 	s.watcher = New(Options{
 		Instance: s.Name, Process: s.Supervisor, Socket: s.Socket, Cluster: s.cluster.Load, Changed: func() {},
-		Committing: func(ctx context.Context) ([]uint64, error) { return mysql.Committing(ctx, s.SQL) },
+		Committing: s.SQL.Committing,
 		Report: func() protocol.Report {
 			return protocol.Report{Server: protocol.Server{State: s.Supervisor.State().Server}}
 		},

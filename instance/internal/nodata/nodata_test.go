@@ -13,7 +13,6 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/errant"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -151,7 +150,7 @@ func TestThePrimaryCommitsOnlyGTIDsThatHaveDataNowhere(t *testing.T) {
 		Instance: "primary", Cluster: func() *api.Cluster { return c }, Read: primary.SQL.Read,
 		Peers: servers{"primary": primary, "flushed": flushed, "other": other},
 		Commit: func(ctx context.Context, id gtid.Set, at time.Time) error {
-			return mysql.CommitEmpty(ctx, primary.SQL, id, at)
+			return primary.SQL.CommitEmpty(ctx, id, at)
 		},
 	}
 	g := gomega.NewWithT(t)

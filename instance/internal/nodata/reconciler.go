@@ -39,7 +39,7 @@ type Reconciler struct {
 	Cluster func() *api.Cluster
 	Read    func(context.Context) (*protocol.MySQL, error)
 	Peers   Peers
-	// Commit is mysql.CommitEmpty.
+	// Commit is mysql.Server.CommitEmpty.
 	Commit func(ctx context.Context, id gtid.Set, at time.Time) error
 	Log    logr.Logger
 }

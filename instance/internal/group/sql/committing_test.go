@@ -6,7 +6,6 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -15,7 +14,7 @@ func TestACommitThatWaitsForTheGroupDiffersFromOneThatHangs(t *testing.T) {
 	mysqltest.Extended(t)
 	is, g := gomega.NewWithT(t), newGroup(t)
 	g.form(t)
-	sessions := func() ([]uint64, error) { return mysql.Committing(t.Context(), g.a.SQL) }
+	sessions := func() ([]uint64, error) { return g.a.SQL.Committing(t.Context()) }
 	is.Expect(sessions()).To(gomega.BeEmpty(), "an idle primary")
 
 	client, done := g.a.session(t, "SET group_replication_consistency = 'AFTER'"), make(chan error, 1)

@@ -8,7 +8,6 @@ import (
 
 	"cnmsql.co/operator/instance/internal/nodata"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -26,6 +25,6 @@ func TestAMemberRejoinsAfterAFlush(t *testing.T) {
 	is.Expect(extra.Count()).To(gomega.BeEquivalentTo(1))
 	is.Eventually(func() (*protocol.MySQL, error) { return finder.Read(t.Context(), g.c.sql.Read) }, timeout, poll).
 		Should(gomega.HaveField("WithoutData", extra))
-	must(t, mysql.CommitEmpty(t.Context(), g.a.SQL, extra, time.Now()))
+	must(t, g.a.SQL.CommitEmpty(t.Context(), extra, time.Now()))
 	g.join(t, g.c)
 }

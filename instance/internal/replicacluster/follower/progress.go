@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"time"
 
-	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/internal/sqlconn"
 )
 
@@ -56,7 +55,7 @@ func (f *Follower) showProgress(ctx context.Context) {
 	if s.shownAt = now; s.conn == nil {
 		s.conn, err = c.pool.Conn(ctx)
 	}
-	if err != nil || mysql.ShowProgress(ctx, f.o.Server, s.conn, c.self()) != nil {
+	if err != nil || f.o.Server.ShowProgress(ctx, s.conn, c.self()) != nil {
 		s.close()
 	}
 }
