@@ -265,7 +265,7 @@ func TestLoaderRejectsTruncatedAndMissingRows(t *testing.T) {
 		l, err := openLoader(t.Context(), target.db, newMeter(nil, nil), nil)
 		check(t, err)
 		defer l.close()
-		l.table, l.fields = &table{Name: Name{"app", "t"}}, []field{valueField(column{name: "v", dataType: "varchar"})}
+		l.begin(&table{Name: Name{"app", "t"}}, []field{valueField(column{name: "v", dataType: "varchar"})})
 		for _, v := range values {
 			check(t, l.add([]sql.RawBytes{[]byte(v)}))
 		}

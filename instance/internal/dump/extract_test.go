@@ -38,6 +38,8 @@ func TestWriterReproducesValues(t *testing.T) {
 	source.do(t, commonData()...)
 	source.do(t, "CREATE TABLE large (id int PRIMARY KEY, a longblob, b longtext CHARACTER SET utf8mb4, c varchar(9))",
 		"INSERT INTO large VALUES (1, REPEAT(x'5c0a00ff', 3000000), REPEAT('😀', 700000), '%s'), (2, '', NULL, '')")
+	source.do(t, "CREATE TABLE large_json (id int PRIMARY KEY, typed json, plain json)",
+		"INSERT INTO large_json VALUES (1, JSON_ARRAY(1.50, REPEAT('x', 600000)), JSON_ARRAY(REPEAT('é', 5000)))")
 	target.do(t, "CREATE DATABASE app", "CREATE DATABASE `d'b``\"é`", "SET GLOBAL max_allowed_packet = 16777216")
 	x, err := Select(t.Context(), source.db, mysqltest.Dialect(t), Selection{Databases: []string{"app", "d'b`\"é"}})
 	check(t, err)
@@ -50,7 +52,10 @@ func TestWriterReproducesValues(t *testing.T) {
 		})
 		g.Expect(err).NotTo(HaveOccurred(), table.Name.String())
 	}
-	queries := slices.Concat(sameAnswers[:11], sameAnswers[12:14], []string{"SELECT id, CRC32(a), CRC32(b), c FROM app.large"})
+	queries := slices.Concat(sameAnswers[:11], sameAnswers[12:14], []string{
+		"SELECT id, CRC32(a), CRC32(b), c FROM app.large",
+		"SELECT JSON_TYPE(JSON_EXTRACT(typed, '$[0]')), CRC32(typed), CRC32(plain) FROM app.large_json",
+	})
 	for _, query := range queries {
 		if want, have := source.sorted(t, query), target.sorted(t, query); want != have {
 			t.Errorf("%s\nsource: %.1500s\ntarget: %.1500s", query, want, have)

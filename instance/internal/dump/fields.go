@@ -9,6 +9,8 @@ type field struct {
 	read string
 	// store converts the value, a binary string in place of %s, for the column. It is empty if the field is not loaded.
 	store string
+	// form is how a script writes the value, without store.
+	form literalForm
 	// checked: the target derives or parses the value, so it is compared with the source's after the load.
 	checked bool
 	// jsonTypes: the field describes the JSON document in the field before it; see jsonTypes.
@@ -33,7 +35,7 @@ func fieldsOf(t *table, d dialect, loading bool) []field {
 		fields = append(fields, f)
 		switch {
 		case json && loading && !c.stored:
-			fields = append(fields, field{column: c, read: jsonTypes(c.quoted()), jsonTypes: true})
+			fields = append(fields, jsonTypesField(c))
 		case (c.dataType == "enum" || c.dataType == "set") && (c.lossyLabels || !loading):
 			fields = append(fields, field{column: c, read: c.quoted(), checked: true})
 		}
@@ -46,7 +48,7 @@ func fieldsOf(t *table, d dialect, loading bool) []field {
 
 // valueField returns a form of the column's value that loads exactly. Strings travel as bytes in their own character set.
 func valueField(c column) field {
-	f := field{column: c, read: c.quoted(), store: storeAsIs}
+	f := field{column: c, read: c.quoted(), store: storeAsIs, form: formOf(c)}
 	switch c.dataType {
 	case "float", "double":
 		f.read += " * 1e0" // the text of a FLOAT has only six digits
@@ -57,6 +59,10 @@ func valueField(c column) field {
 		f.store = "CONVERT(%s USING utf8mb4)"
 	}
 	return f
+}
+
+func jsonTypesField(c column) field {
+	return field{column: c, read: jsonTypes(c.quoted()), jsonTypes: true}
 }
 
 // checkedFields returns the fields that are compared after the load.

@@ -3,7 +3,6 @@ package dump
 import (
 	"context"
 	"database/sql"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -53,10 +52,10 @@ func (w *Writer) Load(ctx context.Context, x *Extract, t *Table, o LoadOptions) 
 	if err := copyDefaults(ctx, source, w.session, t.source, o.To); err != nil {
 		return 0, err
 	}
-	in := &inserter{LoadOptions: o, limit: w.batchLimit, loader: loader{
-		session: w.session, table: t.source, fields: fieldsOf(t.source, x.dialect, true), meter: newMeter(nil, nil), skip: o.Skipped,
-	}}
-	err = source.each(ctx, selectFrom(t.source, in.fields), func(values []sql.RawBytes) error { return in.insert(ctx, values) })
+	fields := fieldsOf(t.source, x.dialect, true)
+	in := &inserter{LoadOptions: o, Writer: w, expected: max(t.source.rows, 1)}
+	in.tuples.begin(o.To, fields, &in.syntax, skipJSONType(t.source, o.Skipped))
+	err = source.each(ctx, selectFrom(t.source, fields), func(values []sql.RawBytes) error { return in.insert(ctx, values) })
 	if err == nil {
 		err = in.commit(ctx)
 	}
@@ -83,81 +82,75 @@ func (w *Writer) compare(ctx context.Context, source *session, t *table, to Name
 // inserter loads rows with INSERT, because a live server does not allow LOAD DATA LOCAL.
 type inserter struct {
 	LoadOptions
-	loader
-	limit int
-	// variables counts the user variables that hold values of the batch, and aside their bytes.
-	variables, aside int
-	done             int64
+	*Writer
+	tuples insertBatch
+	syntax variableSyntax
+	// done and expected are numbers of rows.
+	done, expected int64
 }
 
 func (in *inserter) insert(ctx context.Context, values []sql.RawBytes) error {
-	var list []string
-	large := 2*rowSize(values) > in.limit
-	for i, f := range in.fields {
-		switch v := values[i]; {
-		case f.jsonTypes && v != nil:
-			expression, exact, err := rebuildJSON(values[i-1], v)
-			if err != nil {
-				return fmt.Errorf("column %s: %w", f.column.quoted(), err)
-			}
-			if !exact {
-				in.skip(Skipped{SkippedJSONType, in.table.String() + "." + f.column.quoted(), "BIT and BLOB values inside JSON documents became strings with the same text"})
-			}
-			list[len(list)-1] = expression
-		case f.store == "":
-		case v == nil:
-			list = append(list, "NULL")
-		default:
-			literal, err := in.literal(ctx, v, large)
-			if err != nil {
-				return err
-			}
-			if f.column.dataType == "enum" && string(v) == "0" {
-				in.tuples.invalidEnums++
-			}
-			list = append(list, strings.Replace(f.store, storeAsIs, literal, 1))
-		}
+	in.syntax.largeRow = 2*rowSize(values) > in.batchLimit
+	if err := in.tuples.add(values); err != nil {
+		return err
 	}
-	if in.tuples.rows++; in.tuples.rows > 1 {
-		in.tuples.data = append(in.tuples.data, ',')
-	}
-	in.tuples.data = append(in.tuples.data, "("+strings.Join(list, ",")+")"...)
-	if len(in.tuples.data)+in.aside < in.limit {
-		return nil
+	if err := in.sendVariables(ctx); err != nil || in.size() < in.batchLimit {
+		return err
 	}
 	return in.commit(ctx)
 }
 
-// literal returns an expression for a binary string. The long values of a large row are sent ahead in pieces, because
-// in hexadecimal they could exceed max_allowed_packet.
-func (in *inserter) literal(ctx context.Context, value []byte, largeRow bool) (string, error) {
-	const longValue = 4096
-	if !largeRow || len(value) < longValue {
-		return "_binary x'" + hex.EncodeToString(value) + "'", nil
-	}
-	in.variables, in.aside = in.variables+1, in.aside+len(value)
-	variable, before := "@v"+strconv.Itoa(in.variables), "_binary ''"
-	for piece := range slices.Chunk(value, in.limit) {
-		if err := in.session.exec(ctx, "SET "+variable+" = CONCAT("+before+", _binary x'"+hex.EncodeToString(piece)+"')"); err != nil {
-			return "", fmt.Errorf("sending a value of %d bytes: %w", len(value), err)
+// sendVariables sets the user variables of the last row, in pieces.
+func (in *inserter) sendVariables(ctx context.Context) error {
+	for _, v := range in.syntax.unsent {
+		before := "_binary ''"
+		for piece := range slices.Chunk(v.value, in.batchLimit) {
+			if err := in.Exec(ctx, "SET "+v.name+" = CONCAT("+before+", "+string(appendBinary(nil, piece))+")"); err != nil {
+				return fmt.Errorf("sending a value of %d bytes: %w", len(v.value), err)
+			}
+			before = v.name
 		}
-		before = variable
 	}
-	return variable, nil
+	in.syntax.unsent = nil
+	return nil
 }
 
+// size is that of the statement and its variables, in bytes.
+func (in *inserter) size() int { return len(in.tuples.data) + in.syntax.bytes }
+
 func (in *inserter) commit(ctx context.Context) error {
-	var columns []string
-	for _, f := range in.fields {
-		if f.store != "" {
-			columns = append(columns, f.column.quoted())
-		}
-	}
-	size := len(in.tuples.data) + in.aside
+	size := in.size()
 	in.done += in.tuples.rows
-	in.variables, in.aside = 0, 0
-	if err := in.send(ctx, "INSERT INTO "+in.To.String()+" ("+strings.Join(columns, ", ")+") VALUES "+string(in.tuples.data), &in.tuples); err != nil {
+	in.syntax = variableSyntax{}
+	if err := in.session.send(ctx, string(in.tuples.data), &in.tuples.batch); err != nil {
 		return err
 	}
-	return in.Committed(ctx, size, min(float64(in.done)/float64(max(in.table.rows, 1)), 1))
+	return in.Committed(ctx, size, min(float64(in.done)/float64(in.expected), 1))
+}
+
+// variableSyntax puts the long values of a large row into user variables, because in hexadecimal they could exceed
+// max_allowed_packet.
+type variableSyntax struct {
+	binarySyntax
+	largeRow bool
+	// count and bytes are those of the batch's variables.
+	count, bytes int
+	// unsent refers to the driver's buffer, so it must be sent before the next row is read.
+	unsent []userVariable
+}
+
+type userVariable struct {
+	name  string
+	value []byte
+}
+
+func (s *variableSyntax) appendValue(sql []byte, f *field, value []byte) []byte {
+	const longValue = 4096
+	if !s.largeRow || len(value) < longValue {
+		return s.binarySyntax.appendValue(sql, f, value)
+	}
+	s.count, s.bytes = s.count+1, s.bytes+len(value)
+	name := "@v" + strconv.Itoa(s.count)
+	s.unsent = append(s.unsent, userVariable{name, value})
+	return fmt.Appendf(sql, f.store, name)
 }
