@@ -1,6 +1,7 @@
 package binlog
 
 import (
+	"bufio"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -62,6 +63,11 @@ const (
 	DeleteRowsCompressedV1Event EventType = 168
 )
 
+// IsGTID reports whether an event of this type begins a transaction that has a GTID.
+func (t EventType) IsGTID() bool {
+	return t == GTIDEvent || t == TaggedGTIDEvent || t == MariaDBGTIDEvent
+}
+
 // ErrTruncated reports input that ends inside an event or a transaction.
 var ErrTruncated error = &protocol.Failure{Cause: protocol.CauseBinlogUnreadable, Message: "the binary log ends inside a transaction"}
 
@@ -83,17 +89,25 @@ func ParseHeader(event []byte) (Header, error) {
 	}
 	le := binary.LittleEndian
 	h := Header{
-		Timestamp: le.Uint32(event), Type: EventType(event[4]), ServerID: le.Uint32(event[5:]),
-		Size: le.Uint32(event[9:]), End: le.Uint32(event[13:]), Flags: le.Uint16(event[flagsOffset:]),
+		Timestamp: le.Uint32(event), Type: EventType(event[typeOffset]), ServerID: le.Uint32(event[serverIDOffset:]),
+		Size: le.Uint32(event[sizeOffset:]), End: le.Uint32(event[endOffset:]), Flags: le.Uint16(event[flagsOffset:]),
 	}
 	if h.Size < HeaderSize {
-		return Header{}, malformed("an event of type %d has only %d bytes", h.Type, h.Size)
+		return Header{}, tooShort(h)
 	}
 	return h, nil
 }
 
+// The offsets of the fields in a header.
 const (
-	flagsOffset = 17
+	typeOffset     = 4
+	serverIDOffset = 5
+	sizeOffset     = 9
+	endOffset      = 13
+	flagsOffset    = 17
+)
+
+const (
 	// flagInUse is set in the format description event while the server has the file open. Its checksum excludes it.
 	flagInUse = 1
 	// minDescription is the header, the format version, the server version, the creation time, the header length, the
@@ -127,9 +141,32 @@ func body(event []byte, checksummed bool) ([]byte, error) {
 	}
 	end := len(event) - ChecksumSize
 	if end < HeaderSize || crc32.ChecksumIEEE(event[:end]) != binary.LittleEndian.Uint32(event[end:]) {
-		return nil, badChecksum(EventType(event[4]))
+		return nil, badChecksum(EventType(event[typeOffset]))
 	}
 	return event[HeaderSize:end], nil
+}
+
+// pass moves n bytes from in to w and adds them to sum, if there is one. It returns how many it has moved.
+func pass(w io.Writer, in *bufio.Reader, n int64, sum *uint32) (done int64, _ error) {
+	for done < n {
+		b, err := in.Peek(int(min(n-done, int64(max(in.Buffered(), 1)))))
+		if err != nil {
+			return done, truncated(err)
+		}
+		if sum != nil {
+			*sum = crc32.Update(*sum, crc32.IEEETable, b)
+		}
+		_, err = w.Write(b)
+		if _, discardErr := in.Discard(len(b)); err != nil || discardErr != nil {
+			return done, errors.Join(err, discardErr)
+		}
+		done += int64(len(b))
+	}
+	return done, nil
+}
+
+func tooShort(h Header) error {
+	return malformed("an event of type %d has only %d bytes", h.Type, h.Size)
 }
 
 func badChecksum(t EventType) error { return malformed("an event of type %d has a wrong checksum", t) }

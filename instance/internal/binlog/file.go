@@ -2,7 +2,10 @@ package binlog
 
 import (
 	"bytes"
+	"encoding/binary"
+	"hash/crc32"
 	"io"
+	"slices"
 
 	"cnmsql.co/operator/instance/gtid"
 )
@@ -76,4 +79,31 @@ func readEvent(file io.Reader, want EventType) ([]byte, error) {
 		return nil, truncated(err)
 	}
 	return event.Bytes(), nil
+}
+
+// NewPreamble begins a file with the source's format description event. MySQL rejects a log with GTIDs but
+// without a Previous_gtids event, so it gets an empty one.
+func NewPreamble(description []byte) ([]byte, error) {
+	if IsMariaDB(description) {
+		return slices.Concat([]byte(Magic), description), nil
+	}
+	checksummed, err := Checksummed(description)
+	if err != nil {
+		return nil, err
+	}
+	const emptySet, ignorable = 8, 0x80
+	event := make([]byte, HeaderSize+emptySet)
+	size := len(event)
+	if checksummed {
+		size += ChecksumSize
+	}
+	copy(event, description[:sizeOffset]) // time and server_id
+	event[typeOffset] = byte(PreviousGTIDsEvent)
+	binary.LittleEndian.PutUint32(event[sizeOffset:], uint32(size))
+	binary.LittleEndian.PutUint32(event[endOffset:], uint32(len(Magic)+len(description)+size))
+	binary.LittleEndian.PutUint16(event[flagsOffset:], ignorable)
+	if checksummed {
+		event = binary.LittleEndian.AppendUint32(event, crc32.ChecksumIEEE(event))
+	}
+	return slices.Concat([]byte(Magic), description, event), nil
 }

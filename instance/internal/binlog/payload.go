@@ -1,6 +1,8 @@
 package binlog
 
 import (
+	"bytes"
+	"compress/zlib"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -11,11 +13,11 @@ import (
 // maxPayloadWindow is what the highest binlog_transaction_compression_level_zstd needs.
 const maxPayloadWindow = 128 << 20
 
-// Payloads opens compressed transactions, one at a time. The zero value is ready for use.
-type Payloads struct{ zstd *zstd.Decoder }
+// payloads opens compressed transactions, one at a time. The zero value is ready for use.
+type payloads struct{ zstd *zstd.Decoder }
 
-// Open takes the body of a TransactionPayloadEvent and returns the events in it, which have no checksums.
-func (p *Payloads) Open(body io.Reader) (io.Reader, error) {
+// open takes the body of a TransactionPayloadEvent and returns the events in it, which have no checksums.
+func (p *payloads) open(body io.Reader) (io.Reader, error) {
 	const compressionZstd, compressionNone = 0, 255
 	switch compression, err := readCompression(body, compressionNone); {
 	case err != nil:
@@ -34,8 +36,8 @@ func (p *Payloads) Open(body io.Reader) (io.Reader, error) {
 	return p.zstd, p.zstd.Reset(body)
 }
 
-// Close releases the memory of the last transaction. Open must not be called afterwards.
-func (p *Payloads) Close() {
+// close releases the memory of the last transaction. open must not be called afterwards.
+func (p *payloads) close() {
 	if p.zstd != nil {
 		p.zstd.Close()
 	}
@@ -70,4 +72,23 @@ func readPacked(in io.Reader) (uint64, error) {
 	size := [...]int{2, 3, 8, 8}[b[0]-252]
 	_, err := io.ReadFull(in, b[:size])
 	return binary.LittleEndian.Uint64(b[:]), err
+}
+
+// SplitCompressedQuery is SplitQuery for MariaDB's QueryCompressedEvent, whose statement is a length, with its size in
+// the first byte, and zlib data. It returns at most limit bytes of the statement. The body may be cut at that limit too.
+func SplitCompressedQuery(body []byte, limit int) (database, statement []byte, err error) {
+	const lengthSizeMask = 7
+	database, packed, ok := SplitQuery(body)
+	if !ok || len(packed) == 0 || len(packed) <= int(packed[0]&lengthSizeMask) {
+		return nil, nil, malformed("a compressed Query event is shorter than its fields")
+	}
+	in, err := zlib.NewReader(bytes.NewReader(packed[1+packed[0]&lengthSizeMask:]))
+	if err != nil {
+		return nil, nil, err
+	}
+	statement, err = io.ReadAll(io.LimitReader(in, int64(limit)))
+	if err != nil && len(body) < limit {
+		return nil, nil, err
+	}
+	return database, statement, nil
 }

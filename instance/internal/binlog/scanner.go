@@ -3,8 +3,6 @@ package binlog
 import (
 	"bufio"
 	"encoding/binary"
-	"errors"
-	"hash/crc32"
 	"io"
 	"math"
 	"time"
@@ -204,23 +202,8 @@ func (s *Scanner) header() (Header, error) {
 	return ParseHeader(b)
 }
 
-// copy moves n bytes to w and adds them to sum, if there is one.
 func (s *Scanner) copy(w io.Writer, n int64, sum *uint32) error {
-	for n > 0 {
-		b, err := s.in.Peek(int(min(n, int64(max(s.in.Buffered(), 1)))))
-		if err != nil {
-			return truncated(err)
-		}
-		if sum != nil {
-			*sum = crc32.Update(*sum, crc32.IEEETable, b)
-		}
-		_, err = w.Write(b)
-		done, discardErr := s.in.Discard(len(b))
-		if err != nil || discardErr != nil {
-			return errors.Join(err, discardErr)
-		}
-		s.at += int64(done)
-		n -= int64(done)
-	}
-	return nil
+	done, err := pass(w, s.in, n, sum)
+	s.at += done
+	return err
 }

@@ -94,27 +94,9 @@ func boundaryBefore(ctx context.Context, f io.ReaderAt, p binlog.Preamble, end i
 		if err != nil && !errors.Is(err, io.EOF) {
 			return 0, err
 		}
-		for i := range min(blockSize, n-binlog.HeaderSize) {
-			const typeOffset = 4
-			if isGTID(binlog.EventType(block[i+typeOffset])) && beginsTransaction(block[i:n], from+int64(i), checksummed) {
-				return from + int64(i), nil
-			}
+		if i := binlog.FindTransaction(block[:n], from, checksummed); i >= 0 && i < blockSize {
+			return from + int64(i), nil
 		}
 	}
 	return p.Size, ctx.Err()
-}
-
-// beginsTransaction reports whether data begins with a valid GTID event that states this offset as its own. A row that
-// contains a copy of a binary log does not pass.
-func beginsTransaction(data []byte, offset int64, checksummed bool) bool {
-	h, err := binlog.ParseHeader(data)
-	if err != nil || int64(h.Size) > int64(len(data)) || h.End != uint32(offset)+h.Size { // #nosec G115 -- End wraps too
-		return false
-	}
-	if h.Type == binlog.MariaDBGTIDEvent {
-		_, err = binlog.ParseMariaDBGTID(data[:h.Size], checksummed)
-	} else {
-		_, err = binlog.ParseGTID(data[:h.Size], checksummed)
-	}
-	return err == nil
 }

@@ -44,6 +44,7 @@ func readEntries(events io.Reader, description []byte) ([]entry, error) {
 	}
 	var entries []entry
 	var content head
+	var walker binlog.Walker
 	for {
 		t, err := scanner.Next()
 		if errors.Is(err, io.EOF) {
@@ -57,7 +58,7 @@ func readEntries(events io.Reader, description []byte) ([]entry, error) {
 		if err != nil {
 			return entries, err
 		}
-		entries = append(entries, entry{t, size > maxSize || hasData(content, checksummed)})
+		entries = append(entries, entry{t, size > maxSize || hasData(&walker, content, checksummed)})
 	}
 }
 
@@ -69,27 +70,27 @@ func (h *head) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// hasData takes the events of one transaction, as a Scanner has verified them.
-func hasData(events []byte, checksummed bool) bool {
-	for len(events) > 0 {
-		h, err := binlog.ParseHeader(events)
-		if err != nil {
-			return true
-		}
-		body := events[binlog.HeaderSize:h.Size]
-		if events = events[h.Size:]; isGTID(h.Type) {
-			continue
-		}
-		if checksummed {
-			body = body[:max(len(body)-binlog.ChecksumSize, 0)]
-		}
-		if _, statement, ok := binlog.SplitQuery(body); h.Type != binlog.QueryEvent || !ok || !harmless.Match(statement) {
-			return true
-		}
-	}
-	return false
+// errData ends the walk over a transaction that may change data.
+var errData = errors.New("the transaction may change data")
+
+// hasData takes the events of one transaction, as a Scanner has verified them. A compressed one is taken to have data.
+func hasData(w *binlog.Walker, events []byte, checksummed bool) bool {
+	return w.Walk(bytes.NewReader(events), checksummed, requireHarmless) != nil
 }
 
-func isGTID(t binlog.EventType) bool {
-	return t == binlog.GTIDEvent || t == binlog.TaggedGTIDEvent || t == binlog.MariaDBGTIDEvent
+func requireHarmless(e *binlog.Event) error {
+	if e.Type.IsGTID() {
+		return nil
+	}
+	if e.Type != binlog.QueryEvent {
+		return errData
+	}
+	body, err := e.Body(maxSize)
+	if err != nil {
+		return err
+	}
+	if _, statement, ok := binlog.SplitQuery(body); !ok || !harmless.Match(statement) {
+		return errData
+	}
+	return nil
 }

@@ -171,6 +171,7 @@ func TestIndexIsRebuiltFromTheFiles(t *testing.T) {
 }
 
 func TestEncryptedRelayLogIsNotRepaired(t *testing.T) {
+	const encryptedMagic = "\xfdbin"
 	v := newVolume(t)
 	v.write("relay.000001", encryptedMagic+"secret")
 	v.Expect(repair(v.dir)).To(BeEmpty())

@@ -16,9 +16,6 @@ import (
 	"cnmsql.co/operator/instance/internal/file"
 )
 
-// encryptedMagic begins a relay log file under MySQL's binlog_encryption.
-const encryptedMagic = "\xfdbin"
-
 // errEncrypted marks a relay log that only the server can read. It is discarded if the applier fails on it.
 var errEncrypted = errors.New("the relay log is encrypted")
 
@@ -173,30 +170,30 @@ func (c *checker) file(path string) (end int64, whole bool, err error) {
 		return 0, false, err
 	}
 	c.began = 0
-	e := newEvents(f)
+	e := binlog.NewReader(f)
 	for err == nil {
 		err = c.event(e)
 	}
 	switch {
 	case errors.Is(err, io.EOF):
-		return e.end, true, nil
-	case !errors.Is(err, errTorn) && !errors.Is(err, errDamaged):
+		return e.End(), true, nil
+	case !errors.Is(err, binlog.ErrTruncated) && !errors.Is(err, binlog.ErrDamaged):
 		return 0, false, err
 	case c.remaining > 0 && c.began > 0:
 		return c.began, false, nil
 	}
-	return e.start, false, nil
+	return e.Start(), false, nil
 }
 
 // continues reports whether a file has its first events, and follows the previous file without a gap. A file that lost
 // its end between two events looks whole, but MySQL begins the next one with the set that it had received.
 func (c *checker) continues(f *os.File) (bool, error) {
 	const everything = 1 << 62
-	e := newEvents(io.NewSectionReader(f, 0, everything))
-	if magic, _ := e.in.Peek(len(encryptedMagic)); string(magic) == encryptedMagic {
+	e := binlog.NewReader(io.NewSectionReader(f, 0, everything))
+	if e.Encrypted() {
 		return false, errEncrypted
 	}
-	h, description, err := e.next()
+	h, description, err := e.Next()
 	if err != nil || h.Type != binlog.FormatDescriptionEvent {
 		return false, ofVolume(err)
 	}
@@ -222,8 +219,8 @@ func ofVolume(err error) error {
 	return nil
 }
 
-func (c *checker) event(e *events) error {
-	h, head, err := e.next()
+func (c *checker) event(e *binlog.Reader) error {
+	h, head, err := e.Next()
 	if err != nil {
 		return err
 	}
@@ -231,11 +228,11 @@ func (c *checker) event(e *events) error {
 	case binlog.FormatDescriptionEvent, binlog.PreviousGTIDsEvent, binlog.RotateEvent, binlog.StopEvent:
 		return nil
 	case binlog.GTIDEvent, binlog.TaggedGTIDEvent:
-		t, err := binlog.ParseGTID(head, e.checksummed)
+		t, err := binlog.ParseGTID(head, e.Checksummed())
 		if err != nil || c.received == nil {
-			return errDamaged
+			return binlog.ErrDamaged
 		}
-		c.open, c.remaining, c.began = t.GTID, t.Length, e.start
+		c.open, c.remaining, c.began = t.GTID, t.Length, e.Start()
 	default:
 	}
 	if c.remaining > 0 {

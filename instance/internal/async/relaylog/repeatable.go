@@ -46,14 +46,14 @@ func eachGTID(path string, visit func(binlog.MariaDBGTID) bool) error {
 		return err
 	}
 	defer f.Close()
-	for e := newEvents(f); ; {
-		switch h, head, err := e.next(); {
-		case errors.Is(err, io.EOF), errors.Is(err, errTorn):
+	for e := binlog.NewReader(f); ; {
+		switch h, head, err := e.Next(); {
+		case errors.Is(err, io.EOF), errors.Is(err, binlog.ErrTruncated):
 			return nil
 		case err != nil:
 			return err
 		case h.Type == binlog.MariaDBGTIDEvent:
-			if g, err := binlog.ParseMariaDBGTID(head, e.checksummed); err != nil || !visit(g) {
+			if g, err := binlog.ParseMariaDBGTID(head, e.Checksummed()); err != nil || !visit(g) {
 				return err
 			}
 		}

@@ -75,16 +75,18 @@ func (s *scanner) file(dir fs.FS, name string) error {
 		return err
 	}
 	defer func() { _ = f.Close() }()
-	e := newEvents(f)
+	e := binlog.NewReader(f)
 	for err == nil && !s.gap {
 		err = s.event(e, name)
 	}
 	switch {
 	case err == nil, errors.Is(err, io.EOF):
 		return nil
-	case errors.Is(err, errDamaged):
-		s.loss = fmt.Sprintf("%s at offset %d is %v", name, e.start, err)
-	case !errors.Is(err, errTorn):
+	case errors.Is(err, binlog.ErrDamaged):
+		s.loss = fmt.Sprintf("%s at offset %d is %v", name, e.Start(), err)
+	case errors.Is(err, binlog.ErrTruncated):
+	// A write that a crash interrupted was never flushed, so it was never acknowledged.
+	default:
 		return err
 	}
 	// The open transaction is cut too. Otherwise the next scan would complete it with the end of a later one.
@@ -92,7 +94,7 @@ func (s *scanner) file(dir fs.FS, name string) error {
 		s.tails = append(s.tails, s.began)
 	}
 	if s.open == nil || s.began.file != name {
-		s.tails = append(s.tails, location{name, e.start})
+		s.tails = append(s.tails, location{name, e.Start()})
 	}
 	s.interrupt()
 	return nil
@@ -103,27 +105,27 @@ func (s *scanner) interrupt() {
 	s.open, s.runEnded = nil, !s.received.IsEmpty()
 }
 
-func (s *scanner) event(e *events, name string) error {
-	h, head, err := e.next()
+func (s *scanner) event(e *binlog.Reader, name string) error {
+	h, head, err := e.Next()
 	if err != nil {
 		return err
 	}
 	switch h.Type {
 	case binlog.FormatDescriptionEvent, binlog.RotateEvent, binlog.StopEvent, binlog.GTIDListEvent, binlog.CheckpointEvent:
 	case binlog.MariaDBGTIDEvent:
-		g, err := binlog.ParseMariaDBGTID(head, e.checksummed)
+		g, err := binlog.ParseMariaDBGTID(head, e.Checksummed())
 		if err != nil {
-			return fmt.Errorf("%w: %w", errDamaged, err)
+			return fmt.Errorf("%w: %w", binlog.ErrDamaged, err)
 		}
 		if s.open != nil {
 			s.interrupt()
 		}
-		s.open, s.began = &g, location{name, e.start}
+		s.open, s.began = &g, location{name, e.Start()}
 	default:
 		if s.open == nil {
 			s.interrupt() // The transaction's beginning was purged or cut.
-		} else if s.open.EndsWith(head, e.checksummed) {
-			s.complete(*s.open, location{name, e.end})
+		} else if s.open.EndsWith(head, e.Checksummed()) {
+			s.complete(*s.open, location{name, e.End()})
 			s.open = nil
 		}
 	}

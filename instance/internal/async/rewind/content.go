@@ -2,7 +2,6 @@ package rewind
 
 import (
 	"bufio"
-	"errors"
 	"io"
 	"strings"
 
@@ -43,10 +42,9 @@ const headSize = 8 << 10
 
 // contentReader reads the content of one transaction after another.
 type contentReader struct {
-	file     logFile
-	in       *bufio.Reader
-	payloads binlog.Payloads
-	head     [headSize]byte
+	file   logFile
+	in     *bufio.Reader
+	walker binlog.Walker
 }
 
 func (r *contentReader) read(t located) (content, error) {
@@ -58,62 +56,31 @@ func (r *contentReader) read(t located) (content, error) {
 		r.in = bufio.NewReader(nil)
 	}
 	r.in.Reset(io.NewSectionReader(r.file, t.offset, t.Length))
-	var trailer int64
-	if checksummed {
-		trailer = binlog.ChecksumSize
-	}
-	return r.events(r.in, trailer)
+	var c content
+	err = r.walker.WalkDecompressed(r.in, checksummed, c.add)
+	return c, err
 }
 
-// events reads events up to the end of in. Each ends with trailer bytes of checksum.
-func (r *contentReader) events(in io.Reader, trailer int64) (c content, err error) {
-	for {
-		header := r.head[:binlog.HeaderSize]
-		if _, err := io.ReadFull(in, header); errors.Is(err, io.EOF) {
-			return c, nil
-		} else if err != nil {
-			return c, err
-		}
-		h, err := binlog.ParseHeader(header)
-		if err != nil {
-			return c, err
-		}
-		body := &io.LimitedReader{R: in, N: max(int64(h.Size)-binlog.HeaderSize-trailer, 0)}
-		if c, err = r.event(c, h, body); err != nil {
-			return c, err
-		}
-		if _, err := io.CopyN(io.Discard, in, body.N+trailer); err != nil {
-			return c, err
-		}
-	}
-}
-
-// event adds an event to c. The last event decides the kind.
-func (r *contentReader) event(c content, h binlog.Header, body *io.LimitedReader) (content, error) {
+// add takes the next event. The last event decides the kind.
+func (c *content) add(e *binlog.Event) error {
 	c.kind = immediate
-	switch h.Type {
+	switch e.Type {
 	case binlog.GTIDEvent, binlog.TaggedGTIDEvent:
-		return c, nil
-	case binlog.TransactionPayloadEvent:
-		events, err := r.payloads.Open(body)
-		if err != nil {
-			return c, err
-		}
-		return r.events(events, 0)
+		return nil
 	case binlog.XIDEvent:
 		c.kind = twoPhase
 	case binlog.XAPrepareEvent:
 		c.kind = xaPrepare
 	case binlog.QueryEvent:
-		head := r.head[:min(body.N, headSize)]
-		if _, err := io.ReadFull(body, head); err != nil {
-			return c, err
+		head, err := e.Body(headSize)
+		if err != nil {
+			return err
 		}
-		c.query(h, head)
+		c.query(e.Header, head)
 	default:
 	}
 	c.events++
-	return c, nil
+	return nil
 }
 
 // query takes the beginning of a Query event. The server writes COMMIT and the XA statements itself, in one spelling.

@@ -34,7 +34,7 @@ func checkOrigin(dataDir string, removed gtid.Set) error {
 // checkUndo refuses unless crash recovery would undo the whole tail.
 func (f logFile) checkUndo(ctx context.Context, dataDir string, end tail) error {
 	reader := &contentReader{file: f}
-	defer reader.payloads.Close()
+	defer reader.walker.Close()
 	// prepared has at most one entry for each session that was waiting.
 	prepared := map[string]gtid.Set{}
 	_, err := f.each(ctx, end.from, end.to, func(t located) error {

@@ -5,10 +5,8 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"iter"
 	"os"
@@ -166,7 +164,7 @@ func (b *Batcher) prepare(ctx context.Context, c format.Chunk, t binlog.Transact
 	if err := b.flush(ctx); err != nil {
 		return err
 	}
-	header, err := relayHeader(c.Description)
+	header, err := binlog.NewPreamble(c.Description)
 	if err != nil {
 		return err
 	}
@@ -218,33 +216,6 @@ func (b *Batcher) discard() {
 		_ = os.Remove(b.current.Path)
 	}
 	b.file, b.current = nil, Batch{}
-}
-
-// relayHeader begins a file as the source did. MySQL rejects a log with GTIDs but without a Previous_gtids event,
-// so it gets an empty one.
-func relayHeader(description []byte) ([]byte, error) {
-	if binlog.IsMariaDB(description) {
-		return slices.Concat([]byte(binlog.Magic), description), nil
-	}
-	checksummed, err := binlog.Checksummed(description)
-	if err != nil {
-		return nil, err
-	}
-	const typeAt, sizeAt, positionAt, flagsAt, emptySet, ignorable = 4, 9, 13, 17, 8, 0x80
-	event := make([]byte, binlog.HeaderSize+emptySet)
-	size := len(event)
-	if checksummed {
-		size += binlog.ChecksumSize
-	}
-	copy(event, description[:sizeAt]) // time and server_id
-	event[typeAt] = byte(binlog.PreviousGTIDsEvent)
-	binary.LittleEndian.PutUint32(event[sizeAt:], uint32(size))
-	binary.LittleEndian.PutUint32(event[positionAt:], uint32(len(binlog.Magic)+len(description)+size))
-	binary.LittleEndian.PutUint16(event[flagsAt:], ignorable)
-	if checksummed {
-		event = binary.LittleEndian.AppendUint32(event, crc32.ChecksumIEEE(event))
-	}
-	return slices.Concat([]byte(binlog.Magic), description, event), nil
 }
 
 // bodyReader reads a chunk's events, and the following chunks' while a transaction continues.

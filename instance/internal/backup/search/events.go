@@ -1,8 +1,6 @@
 package search
 
 import (
-	"bytes"
-	"compress/zlib"
 	"errors"
 	"io"
 	"slices"
@@ -34,9 +32,8 @@ var rowOperations = map[binlog.EventType]string{
 
 // eventReader applies a filter to one transaction at a time.
 type eventReader struct {
-	filter   filter
-	scratch  []byte
-	payloads binlog.Payloads
+	filter filter
+	walker binlog.Walker
 
 	mapped  map[string]table
 	tables  []string
@@ -48,7 +45,7 @@ type eventReader struct {
 }
 
 func (r *eventReader) close() {
-	r.payloads.Close()
+	r.walker.Close()
 }
 
 func (r *eventReader) transaction(events io.Reader, checksummed bool) error {
@@ -57,7 +54,10 @@ func (r *eventReader) transaction(events io.Reader, checksummed bool) error {
 	}
 	clear(r.mapped)
 	r.tables, r.found, r.matched, r.rowsQuery, r.rowsQueryMatches = r.tables[:0], "", false, "", false
-	return r.events(events, checksummed, true)
+	if err := r.walker.WalkDecompressed(events, checksummed, r.event); err != nil {
+		return unreadable(err)
+	}
+	return nil
 }
 
 // match is the result for the last transaction. Without a filter even an empty transaction matches.
@@ -72,41 +72,6 @@ func (r *eventReader) match() (protocol.Match, bool) {
 	return m, true
 }
 
-// events reads to the end of in. Only outer events can be compressed payloads.
-func (r *eventReader) events(in io.Reader, checksummed, outer bool) error {
-	var raw [binlog.HeaderSize]byte
-	for {
-		if _, err := io.ReadFull(in, raw[:]); errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			return unreadable(err)
-		}
-		h, err := binlog.ParseHeader(raw[:])
-		if err != nil {
-			return err
-		}
-		var trailer int64
-		if checksummed {
-			trailer = binlog.ChecksumSize
-		}
-		body := &io.LimitedReader{R: in, N: int64(h.Size) - binlog.HeaderSize - trailer}
-		if body.N < 0 {
-			return unreadable(errShort)
-		}
-		if h.Type == binlog.TransactionPayloadEvent && outer {
-			err = r.payload(body)
-		} else {
-			err = r.event(h.Type, body)
-		}
-		if err == nil {
-			_, err = io.CopyN(io.Discard, in, body.N+trailer)
-		}
-		if err != nil {
-			return unreadable(err)
-		}
-	}
-}
-
 var errShort = errors.New("an event is shorter than its fields")
 
 func unreadable(err error) error {
@@ -116,28 +81,27 @@ func unreadable(err error) error {
 	return protocol.Failf(protocol.CauseBinlogUnreadable, "the binary log is malformed: %v", err)
 }
 
-func (r *eventReader) event(kind binlog.EventType, body *io.LimitedReader) error {
-	size, decode := int64(maxStatement), r.query
-	switch operation, rows := rowOperations[kind]; {
+func (r *eventReader) event(e *binlog.Event) error {
+	size, decode := maxStatement, r.query
+	switch operation, rows := rowOperations[e.Type]; {
 	case rows:
 		size, decode = tableIDSize, func(id []byte) error { return r.rows(operation, id) }
-	case kind == binlog.RowsQueryEvent:
+	case e.Type == binlog.RowsQueryEvent:
 		decode = r.rowsQueryEvent
-	case kind == binlog.AnnotateRowsEvent:
+	case e.Type == binlog.AnnotateRowsEvent:
 		decode = r.annotation
-	case kind == binlog.QueryCompressedEvent:
+	case e.Type == binlog.QueryCompressedEvent:
 		decode = r.compressedQuery
-	case kind == binlog.TableMapEvent:
+	case e.Type == binlog.TableMapEvent:
 		size, decode = 1024, r.tableMap
-	case kind != binlog.QueryEvent:
+	case e.Type != binlog.QueryEvent:
 		return nil
 	}
-	n := int(min(size, body.N))
-	r.scratch = slices.Grow(r.scratch[:0], n)[:n]
-	if _, err := io.ReadFull(body, r.scratch); err != nil {
+	body, err := e.Body(size)
+	if err != nil {
 		return err
 	}
-	return decode(r.scratch)
+	return decode(body)
 }
 
 func (r *eventReader) query(b []byte) error {
@@ -149,19 +113,9 @@ func (r *eventReader) query(b []byte) error {
 	return nil
 }
 
-// compressedQuery decodes MariaDB's Query event whose statement is a length, with its size in the first byte, and zlib data.
 func (r *eventReader) compressedQuery(b []byte) error {
-	const lengthSizeMask = 7
-	database, packed, ok := binlog.SplitQuery(b)
-	if !ok || len(packed) == 0 || len(packed) <= int(packed[0]&lengthSizeMask) {
-		return errShort
-	}
-	in, err := zlib.NewReader(bytes.NewReader(packed[1+packed[0]&lengthSizeMask:]))
+	database, text, err := binlog.SplitCompressedQuery(b, maxStatement)
 	if err != nil {
-		return err
-	}
-	text, err := io.ReadAll(io.LimitReader(in, maxStatement))
-	if err != nil && len(b) < maxStatement { // A longer event was cut short on purpose.
 		return err
 	}
 	r.statement(string(database), string(text))
@@ -239,13 +193,4 @@ func (r *eventReader) note(t table) {
 	if name := t.String(); len(r.tables) < maxTables && !slices.Contains(r.tables, name) {
 		r.tables = append(r.tables, name)
 	}
-}
-
-// payload decodes a compressed transaction.
-func (r *eventReader) payload(body io.Reader) error {
-	events, err := r.payloads.Open(body)
-	if err != nil {
-		return err
-	}
-	return r.events(events, false, false)
 }
