@@ -55,7 +55,7 @@ func TestATimeoutIsNotReportedAsAnOOMKill(t *testing.T) {
 	s := start(t, o)
 	for _, err := range []error{s.AwaitSocket(ctx), s.Stop(ctx), Initialise(ctx, o)} {
 		g.Expect(err).To(gomega.MatchError(timeout))
-		g.Expect(err.Error()).NotTo(gomega.ContainSubstring("OOM"))
+		g.Expect(err.Error()).NotTo(gomega.ContainSubstring("memory limit"))
 	}
 }
 
