@@ -50,8 +50,8 @@ type side struct {
 	ways map[string]way
 	// operated is true on a side with a Cluster. It must lose no write, and its former primary must rejoin.
 	operated bool
-	// resident, if set, is the resident memory of the largest instance manager, in bytes.
-	resident func(ctx context.Context) (int64, error)
+	// pss, if set, is the largest PSS of our processes in a Pod, in bytes.
+	pss func(ctx context.Context) (int64, error)
 	// observe adds the side's state changes to a timeline until ctx ends.
 	observe func(ctx context.Context, t *timeline) error
 }

@@ -4,8 +4,8 @@
 // It measures several sides one after the other, on the same nodes and with the same server settings:
 //
 //   - ours: a Cluster of three with semi-sync, fenced by the lease.
-//   - mariadb: the same with MariaDB 11.8. The result has its ratios to ours, and the resident memory of the instance
-//     manager for both.
+//   - mariadb: the same with MariaDB 11.8. The result has its ratios to ours, and the PSS of our processes in a Pod
+//     for both.
 //   - ours-acks, mariadb-acks: the same two with fencing: acknowledgements. The result has a table of their targets,
 //     as ratios to a lost node of gr. -targets measures only what that table needs.
 //   - ours-gr: a Cluster of three with Group Replication. The result has the difference between its figure through

@@ -25,6 +25,7 @@ type options struct {
 	keep    bool
 	targets bool
 	stalls  bool
+	memory  bool
 	ways    []string
 	sides   []string
 	results string
@@ -64,6 +65,7 @@ func startFailover(ctx context.Context) error {
 	flag.StringVar(&o.results, "results", "", "the `file` to which every result is added at once; only the runs that it lacks are measured (default: a new one in dist/bench-failover)")
 	flag.BoolVar(&o.targets, "targets", false, "measure only what the targets of fencing by acknowledgements need")
 	flag.BoolVar(&o.stalls, "stalls", false, "measure hangs, partial partitions and switchovers after slow statements, on both flavors")
+	flag.BoolVar(&o.memory, "memory", false, "measure only the PSS of our processes in a Pod, with archiving and without faults")
 	flag.Parse()
 	knownWays, knownSides := ways, sides
 	if o.stalls {
@@ -122,6 +124,9 @@ func start(ctx context.Context, o options) error {
 			return err
 		}
 		b := &bench{options: o, e: e, archive: filepath.Join(root, o.archive), out: os.Stdout, progress: os.Stderr}
+		if o.memory {
+			return b.runMemory(ctx)
+		}
 		if o.stalls {
 			return b.runStalls(ctx)
 		}

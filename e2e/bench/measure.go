@@ -26,8 +26,8 @@ type result struct {
 	service, direct time.Duration
 	// lost are the acknowledged writes that no instance holds at the end.
 	lost int
-	// resident is the memory of the largest instance manager at the end, in bytes; 0 on a side without one.
-	resident int64
+	// pss is the largest PSS of our processes in a Pod at the end, in bytes; 0 on a side without them.
+	pss int64
 	// rejoin is empty on a side without the operator.
 	rejoin rejoin
 	// steal is the share of CPU time that the hypervisor took until writes had resumed.
@@ -87,7 +87,7 @@ func (b *bench) measure(ctx context.Context, s *side, name string) (r result, er
 	if r.lost, r.rejoin, err = b.checkRejoin(ctx, s, w, primary, volume); err != nil {
 		return r, err
 	}
-	r.resident, err = s.resident(ctx)
+	r.pss, err = s.pss(ctx)
 	return r, err
 }
 

@@ -73,11 +73,11 @@ func (b *bench) sideOf(ctx context.Context, name string, key client.ObjectKey) (
 	}
 	return &side{
 		name: name, operated: true, db: db, service: now.ServiceName("rw"), instances: now.Status.InstanceNames,
-		primary:  func(ctx context.Context) (string, error) { return b.ourPrimary(ctx, key) },
-		settle:   func(ctx context.Context) error { return b.settleCluster(ctx, key) },
-		ways:     b.ourWays(key),
-		resident: func(ctx context.Context) (int64, error) { return b.managerMemory(ctx, key) },
-		observe:  func(ctx context.Context, t *timeline) error { return b.observeCluster(ctx, key, t) },
+		primary: func(ctx context.Context) (string, error) { return b.ourPrimary(ctx, key) },
+		settle:  func(ctx context.Context) error { return b.settleCluster(ctx, key) },
+		ways:    b.ourWays(key),
+		pss:     func(ctx context.Context) (int64, error) { return b.largestPSS(ctx, key) },
+		observe: func(ctx context.Context, t *timeline) error { return b.observeCluster(ctx, key, t) },
 	}, nil
 }
 

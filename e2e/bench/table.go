@@ -41,8 +41,8 @@ type table struct {
 	pauses      map[cell][]time.Duration
 	// lost counts the acknowledged writes that each run lost. Its cells have an empty through.
 	lost map[cell][]int
-	// resident is the most memory that an instance manager had after any run, by side.
-	resident map[string]int64
+	// pss is the largest PSS of our processes in a Pod after any run, by side.
+	pss map[string]int64
 }
 
 // record is a result in the file, in nanoseconds; 0 where there is no Service.
@@ -53,8 +53,8 @@ type record struct {
 	Direct  time.Duration `json:"direct"`
 	// Lost are the acknowledged writes that no instance held at the end.
 	Lost int `json:"lost,omitempty"`
-	// Resident is the memory of the largest instance manager, in bytes.
-	Resident int64 `json:"resident,omitempty"`
+	// PSS is the largest PSS of our processes in a Pod, in bytes.
+	PSS int64 `json:"pss,omitempty"`
 	// Rejoin is how the former primary came back; empty on a side without the operator.
 	Rejoin rejoin `json:"rejoin,omitempty"`
 	// Steal is the share of the host's CPU time that the hypervisor took during the run.
@@ -63,7 +63,7 @@ type record struct {
 
 // openTable reads the results of earlier runs from a file, which may be missing. With an empty name, nothing is stored.
 func openTable(file string) (*table, error) {
-	t := &table{file: file, pauses: map[cell][]time.Duration{}, lost: map[cell][]int{}, resident: map[string]int64{}}
+	t := &table{file: file, pauses: map[cell][]time.Duration{}, lost: map[cell][]int{}, pss: map[string]int64{}}
 	if file == "" {
 		return t, nil
 	}
@@ -82,7 +82,7 @@ func openTable(file string) (*table, error) {
 }
 
 func (t *table) add(way, side string, r result) error {
-	line := record{way, side, r.service, r.direct, r.lost, r.resident, r.rejoin, r.steal}
+	line := record{way, side, r.service, r.direct, r.lost, r.pss, r.rejoin, r.steal}
 	t.note(line)
 	if t.file == "" {
 		return nil
@@ -115,7 +115,7 @@ func (t *table) note(r record) {
 	if !slices.Contains(t.sides, r.Side) {
 		t.sides = append(t.sides, r.Side)
 	}
-	t.resident[r.Side] = max(t.resident[r.Side], r.Resident)
+	t.pss[r.Side] = max(t.pss[r.Side], r.PSS)
 	c := cell{way: r.Way, side: r.Side}
 	t.lost[c] = append(t.lost[c], r.Lost)
 	for through, pause := range map[string]time.Duration{throughService: r.Service, direct: r.Direct} {
