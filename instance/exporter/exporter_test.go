@@ -75,15 +75,11 @@ func serve(s exporter.Server, log logr.Logger) http.Handler {
 
 func endpoint(e *exporter.Exporter) http.Handler { return server.Metrics(instance{}, e) }
 
-// scrape returns the endpoint's response, which must be timely and successful whatever the server does.
+// scrape returns the endpoint's response, which must be successful whatever the server does.
 func scrape(t testing.TB, h http.Handler) string {
 	t.Helper()
-	began := time.Now()
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
-	if took := time.Since(began); took > 5*time.Second {
-		t.Errorf("the scrape took %v", took)
-	}
 	if w.Code != http.StatusOK {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
@@ -112,6 +108,16 @@ func TestUnreachableServerLosesOnlyItsOwnMetrics(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestScrapeOfAHungServerEndsAtItsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		scrape(t, serve(&fakeServer{hangs: true}, logr.Discard()))
+		if took := time.Since(began); took > time.Second {
+			t.Errorf("the scrape took %v", took)
+		}
+	})
 }
 
 func TestHeartbeatIsScrapedOnlyIfEnabled(t *testing.T) {

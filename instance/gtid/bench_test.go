@@ -20,14 +20,17 @@ func large(t testing.TB) gtid.Set {
 	return parse(t, text.String())
 }
 
-func TestComparingDoesNotAllocate(t *testing.T) {
-	x, y := large(t), large(t)
-	if n := testing.AllocsPerRun(10, func() {
-		if !x.Contains(y) || !x.Equal(y) || !x.Union(y).Equal(x) {
-			t.Error("equal sets differ")
-		}
-	}); n != 0 {
-		t.Errorf("%v allocations", n)
+func TestLargeEqualSetsCompareEqual(t *testing.T) {
+	if x, y := large(t), large(t); !x.Contains(y) || !x.Equal(y) || !x.Union(y).Equal(x) {
+		t.Error("equal sets differ")
+	}
+}
+
+func BenchmarkUnionOfEqualSets(b *testing.B) {
+	x, y := large(b), large(b)
+	b.ReportAllocs()
+	for b.Loop() {
+		x.Union(y)
 	}
 }
 

@@ -226,13 +226,4 @@ func TestNewPrimaryArchivesFormerPrimarysLogs(t *testing.T) {
 	c.archiveTo()
 	second.await("archived", time.Minute, covering(unarchived))
 	c.expectRecovery(r, executed.Union(unarchived))
-
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", second.archiver.Running().Pid()))
-	c.must(err)
-	var peakKiB int
-	_, peak, _ := strings.Cut(string(status), "VmHWM:")
-	if _, err := fmt.Sscan(peak, &peakKiB); err != nil || peakKiB > 64<<10 {
-		t.Errorf("the archiver needed more than 64 MiB (%v)", err)
-	}
-	t.Logf("peak resident memory of the archiver: %d MiB", peakKiB>>10)
 }

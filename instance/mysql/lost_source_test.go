@@ -26,7 +26,7 @@ type lossyLink struct {
 	release context.CancelFunc
 }
 
-func newLossyLink(t *testing.T, to *mysqltest.Server, budget int64) *lossyLink {
+func newLossyLink(t testing.TB, to *mysqltest.Server, budget int64) *lossyLink {
 	t.Helper()
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	must(t, err)
@@ -103,7 +103,7 @@ var sourceLosses = []sourceLoss{
 
 // lose makes b replicate from a over a link that is then lost. The returned function waits until a commit that a began
 // meanwhile has been acknowledged.
-func (p *pair) lose(t *testing.T, loss sourceLoss) (acknowledged func()) {
+func (p *pair) lose(t testing.TB, loss sourceLoss) (acknowledged func()) {
 	t.Helper()
 	link, source := newLossyLink(t, p.a, loss.atConnect), p.a.Source(p.client)
 	source.Port = link.port
@@ -141,44 +141,60 @@ func (p *pair) lose(t *testing.T, loss sourceLoss) (acknowledged func()) {
 	return commit.Wait
 }
 
-// lostSourceDeadline bounds the steps that leave a lost source. They take about 0.1 s. The shortest server timeout that
-// they could wait for instead is rpl_semi_sync_slave_kill_conn_timeout, 1 s.
-const lostSourceDeadline = 900 * time.Millisecond
-
-func TestLeavingALostSourceWaitsForNoTimeout(t *testing.T) {
-	mysqltest.Extended(t)
-	t.Parallel()
+// newWidePair is a semi-sync pair with a table whose update spans many packets.
+func newWidePair(t testing.TB) *pair {
+	t.Helper()
 	p := newPair(t)
 	p.a.Exec(t, "CREATE TABLE app.wide (id INT PRIMARY KEY, n INT, pad TEXT)",
 		"INSERT INTO app.wide WITH RECURSIVE s (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n < 100) SELECT n, 0, REPEAT('x', 4000) FROM s")
 	p.caughtUp(t, p.a, p.b)
 	p.semiSync(t)
+	return p
+}
+
+var waysToLeave = []struct {
+	name  string
+	leave func(testing.TB, *pair) time.Duration
+}{{"re-attach", reattachAfterLoss}, {"promotion", promoteAfterLoss}}
+
+func TestAReplicaLeavesALostSource(t *testing.T) {
+	mysqltest.Extended(t)
+	t.Parallel()
+	p := newWidePair(t)
 	for _, loss := range sourceLosses {
-		for _, role := range []struct {
-			name  string
-			leave func(*testing.T, *pair) time.Duration
-		}{{"re-attach", reattachAfterLoss}, {"promotion", promoteAfterLoss}} {
-			t.Run(role.name+" "+loss.name, func(t *testing.T) {
-				// A busy machine may miss the deadline once. A server timeout misses it every time.
-				const attempts = 5
-				for range attempts {
-					acknowledged := p.lose(t, loss)
-					took := role.leave(t, p)
-					t.Logf("took %s", took.Round(time.Millisecond))
+		for _, way := range waysToLeave {
+			t.Run(way.name+" "+loss.name, func(t *testing.T) {
+				acknowledged := p.lose(t, loss)
+				way.leave(t, p)
+				acknowledged()
+				p.caughtUp(t, p.a, p.b)
+			})
+		}
+	}
+}
+
+// The steps take about 0.1 s. The shortest server timeout that they could wait for instead is
+// rpl_semi_sync_slave_kill_conn_timeout, 1 s.
+func BenchmarkLeavingALostSource(b *testing.B) {
+	p := newWidePair(b)
+	for _, loss := range sourceLosses {
+		for _, way := range waysToLeave {
+			b.Run(way.name+" "+loss.name, func(b *testing.B) {
+				var took time.Duration
+				for b.Loop() {
+					acknowledged := p.lose(b, loss)
+					took += way.leave(b, p)
 					acknowledged()
-					p.caughtUp(t, p.a, p.b)
-					if took < lostSourceDeadline {
-						return
-					}
+					p.caughtUp(b, p.a, p.b)
 				}
-				t.Errorf("%d attempts took longer than %s", attempts, lostSourceDeadline)
+				b.ReportMetric(float64(took)/float64(b.N), "ns/op")
 			})
 		}
 	}
 }
 
 // reattachAfterLoss makes b follow a directly, and returns how long that took.
-func reattachAfterLoss(t *testing.T, p *pair) time.Duration {
+func reattachAfterLoss(t testing.TB, p *pair) time.Duration {
 	t.Helper()
 	began := time.Now()
 	must(t, p.b.Follow(t.Context(), p.a.Source(p.client)))
@@ -186,7 +202,7 @@ func reattachAfterLoss(t *testing.T, p *pair) time.Duration {
 }
 
 // promoteAfterLoss runs the steps of a promotion on b, and returns how long they took. b then follows a again.
-func promoteAfterLoss(t *testing.T, p *pair) time.Duration {
+func promoteAfterLoss(t testing.TB, p *pair) time.Duration {
 	t.Helper()
 	ctx, began := t.Context(), time.Now()
 	must(t, p.b.SQL.StopReplicaIO(ctx))

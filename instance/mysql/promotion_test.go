@@ -138,7 +138,7 @@ func (p *pair) received(t *testing.T) gtid.Set {
 }
 
 // connection takes a dedicated connection from a pool.
-func connection(t *testing.T, db *sql.DB) *sql.Conn {
+func connection(t testing.TB, db *sql.DB) *sql.Conn {
 	t.Helper()
 	c, err := db.Conn(t.Context())
 	must(t, err)

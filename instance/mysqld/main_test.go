@@ -101,7 +101,7 @@ func newLines() *lines { return &lines{ch: make(chan string, 100)} }
 
 func (l *lines) take(s string) { l.ch <- s }
 
-func (l *lines) next(t *testing.T) string {
+func (l *lines) next(t testing.TB) string {
 	t.Helper()
 	select {
 	case s := <-l.ch:
@@ -112,7 +112,7 @@ func (l *lines) next(t *testing.T) string {
 	}
 }
 
-func startProcess(t *testing.T, part string) (*mysqld.Process, *lines) {
+func startProcess(t testing.TB, part string) (*mysqld.Process, *lines) {
 	t.Helper()
 	out := newLines()
 	c := command(part)

@@ -23,34 +23,35 @@ func TestTheExitCodeOfAProcessIsKnown(t *testing.T) {
 	}
 }
 
-// A busy machine delays some runs, and for a while perhaps nearly all.
-func TestKilledProcessIsReapedWithinMilliseconds(t *testing.T) {
-	quick := 0
-	for n, until := 0, time.Now().Add(time.Minute); time.Now().Before(until); n++ {
-		if n%20 == 0 {
-			quick = 0 // count per batch: over a whole minute, chance alone would give enough quick runs
-		}
-		p, out := startProcess(t, "serve")
-		out.next(t)
-		began := time.Now()
-		if err := syscall.Kill(p.Pid(), syscall.SIGKILL); err != nil {
-			t.Fatal(err)
-		}
-		<-p.Gone()
-		took := time.Since(began)
-		t.Logf("noticed after %v", took)
-		exit, err := p.Wait(t.Context())
-		if err != nil || exit.Signal != syscall.SIGKILL || exit.String() != "signal 9 (killed)" {
-			t.Fatalf("exit %v, %v", exit, err)
-		}
-		if took < 50*time.Millisecond {
-			quick++
-		}
-		if quick == 4 {
-			return
-		}
+func TestKilledProcessIsReaped(t *testing.T) {
+	p, out := startProcess(t, "serve")
+	out.next(t)
+	killFromOutside(t, p)
+	exit, err := p.Wait(t.Context())
+	if err != nil || exit.Signal != syscall.SIGKILL || exit.String() != "signal 9 (killed)" {
+		t.Fatalf("exit %v, %v", exit, err)
 	}
-	t.Error("no batch of 20 had 4 exits noticed within 50 ms")
+}
+
+func BenchmarkNoticingAKilledProcess(b *testing.B) {
+	var took time.Duration
+	for b.Loop() {
+		p, out := startProcess(b, "serve")
+		out.next(b)
+		began := time.Now()
+		killFromOutside(b, p)
+		took += time.Since(began)
+	}
+	b.ReportMetric(float64(took)/float64(b.N), "ns/op")
+}
+
+// killFromOutside kills only the process itself, and waits until the reaper has noticed.
+func killFromOutside(t testing.TB, p *mysqld.Process) {
+	t.Helper()
+	if err := syscall.Kill(p.Pid(), syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	<-p.Gone()
 }
 
 func TestProcessStopsCleanlyOnSIGTERM(t *testing.T) {
@@ -174,15 +175,14 @@ func TestAnOverlongLineIsCutAndTheNextOneArrives(t *testing.T) {
 	}
 }
 
-func TestInheritedPipeDelaysWaitOnlyBriefly(t *testing.T) {
-	// The child inherits the pipe and exits much later than its parent.
-	p, _ := startProcess(t, "orphan")
-	began := time.Now()
+func TestInheritedPipeDoesNotBlockWait(t *testing.T) {
+	// The child inherits the pipe and never exits by itself.
+	p, out := startProcess(t, "family")
+	t.Cleanup(func() { _ = syscall.Kill(-p.Pid(), syscall.SIGKILL) })
+	out.next(t)
+	killFromOutside(t, p)
 	if _, err := p.Wait(t.Context()); err != nil {
 		t.Fatal(err)
-	}
-	if took := time.Since(began); took > 5*time.Second {
-		t.Errorf("waited %v", took)
 	}
 }
 

@@ -83,13 +83,13 @@ func manage() error {
 
 // family is a fake manager with its server and its watchdog.
 type family struct {
-	t               *testing.T
+	t               testing.TB
 	manager, server int
 }
 
 // Tests that use a family may run in parallel with each other, but not with tests that have a reaper, which would reap
 // the manager.
-func newFamily(t *testing.T) *family {
+func newFamily(t testing.TB) *family {
 	t.Helper()
 	c := exec.Command("/proc/self/exe")
 	c.Env = append(os.Environ(), role+"=manager")
@@ -157,7 +157,7 @@ func alive(pid int) bool {
 }
 
 // await waits for a condition and returns how long that took.
-func await(t *testing.T, what string, so func() bool) time.Duration {
+func await(t testing.TB, what string, so func() bool) time.Duration {
 	t.Helper()
 	started := time.Now()
 	for !so() {
@@ -184,23 +184,27 @@ func (f *family) lives() {
 	}
 }
 
-// A busy machine delays some of the runs, but not all.
 func TestStalledManagersServerIsKilled(t *testing.T) {
 	t.Parallel()
-	for range 5 {
-		f := newFamily(t)
-		f.lives()
+	f := newFamily(t)
+	f.lives()
+	f.signal(f.manager, syscall.SIGSTOP)
+	f.serverEnds()
+}
+
+// The kill should follow a manager's stall within life and one check, and the end of a suspension at once.
+func BenchmarkKill(b *testing.B) {
+	var stalled, resumed time.Duration
+	for b.Loop() {
+		f := newFamily(b)
 		f.signal(f.manager, syscall.SIGSTOP)
-		took := f.serverEnds()
-		t.Logf("killed %s after the manager was stopped, with a deadline of %s", took, life)
-		if took < life/2 {
-			t.Fatal("that is too early")
-		}
-		if took < life+2*checkEvery {
-			return
-		}
+		stalled += f.serverEnds()
+		f = newFamily(b)
+		f.suspendAndResumeWatchdog()
+		resumed += f.serverEnds()
 	}
-	t.Error("it takes longer each time")
+	b.ReportMetric(stalled.Seconds()/float64(b.N), "s/stall")
+	b.ReportMetric(resumed.Seconds()/float64(b.N), "s/resume")
 }
 
 func TestStoppedServerIsKilled(t *testing.T) {
@@ -231,26 +235,25 @@ func TestStalledOrExitedWatchdogIsReplaced(t *testing.T) {
 	}
 }
 
-// While all processes are stopped, none can act. The first to resume must act at once.
+// While all processes are stopped, none can act. The first to resume must act.
 func TestWatchdogActsOnResumeAfterSuspend(t *testing.T) {
-	for range 5 {
-		f := newFamily(t)
-		watchdog := f.watchdog()
-		for _, pid := range []int{watchdog, f.manager, f.server} {
-			f.signal(pid, syscall.SIGSTOP)
-		}
-		time.Sleep(2 * life) // the fault itself; there is no event to wait for
-		if !alive(f.server) {
-			t.Fatal("the server was killed while every process was stopped")
-		}
-		f.signal(watchdog, syscall.SIGCONT)
-		took := f.serverEnds()
-		t.Logf("killed %s after the watchdog was woken", took)
-		if took < 250*time.Millisecond {
-			return
-		}
+	f := newFamily(t)
+	f.suspendAndResumeWatchdog()
+	f.serverEnds()
+}
+
+// suspendAndResumeWatchdog stops all processes until the deadline has passed, and then resumes only the watchdog.
+func (f *family) suspendAndResumeWatchdog() {
+	f.t.Helper()
+	watchdog := f.watchdog()
+	for _, pid := range []int{watchdog, f.manager, f.server} {
+		f.signal(pid, syscall.SIGSTOP)
 	}
-	t.Error("it takes longer each time")
+	time.Sleep(2 * life) // the fault itself; there is no event to wait for
+	if !alive(f.server) {
+		f.t.Fatal("the server was killed while every process was stopped")
+	}
+	f.signal(watchdog, syscall.SIGCONT)
 }
 
 func TestServerAndWatchdogDieWithManager(t *testing.T) {

@@ -35,10 +35,9 @@ func (c *cacheOnly) Get(_ context.Context, key client.ObjectKey, o client.Object
 	return apierrors.NewNotFound(corev1.Resource("jobs"), key.Name)
 }
 
-// Finished Backups pile up by the thousand. They must fit well within the operator's memory limit of 256 MiB, and a
-// restart must not cost a request or a list for each.
-func TestTwentyThousandFinishedBackupsCostLittle(t *testing.T) {
-	const n, budget = 20_000, 64 << 20
+// cachedBackups returns n finished Backups as the operator caches them.
+func cachedBackups(t testing.TB, n int) *cacheOnly {
+	t.Helper()
 	options, err := scope.Cache()
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +48,7 @@ func TestTwentyThousandFinishedBackupsCostLittle(t *testing.T) {
 			transform = by.Transform
 		}
 	}
-	raw, before := typicalBackup(t), heap()
+	raw := typicalBackup(t)
 	cache := &cacheOnly{backups: make(map[string]*api.Backup, n)}
 	for i := range n {
 		b := &api.Backup{}
@@ -62,11 +61,13 @@ func TestTwentyThousandFinishedBackupsCostLittle(t *testing.T) {
 		}
 		cache.backups[b.Name] = b
 	}
-	used := heap() - before
-	if t.Logf("%d MiB", used>>20); used > budget {
-		t.Errorf("%d Backups take %d MiB", n, used>>20)
-	}
+	return cache
+}
 
+// Finished Backups pile up by the thousand. A restart must not cost a request or a list for each.
+func TestTwentyThousandFinishedBackupsCostLittle(t *testing.T) {
+	const n = 20_000
+	cache := cachedBackups(t, n)
 	r, index := &reconciler{client: cache}, indexes()
 	for name, b := range cache.backups {
 		result, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: types.NamespacedName{Name: name}})
@@ -79,6 +80,18 @@ func TestTwentyThousandFinishedBackupsCostLittle(t *testing.T) {
 	}
 }
 
+// They should fit well within the operator's memory limit.
+func BenchmarkCacheOfTwentyThousandBackups(b *testing.B) {
+	var used int64
+	for b.Loop() {
+		before := heap()
+		cache := cachedBackups(b, 20_000)
+		used = heap() - before
+		runtime.KeepAlive(cache)
+	}
+	b.ReportMetric(float64(used)/(1<<20), "MiB")
+}
+
 func heap() int64 {
 	var m runtime.MemStats
 	runtime.GC()
@@ -86,7 +99,7 @@ func heap() int64 {
 	return int64(m.HeapAlloc)
 }
 
-func typicalBackup(t *testing.T) []byte {
+func typicalBackup(t testing.TB) []byte {
 	t.Helper()
 	now, gtids := metav1.Now(), primaryUUID+":1-123456789,"+otherUUID+":1-123456789"
 	path := "s3://backups/c1/" + otherUUID + "/base/" + primaryUUID

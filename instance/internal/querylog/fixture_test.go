@@ -30,11 +30,11 @@ func rejected(statement string) string { return logEntry(time.Now(), 0.1, 0, sta
 type fixture struct {
 	*WithT
 	*Keeper
-	t   *testing.T
+	t   testing.TB
 	log *os.File
 }
 
-func newFixture(t *testing.T) *fixture {
+func newFixture(t testing.TB) *fixture {
 	dir := t.TempDir()
 	f := &fixture{WithT: NewWithT(t), t: t}
 	f.Keeper = New(Options{

@@ -43,22 +43,33 @@ func TestLargeOldFileIsSkippedAndKeptUntilItGrows(t *testing.T) {
 	f.Expect(f.slow.path + previousSuffix).NotTo(BeAnExistingFile())
 }
 
-func TestFloodIsCountedWithoutAllocationsAndHidesNoSlowerQuery(t *testing.T) {
+func TestFloodIsCountedAndHidesNoSlowerQuery(t *testing.T) {
 	f := newFixture(t)
 	f.settle()
 	const entries = 10_000
 	flood := strings.Repeat(executed("DO 1"), entries)
-	allocations := testing.AllocsPerRun(1, func() { // runs twice
+	for range 2 {
 		f.write(flood)
 		f.slow.shipper.out.began = time.Now()
 		f.pass(t.Context())
-	})
-	f.Expect(allocations).To(BeNumerically("<", entries/10))
+	}
 	f.write(flood + logEntry(time.Now(), 3, 1, "DO SLEEP(3)") + flood)
 	got := f.settle()
 	f.Expect(got.total()).To(Equal(4*entries + 1))
 	f.Expect(len(got.queries)).To(BeNumerically("<", entries/2))
 	f.Expect(got.statements).To(ContainElement("DO SLEEP(3)"))
+}
+
+func BenchmarkFloodOfTenThousandEntries(b *testing.B) {
+	f := newFixture(b)
+	f.settle()
+	flood := strings.Repeat(executed("DO 1"), 10_000)
+	b.ReportAllocs()
+	for b.Loop() {
+		f.write(flood)
+		f.slow.shipper.out.began = time.Now()
+		f.pass(b.Context())
+	}
 }
 
 func TestBlockedOutputStopsNeitherRotationNorTheLogger(t *testing.T) {

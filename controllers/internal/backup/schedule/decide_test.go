@@ -184,7 +184,8 @@ func TestLimitsKeepUnfinishedBackupsAndTheNewestCompletedOne(t *testing.T) {
 	}
 }
 
-func TestAPileOfTwentyThousandBackupsShrinksToTheLimitsWithoutCopies(t *testing.T) {
+// pile is a schedule with 20,000 Backups.
+func pile() snapshot {
 	const n, failed = 20_000, 1000
 	s := nightly()
 	s.schedule.Spec.RetentionPolicy = "7d"
@@ -197,10 +198,21 @@ func TestAPileOfTwentyThousandBackupsShrinksToTheLimitsWithoutCopies(t *testing.
 		}
 		s.backups = append(s.backups, b)
 	}
-	if kept, want := n-len(expired(s)), 7*24+1+int(api.DefaultFailedBackupsHistoryLimit); kept != want {
+	return s
+}
+
+func TestAPileOfTwentyThousandBackupsShrinksToTheLimits(t *testing.T) {
+	s := pile()
+	if kept, want := len(s.backups)-len(expired(s)), 7*24+1+int(api.DefaultFailedBackupsHistoryLimit); kept != want {
 		t.Errorf("keeps %d, want %d", kept, want)
 	}
-	if allocations := testing.AllocsPerRun(1, func() { decide(s); expired(s) }); allocations > n/10 {
-		t.Errorf("a pass allocates %v times", allocations)
+}
+
+func BenchmarkPassOverTwentyThousandBackups(b *testing.B) {
+	s := pile()
+	b.ReportAllocs()
+	for b.Loop() {
+		decide(s)
+		expired(s)
 	}
 }

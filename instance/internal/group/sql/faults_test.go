@@ -52,7 +52,7 @@ func abandonedJoin(t *testing.T, g *group) {
 	is.Eventually(starting, timeout, poll).Should(gomega.Equal("1"))
 	cancel()
 	is.Expect(<-joined).To(gomega.MatchError(context.Canceled))
-	g.c.readsPromptly(t, g.c.sql.Leave)
+	g.c.readsDuring(t, g.c.sql.Leave)
 	is.Expect(starting()).To(gomega.Equal("0"))
 	is.Expect(g.c.read(t).Group.State).To(gomega.Equal(api.MemberOffline))
 	g.join(t, g.c)
@@ -67,7 +67,7 @@ func applierError(t *testing.T, g *group) {
 	g.a.Exec(t, "INSERT INTO d.t VALUES (1000)")
 	s := g.c.awaitState(t, api.MemberError)
 	is.Expect(s.Group.ApplierErrno).To(gomega.Equal(1062))
-	g.c.readsPromptly(t, g.c.sql.Leave)
+	g.c.readsDuring(t, g.c.sql.Leave)
 	is.Expect(g.c.sql.ApplyBacklog(t.Context())).To(gomega.MatchError(gomega.ContainSubstring("Duplicate entry")))
 	locally("DELETE FROM d.t WHERE i = 1000")
 	g.join(t, g.c)
@@ -128,13 +128,13 @@ func lostMajority(t *testing.T, g *group) {
 	lost := g.b.read(t).Executed.Minus(g.a.read(t).Held())
 	g.c.Hang(t)
 	g.b.await(t, "no majority", func(s *protocol.MySQL) bool { return s.Group.Joined() && !s.Group.HasMajority() })
-	g.b.readsPromptly(t, func(ctx context.Context) error {
+	g.b.readsDuring(t, func(ctx context.Context) error {
 		_, err := g.b.DB(t).ExecContext(ctx, insert)
 		is.Expect(err).To(gomega.HaveOccurred(), "a commit without a majority")
 		return nil
 	})
 	is.Expect(g.b.awaitState(t, api.MemberError).Group.Members).To(gomega.BeEmpty())
-	g.b.readsPromptly(t, g.b.sql.Leave)
+	g.b.readsDuring(t, g.b.sql.Leave)
 	must(t, g.b.sql.ApplyBacklog(t.Context()))
 
 	must(t, g.a.sql.Bootstrap(t.Context()))

@@ -62,7 +62,7 @@ func agreeOnAView(t *testing.T, g *group) {
 func changePrimary(t *testing.T, g *group) {
 	is := gomega.NewWithT(t)
 	open := g.a.session(t, "BEGIN", insert)
-	g.a.readsPromptly(t, func(ctx context.Context) error { return g.a.sql.SetPrimary(ctx, g.b.read(t).ServerUUID, time.Second) })
+	g.a.readsDuring(t, func(ctx context.Context) error { return g.a.sql.SetPrimary(ctx, g.b.read(t).ServerUUID, time.Second) })
 	_, err := open.ExecContext(t.Context(), "COMMIT")
 	is.Expect(err).To(gomega.HaveOccurred())
 	g.b.await(t, "writable", (*protocol.MySQL).Writable)
@@ -77,7 +77,7 @@ func leaveWithBacklog(t *testing.T, g *group) {
 	is := gomega.NewWithT(t)
 	g.c.backlog(t, g.a)
 	is.Expect(g.c.sql.ApplyBacklog(t.Context())).To(gomega.MatchError(gomega.ContainSubstring("still a member")))
-	g.c.readsPromptly(t, g.c.sql.Leave)
+	g.c.readsDuring(t, g.c.sql.Leave)
 	must(t, g.c.sql.ApplyBacklog(t.Context()))
 	s := g.c.read(t)
 	is.Expect(s.Group.State).To(gomega.Equal(api.MemberOffline))
@@ -98,7 +98,7 @@ func rejoinWithNewCredentials(t *testing.T, g *group) {
 		must(t, m.SQL.ReloadTLS(t.Context()))
 		must(t, m.sql.Login(t.Context()))
 	}
-	g.c.readsPromptly(t, func(ctx context.Context) error { return g.c.sql.Join(ctx, g.seeds()) })
+	g.c.readsDuring(t, func(ctx context.Context) error { return g.c.sql.Join(ctx, g.seeds()) })
 	g.a.Exec(t, insert)
 	want := g.a.read(t).Executed
 	g.c.await(t, "caught up", func(s *protocol.MySQL) bool { return s.Group.Serves() && want.Minus(s.Executed).IsEmpty() })
