@@ -16,17 +16,17 @@ import (
 )
 
 // The first instance is initialized, and each further one is cloned from the primary once all earlier ones are healthy.
-// Each is created exactly once, although the operator is killed meanwhile. The second shared Cluster is created at the
-// same time, because the machine has less capacity later.
+// Each is created exactly once, although the operator is killed meanwhile. One Cluster starts with three instances, and
+// another grows to three.
 func TestInstancesAreCreatedInOrder(t *testing.T) {
 	extended(featureCluster).require(t)
 	e := environment(t)
-	must(t, e.Client.Create(t.Context(), newCluster(first, 3)))
-	growWhileOperatorIsKilled(t, e, newCluster(second, 1))
-	_, key := shared(t)
-	checkNewCluster(t, e, key)
-	_, key = ofThree(t, second)
-	checkNewCluster(t, e, key)
+	ordered, scaled := create(t, e, newCluster("ordered", 3)), create(t, e, newCluster("scaled-up", 1))
+	growWhileOperatorIsKilled(t, e, scaled)
+	for _, key := range []client.ObjectKey{ordered, scaled} {
+		ready(t, e, key)
+		checkNewCluster(t, e, key)
+	}
 }
 
 // toThree turns a single-instance Cluster without semi-sync into a Cluster of three like newCluster's.
@@ -34,26 +34,22 @@ const toThree = `{"spec":{"instances":3,"minSyncReplicas":1,"mysql":{"semiSync":
 
 // growWhileOperatorIsKilled kills the operator when a new Cluster's first Pod exists, and again when the second
 // instance has its name but perhaps nothing else yet.
-func growWhileOperatorIsKilled(t *testing.T, e *framework.Environment, c *api.Cluster) {
+func growWhileOperatorIsKilled(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
-	g, key := NewWithT(t), client.ObjectKeyFromObject(c)
-	must(t, e.Client.Create(t.Context(), c))
-	removeAfterFailure(t, e, key)
+	g := NewWithT(t)
+	explainFailure(t, e, key)
 	g.Eventually(func() ([]corev1.Pod, error) { return e.Pods(t.Context(), key) }, readyWithin, "10ms").Should(HaveLen(1))
 	killOperator(t, e)
 	must(t, e.OperatorReady(t.Context()))
 	ready(t, e, key)
 	// An application writes throughout. Once there is a replica, its commits start waiting for acknowledgements.
-	gap := whileWriting(t, e, key, func() {
+	whileWriting(t, e, key, func() {
 		patch(toThree)(t, e, key)
 		g.Eventually(func() []string { return status(t, e, key).Status.InstanceNames }, readyWithin, "10ms").Should(HaveLen(2))
 		killOperator(t, e)
 		must(t, e.OperatorReady(t.Context()))
 		g.Eventually(func() []string { return status(t, e, key).Status.InstanceNames }, readyWithin, "200ms").Should(HaveLen(3))
 	})
-	if gap > 25*time.Second { // waiting for a replica that is still being cloned would take longer
-		t.Errorf("writes stalled for %s while replicas were created", gap)
-	}
 }
 
 // checkNewCluster checks a newly created Cluster of three.

@@ -9,6 +9,8 @@
 // in parallel; see TestOnClustersOfTheirOwn. The demo tests what it shows (a switchover, a killed primary server and a
 // deleted primary Pod), so those cases are not repeated here.
 //
+// The tests may run in any order, and none limits a duration or memory: the benchmarks measure those.
+//
 // While the tests run, a watch sees every change of every Pod. It fails the test during which two Pods of one Cluster
-// had the primary's label.
+// had the primary's label. After the last test, the run fails if the log of any Pod shows a missing permission.
 package suite

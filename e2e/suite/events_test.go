@@ -24,3 +24,10 @@ func events(t *testing.T, e *framework.Environment, key client.ObjectKey) string
 	}
 	return b.String()
 }
+
+// forgetEvents deletes a Cluster's events, so that those of an earlier test neither satisfy nor fail a check.
+func forgetEvents(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+	t.Helper()
+	must(t, e.Client.DeleteAllOf(t.Context(), &corev1.Event{}, client.InNamespace(key.Namespace),
+		client.MatchingFields{"involvedObject.kind": "Cluster", "involvedObject.name": key.Name}))
+}

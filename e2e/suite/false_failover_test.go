@@ -47,28 +47,35 @@ func TestNoFalseFailover(t *testing.T) {
 	t.Run("without the API server", func(t *testing.T) {
 		recovered, err := e.RememberHealth(t.Context())
 		must(t, err)
-		gap := keepTheirPrimaries(t, e, keys, func(unchanged func() bool) {
+		var writers []*framework.Writer
+		for _, key := range keys {
+			_, w := startWriter(t, e, key, "without_api_server")
+			writers = append(writers, w)
+		}
+		keepTheirPrimaries(t, e, keys, func(unchanged func() bool) {
 			resume := sync.OnceValues(func() (string, error) { return e.Lab.SignalAPIServer(context.WithoutCancel(t.Context()), "CONT") })
 			defer func() { _, _ = resume() }() // its error is checked below, unless the test has failed already
 			_, err := e.Lab.SignalAPIServer(t.Context(), "STOP")
 			must(t, err)
 			NewWithT(t).Consistently(unchanged, time.Minute, "1s").Should(BeTrue())
+			for _, w := range writers {
+				writeMore(t, w) // long after the leases have expired
+			}
 			_, err = resume()
 			must(t, err)
 			NewWithT(t).Consistently(unchanged, aftermath, "1s").Should(BeTrue(), "no change of primary starts")
 		})
-		NewWithT(t).Expect(gap).To(BeNumerically("<", 5*time.Second), "writes continue")
 		must(t, recovered(t.Context()))
 	})
 }
 
 // keepTheirPrimaries does something while clients write to all Clusters. No change of primary may start, so no
-// revocation either, and no server may restart. It returns the longest write downtime.
-func keepTheirPrimaries(t *testing.T, e *framework.Environment, keys []client.ObjectKey, do func(unchanged func() bool)) time.Duration {
+// revocation either, and no server may restart.
+func keepTheirPrimaries(t *testing.T, e *framework.Environment, keys []client.ObjectKey, do func(unchanged func() bool)) {
 	t.Helper()
 	if len(keys) == 0 {
 		do(func() bool { return true })
-		return 0
+		return
 	}
 	key, g := keys[0], NewWithT(t)
 	must(t, e.AwaitUnharmed(t.Context(), key, readyWithin, nil))
@@ -80,15 +87,13 @@ func keepTheirPrimaries(t *testing.T, e *framework.Environment, keys []client.Ob
 		}
 	}()
 	servers := rolloutServerPIDs(t, e, key)
-	var others time.Duration
-	gap := whileWritingWithoutDivergence(t, e, key, func() {
-		others = keepTheirPrimaries(t, e, keys[1:], func(unchanged func() bool) {
+	whileWritingWithoutDivergence(t, e, key, func() {
+		keepTheirPrimaries(t, e, keys[1:], func(unchanged func() bool) {
 			do(func() bool { return unchanged() && len(transitions()) == 0 })
 		})
 	})
 	g.Expect(status(t, e, key).Status.CurrentPrimaryGeneration).To(Equal(before), "the generation of %s", key.Name)
 	g.Expect(rolloutServerPIDs(t, e, key)).To(Equal(servers), "the servers of %s", key.Name)
-	return max(gap, others)
 }
 
 // saturate runs two busy processes for each core, until stop is called.

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
@@ -143,7 +142,7 @@ func aFencedPrimaryFailsOverAndKeepsItsPod(t *testing.T, e *framework.Environmen
 	g := NewWithT(t)
 	wasReleased, err := e.WatchLease(t.Context(), c)
 	must(t, err)
-	gap := whileWriting(t, e, key, func() {
+	whileWriting(t, e, key, func() {
 		plugin(t, e, key, "fence", "on", key.Name, old, "--wait")
 		_, err := e.AwaitPrimary(t.Context(), key, old, readyWithin)
 		must(t, err)
@@ -157,9 +156,6 @@ func aFencedPrimaryFailsOverAndKeepsItsPod(t *testing.T, e *framework.Environmen
 		plugin(t, e, key, "fence", "off", key.Name, old, "--wait")
 		ready(t, e, key)
 	})
-	if gap > 60*time.Second {
-		t.Errorf("writes stalled for %s", gap)
-	}
 	after := status(t, e, key).Status
 	if after.CurrentPrimary == old || after.CurrentPrimaryGeneration != before.CurrentPrimaryGeneration+1 || len(after.DivergedInstances) > 0 {
 		t.Errorf("primary %s in generation %d, before %d; diverged %q", after.CurrentPrimary, after.CurrentPrimaryGeneration, before.CurrentPrimaryGeneration, after.DivergedInstances)

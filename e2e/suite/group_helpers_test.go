@@ -44,16 +44,15 @@ func groupIncarnation(t *testing.T, e *framework.Environment, key client.ObjectK
 	return protocol.ViewID(groupStatus(t, e, key).ViewID).Incarnation()
 }
 
-// groupSurvives does something under writes, and requires that the group needs no bootstrap, that the primary changes
-// exactly so often, and that writes never stop for long.
+// groupSurvives does something under writes, and requires that the group needs no bootstrap, and that the primary
+// changes exactly so often.
 func groupSurvives(t *testing.T, e *framework.Environment, key client.ObjectKey, promotions int64, do func()) {
 	t.Helper()
 	g := NewWithT(t)
 	incarnation, generation := groupIncarnation(t, e, key), status(t, e, key).Status.CurrentPrimaryGeneration
-	gap := whileWritingWithoutDivergence(t, e, key, do)
+	whileWritingWithoutDivergence(t, e, key, do)
 	g.Expect(groupIncarnation(t, e, key)).To(And(Not(BeEmpty()), Equal(incarnation)), "the group is not bootstrapped again")
 	g.Expect(status(t, e, key).Status.CurrentPrimaryGeneration).To(Equal(generation+promotions), "currentPrimaryGeneration")
-	g.Expect(gap).To(BeNumerically("<", time.Minute), "write downtime")
 	groupRoutes(t, e, key)
 }
 

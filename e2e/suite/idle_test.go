@@ -13,7 +13,6 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
 )
 
@@ -74,8 +73,7 @@ func comesToRest(t *testing.T, e *framework.Environment, key client.ObjectKey, q
 // steady is how long nothing may be written. It exceeds the 30 s after which changed GTID sets are recorded again.
 const steady = 35 * time.Second
 
-// An idle Cluster causes no writes, even while it is being inspected. The file's name orders this before the tests that
-// restart the operator.
+// An idle Cluster causes no writes, even while it is being inspected.
 func TestASteadyCluster(t *testing.T) {
 	extended(featureCluster).require(t)
 	e, key := shared(t)
@@ -91,13 +89,13 @@ func TestASteadyCluster(t *testing.T) {
 	}
 }
 
-// writesNothing waits for a period in which only the lease is renewed and little CPU is used. The effects of earlier
-// tests (events, recorded GTID sets) must settle first, which takes minutes on a slow machine.
+// writesNothing waits for a period in which only the lease is renewed. The effects of earlier tests (events, recorded
+// GTID sets) must settle first, which takes minutes on a slow machine.
 func writesNothing(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	type moment struct{ version, conditionMessage, metrics string }
 	now := func() moment { return moment{status(t, e, key).ResourceVersion, events(t, e, key), metrics(t, e)} }
-	start, taken := time.Now(), processes(t, e, key)
+	start := time.Now()
 	begin, since := now(), time.Now()
 	NewWithT(t).Eventually(func() (string, error) {
 		m := now()
@@ -111,7 +109,7 @@ func writesNothing(t *testing.T, e *framework.Environment, key client.ObjectKey)
 		switch still := time.Since(since); {
 		case what != "":
 			t.Logf("%.0f s after the beginning: %s", time.Since(start).Seconds(), what)
-			taken, begin, since = processes(t, e, key), m, time.Now()
+			begin, since = m, time.Now()
 			return what, nil
 		case still < steady:
 			return fmt.Sprintf("nothing was written for %.0f s", still.Seconds()), nil
@@ -120,59 +118,4 @@ func writesNothing(t *testing.T, e *framework.Environment, key client.ObjectKey)
 		t.Logf("%v lease renewals in %s, those of nodes and controllers among them", n, steady)
 		return "", nil
 	}, 10*time.Minute+steady, "2s").Should(BeEmpty(), "no period of that length passed without a write")
-	clusters := &api.ClusterList{}
-	must(t, e.Client.List(t.Context(), clusters))
-	usesFewResources(t, taken, processes(t, e, key), time.Since(since), len(clusters.Items))
-}
-
-// process is a process's CPU time and resident memory.
-type process struct{ seconds, resident float64 }
-
-var (
-	processSeconds  = regexp.MustCompile(`^process_cpu_seconds_total (\S+)$`)
-	processResident = regexp.MustCompile(`^process_resident_memory_bytes (\S+)$`)
-)
-
-// processes are the operator and a Cluster's instance managers, by name.
-func processes(t *testing.T, e *framework.Environment, key client.ObjectKey) map[string]process {
-	t.Helper()
-	text, err := operatorMetrics(t, e)
-	must(t, err)
-	texts, out := map[string]string{framework.OperatorName: text}, map[string]process{}
-	for _, name := range status(t, e, key).Status.InstanceNames {
-		texts[name] = ask(t, e, key, name, api.PortMetrics, "/metrics")
-	}
-	for name, text := range texts {
-		seconds, _ := grown(nil, count(text, processSeconds))
-		resident, _ := grown(nil, count(text, processResident))
-		out[name] = process{seconds, resident}
-	}
-	return out
-}
-
-// The limits for an idle process. Memory is twice the target. The operator's CPU, in percent of a core per Cluster, is
-// four times the target, because a slow or busy machine needs longer for the same work. A busy loop uses far more, even
-// if it writes nothing.
-const (
-	operatorAtRest = 70 << 20
-	managerAtRest  = 40 << 20
-	operatorShare  = 2.0
-)
-
-func usesFewResources(t *testing.T, before, after map[string]process, between time.Duration, clusters int) {
-	t.Helper()
-	for name, p := range after {
-		share := (p.seconds - before[name].seconds) / between.Seconds() * 100
-		t.Logf("%s: %.1f MiB resident, %.2f %% of a core", name, p.resident/(1<<20), share)
-		if most := operatorShare * float64(clusters); name == framework.OperatorName && (p.seconds == 0 || share > most) {
-			t.Errorf("%s uses %.2f %% of a core for %d idle Clusters, want at most %.1f", name, share, clusters, most)
-		}
-		most := managerAtRest
-		if name == framework.OperatorName {
-			most = operatorAtRest
-		}
-		if p.resident == 0 || p.resident > float64(most) {
-			t.Errorf("%s uses %.1f MiB of memory, want at most %d", name, p.resident/(1<<20), most>>20)
-		}
-	}
 }

@@ -14,6 +14,54 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
+// The main path: a semi-sync primary loses its replicas, the operator and the API server, but not all of its clients.
+func partitionedPrimaryIsReplaced(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+	g, old := NewWithT(t), pod(t, e, key, status(t, e, key).Status.CurrentPrimary)
+	commit, answer := clientBeside(t, e, key, old)
+	whileWriting(t, e, key, func() {
+		reconnect := groupIsolate(t, e, key, old.Name)
+		go commit()
+		awaitSuccessor(t, e, key, old.Name)
+		successor := status(t, e, key).Status.CurrentPrimary
+		written := func() string { return asked(t, e, key, successor, "SELECT COUNT(*) FROM "+tableName(t)) }
+		g.Eventually(written, readyWithin, "100ms").ShouldNot(Equal(written()), "writes resume during the partition")
+		reconnect()
+	})
+	g.Eventually(answer, readyWithin).Should(Receive(HaveOccurred()), "the commit on the partitioned primary")
+	for _, name := range status(t, e, key).Status.InstanceNames {
+		g.Expect(asked(t, e, key, name, "SELECT COUNT(*) FROM partitioned")).To(Equal("0"), "rows of that commit on %s", name)
+	}
+}
+
+// clientBeside connects to a primary from its own node, which is its side of a partition. commit inserts a row into the
+// table partitioned, waits for as long as the server does, and sends the result to answer.
+func clientBeside(t *testing.T, e *framework.Environment, key client.ObjectKey, primary *corev1.Pod) (commit func(), answer <-chan error) {
+	t.Helper()
+	ctx := t.Context()
+	db, err := e.Database(ctx, key)
+	must(t, err)
+	db.Patience = readyWithin
+	db.From, db.Resolve = func(string) string { return primary.Spec.NodeName }, func(string) string { return primary.Status.PodIP }
+	server, err := db.Open(primary.Name)
+	must(t, err)
+	t.Cleanup(func() { _ = server.Close() })
+	_, err = server.ExecContext(ctx, "CREATE TABLE IF NOT EXISTS partitioned (id BIGINT PRIMARY KEY)")
+	must(t, err)
+	result := make(chan error, 1)
+	return func() {
+		_, err := server.ExecContext(ctx, "INSERT INTO partitioned VALUES (1)")
+		result <- err
+	}, result
+}
+
+// Without semi-sync a partition forks the history, which is the situation that accept-loss is for.
+func aPartitionWithoutSemiSyncEndsInAnAcceptedLoss(t *testing.T) {
+	e := environment(t)
+	key := createReady(t, e, newCluster("unplugged", 2))
+	partitionedPrimaryStopsFirst(t, e, key)
+	acceptedLossAllowsFailover(t, e, key)
+}
+
 // writeInside writes for 30 s as root, to the server in the same container, and prints when each write was acknowledged, in Unix time.
 // $1 is the client.
 const writeInside = `end=$(($(date +%s) + 30))
@@ -26,7 +74,6 @@ done`
 // its commits. This leaves a Cluster whose former primary has writes that no other instance has.
 func partitionedPrimaryStopsFirst(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
-	ready(t, e, key)
 	patch(`{"spec":{"minSyncReplicas":0,"mysql":{"semiSync":null}}}`)(t, e, key)
 	g.Eventually(func() *api.SemiSyncStatus { return status(t, e, key).Status.SemiSync }, readyWithin, "200ms").Should(BeNil())
 	old := status(t, e, key).Status.CurrentPrimary
@@ -67,9 +114,6 @@ func partitionedPrimaryStopsFirst(t *testing.T, e *framework.Environment, key cl
 	t.Logf("while partitioned, %s acknowledged writes for %.2f s; the first of the next primary came after %.2f s", old, last.Sub(cut).Seconds(), first.Sub(cut).Seconds())
 	if last.Sub(cut) < time.Second {
 		t.Error("it accepted no write while partitioned, so the test proves nothing")
-	}
-	if gap := first.Sub(cut); gap > 40*time.Second {
-		t.Errorf("writes stalled for %s: the lease lasts 15 s", gap)
 	}
 	if !last.Before(first) {
 		t.Errorf("two servers accepted writes for %s", last.Sub(first))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -55,6 +56,9 @@ var setUp = sync.OnceValues(func() (*framework.Environment, error) {
 	return e, watchPrimaries(e)
 })
 
+// used is the lab, once a test has used it.
+var used atomic.Pointer[framework.Environment]
+
 // environment is the lab; the test is skipped when there is none.
 func environment(t *testing.T) *framework.Environment {
 	t.Helper()
@@ -65,6 +69,8 @@ func environment(t *testing.T) *framework.Environment {
 	if err != nil {
 		t.Fatal(err)
 	}
+	used.Store(e)
+	awaitHealthyLab(t, e)
 	t.Cleanup(func() {
 		for _, v := range violations() {
 			t.Errorf("two primaries: %s", v)
@@ -118,7 +124,7 @@ func remove(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	}
 }
 
-// The Clusters of three that tests share.
+// The Clusters of three that tests share. The second exists only during TestOnClustersOfTheirOwn.
 const (
 	first  = "c1"
 	second = "c2"
@@ -130,11 +136,16 @@ func shared(t *testing.T) (*framework.Environment, client.ObjectKey) {
 	return ofThree(t, first)
 }
 
-// ofThree returns a Ready Cluster of three. The first test that uses it creates it.
+// ofThree returns a Ready Cluster of three whose replicas acknowledge, without the events of earlier tests. The first
+// test that uses it creates it.
 func ofThree(t *testing.T, name string) (*framework.Environment, client.ObjectKey) {
 	t.Helper()
 	e := environment(t)
 	c := newCluster(name, 3)
+	if name == first && len(labNodes(t, e)) >= 3 {
+		// Otherwise a re-clone could move an instance to another's node, and a later test would drain or lose both.
+		c.Spec.Affinity.PodAntiAffinityType = "required"
+	}
 	key := client.ObjectKeyFromObject(c)
 	err := e.Client.Get(t.Context(), key, &api.Cluster{})
 	if apierrors.IsNotFound(err) {
@@ -142,11 +153,13 @@ func ofThree(t *testing.T, name string) (*framework.Environment, client.ObjectKe
 	}
 	must(t, err)
 	removeAfterFailure(t, e, key)
-	// A test that disrupted a node has affected both shared Clusters.
+	// A test that disrupted a node may have affected it.
 	if err := e.AwaitHealed(t.Context(), key, readyWithin, nil); err != nil {
 		logStatus(t, e, key)
 		t.Fatal(err)
 	}
+	must(t, e.AwaitAckers(t.Context(), key, readyWithin))
+	forgetEvents(t, e, key)
 	return e, key
 }
 

@@ -3,6 +3,7 @@ package suite
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -56,6 +57,13 @@ func primaryWhenStopped(uid types.UID) string {
 	primaries.Lock()
 	defer primaries.Unlock()
 	return primaries.whenStopped[uid]
+}
+
+// anyPodWasReady reports whether a Pod in the suite's namespace was ever Ready.
+func anyPodWasReady() bool {
+	primaries.Lock()
+	defer primaries.Unlock()
+	return slices.Contains(slices.Collect(maps.Values(primaries.wereReady)), true)
 }
 
 // violations returns the violations since the last call.

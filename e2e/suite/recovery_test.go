@@ -15,6 +15,28 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
+// The main path: a new Cluster has the writes of the backup and those of the archive, and accepts more.
+func aNewClusterIsRecovered(t *testing.T, e *framework.Environment, source client.ObjectKey) {
+	const table = "recovered"
+	explainFailure(t, e, source)
+	store := newBucket(t, source.Namespace, "recovery").Store()
+	db, w := startWriter(t, e, source, table)
+	changeSpec(t, e, source, "/spec/backup", framework.Archiving(store))
+	becomesTrue(t, e, source, api.ConditionRecoverable) // the operator takes the first backup by itself
+	writeMore(t, w)
+	w.Stop()
+	must(t, e.AwaitArchived(t.Context(), db, readyWithin))
+
+	c := tested.RecoveredCluster(named(source, source.Name+"-copy"), source.Name, store, api.RecoveryTarget{})
+	key := create(t, e, withNewPassword(t, e, c))
+	explainFailure(t, e, key)
+	matchesLedger(t, w, firstAnswer(t, e, key, table))
+	ready(t, e, key)
+	_, w = startWriter(t, e, key, "afterwards")
+	writeMore(t, w)
+	patch(`{"spec":{"backup":null}}`)(t, e, source)
+}
+
 // Recovery needs only the bucket and its keys. The archive spans a failover, and the new Cluster has the old one's name.
 func aDeletedNamespaceIsRecoveredFromTheBucket(t *testing.T) {
 	e, g, ctx := environment(t), NewWithT(t), t.Context()

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -16,12 +17,13 @@ import (
 )
 
 // The switchover's target is already updated, and the switchover itself restarts nothing.
-func TestRolloutSwitchesOverOnce(t *testing.T) {
-	quick(featureOperations).require(t)
-	e, key := shared(t)
+func rolloutSwitchesOverOnce(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
 	g.Expect(status(t, e, key).Spec.PrimaryUpdateStrategy).To(Equal(api.UpdateUnsupervised), "the default of a new Cluster")
 	pods := podUIDs(t, e, key)
+	minReady, err := json.Marshal(status(t, e, key).Spec.MinReadySeconds)
+	must(t, err)
+	defer patch(fmt.Sprintf(`{"spec":{"minReadySeconds":%s}}`, minReady))(t, e, key)
 	var plain, rolling time.Duration
 	t.Run("plain switchover", func(t *testing.T) {
 		plain = whileWritingWithoutDivergence(t, e, key, func() { plugin(t, e, key, "promote", key.Name, replica(t, e, key), "--wait") })

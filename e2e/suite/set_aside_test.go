@@ -16,7 +16,8 @@ import (
 // handle this many without delays.
 const atOnce = 3
 
-// TestMain lets go test start all parallel tests at once. They limit their concurrency themselves.
+// TestMain lets go test start all parallel tests at once. They limit their concurrency themselves. Afterwards it
+// checks the logs of the whole run.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	var err error
@@ -27,7 +28,14 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "100"); err != nil {
 		panic(err)
 	}
-	os.Exit(m.Run())
+	code := m.Run()
+	if e := used.Load(); e != nil {
+		if err := checkNothingWasForbidden(e); err != nil {
+			fmt.Printf("--- FAIL: the shipped Roles are enough\n%v\n", err)
+			code = 1
+		}
+	}
+	os.Exit(code)
 }
 
 // Tests that affect only their own Cluster mostly wait, so they run in parallel. Tests that affect the operator, the
@@ -56,6 +64,7 @@ func TestOnClustersOfTheirOwn(t *testing.T) {
 	aside("one after the other on a Cluster of two", onAClusterOfTwo)
 	aside("a group switches over and fails over", quick(featureGroup).of(aGroupSwitchesOverAndFailsOver))
 	aside("MariaDB switches over and fails over", quick(featureMariaDB).of(mariadbSwitchesOverAndFailsOver))
+	aside("a partition without semi-sync ends in an accepted loss", extended(featureFailover).of(aPartitionWithoutSemiSyncEndsInAnAcceptedLoss))
 	aside("MariaDB keeps its guards", extended(featureMariaDB).of(mariadbKeepsItsGuards))
 	aside("a forked MariaDB primary is diverged although it is behind", extended(featureMariaDB).of(aForkedMariaDBPrimaryIsDivergedAlthoughItIsBehind))
 	aside("the oldest MariaDB fails over and is upgraded", extended(featureMariaDB).of(theOldestMariaDBFailsOverAndIsUpgraded))
@@ -84,6 +93,7 @@ type disturbance struct {
 
 func onTheSharedCluster(t *testing.T) {
 	inTurn(t, first, []disturbance{
+		{"a rollout switches over once", rolloutSwitchesOverOnce, quick(featureOperations)},
 		{"a write through rw is read through ro", aWriteThroughRWIsReadThroughRO, quick(featureCluster)},
 		{"Services are added, disabled and reverted", servicesAreAddedDisabledAndReverted, quick(featureCluster)},
 		{"the Role of the manual is enough for the plugin", theRoleOfTheManualIsEnoughForThePlugin, quick(featureSecurity)},
@@ -95,12 +105,14 @@ func onTheSharedCluster(t *testing.T) {
 		{"a killed manager of the primary loses nothing", killedManagerOfThePrimaryLosesNothing, extended(featureFailover)},
 		{"a killed server of a replica affects no client", killedReplicaAffectsNoClient, extended(featureFailover)},
 		{"all Pods deleted at once come back with everything", allPodsDeletedAtOnceComeBackWithEverything, extended(featureFailover)},
-		// This has a time limit, so it runs last, when the machine is quieter.
+		{"a partitioned primary is replaced and acknowledges nothing", partitionedPrimaryIsReplaced, quick(featureFailover)},
 		{"a hung server of the primary is replaced and loses nothing", hungServerOfThePrimaryIsReplacedAndLosesNothing, quick(featureFailover)},
 	})
 }
 
 func onTheSecondCluster(t *testing.T) {
+	e := environment(t)
+	t.Cleanup(func() { remove(t, e, client.ObjectKey{Namespace: namespace, Name: second}) })
 	inTurn(t, second, []disturbance{
 		{"it shrinks and grows under writes", itShrinksAndGrowsUnderWrites, extended(featureCluster)},
 		{"a restart waits for a spec that servers can start with", restartWaitsForValidSpec, extended(featureMaintenance)},
@@ -114,17 +126,17 @@ func onTheSecondCluster(t *testing.T) {
 	})
 }
 
-// onAClusterOfTwo runs the tests in which every commit waits for the only replica. Each test needs the state that the
-// previous one leaves.
+// onAClusterOfTwo runs the tests in which every commit waits for the only replica. Any of them can run alone. The first
+// needs a new Cluster and the last demotes it, so new tests go between them.
 func onAClusterOfTwo(t *testing.T) {
+	const duringBootstrap = "an application that writes from the start does not block the bootstrap"
 	all := slices.DeleteFunc([]disturbance{
-		{"an application that writes from the start does not block the bootstrap", earlyWritesDoNotBlockBootstrap, quick(featureCluster)},
+		{duringBootstrap, earlyWritesDoNotBlockBootstrap, quick(featureCluster)},
 		{"waiting commits do not block the re-clone of the only replica", onlyReplicaIsReclonedUnderWrites, extended(featureMaintenance)},
 		{"a primary that restarts in place has its replica back at once", replicaReconnectsAfterPrimaryRestart, extended(featureFailover)},
 		{"a replica with damaged data is reported, left alone, and re-cloned on request", damagedReplicaIsRecloned, extended(featureMaintenance)},
 		{"a restart switches over before it deletes the primary's Pod", restartSwitchesOverFirst, quick(featureMaintenance)},
-		{"a partitioned primary stops before another starts", partitionedPrimaryStopsFirst, extended(featureFailover)},
-		{"an accepted loss allows the failover", acceptedLossAllowsFailover, extended(featureFailover)},
+		{"a new Cluster is recovered from its backup and archive", aNewClusterIsRecovered, quick(featureBackup)},
 		{"a replica cluster takes over", aReplicaClusterTakesOver, quick(featureReplica)},
 	}, func(d disturbance) bool { return !d.tier.selected() })
 	if len(all) == 0 {
@@ -132,11 +144,14 @@ func onAClusterOfTwo(t *testing.T) {
 	}
 	e := environment(t)
 	key := create(t, e, newCluster("two", 2))
-	if all[0].tier.feature != featureCluster { // only the first of the list starts before the Cluster is Ready
-		ready(t, e, key)
-	}
 	for _, d := range all {
-		if !t.Run(d.name, func(t *testing.T) { d.test(t, e, key) }) {
+		passed := t.Run(d.name, func(t *testing.T) {
+			if d.name != duringBootstrap {
+				ready(t, e, key)
+			}
+			d.test(t, e, key)
+		})
+		if !passed {
 			logStatus(t, e, key)
 			return
 		}

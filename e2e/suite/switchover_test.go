@@ -19,7 +19,7 @@ func TestSwitchoverToUnknownInstanceIsRefused(t *testing.T) {
 	e, key := shared(t)
 	before := status(t, e, key)
 	_, err := e.Plugin(t.Context(), key.Namespace, "promote", key.Name, "9")
-	NewWithT(t).Expect(err).To(MatchError(ContainSubstring("has: c1-1")))
+	NewWithT(t).Expect(err).To(MatchError(ContainSubstring("has: " + before.Status.InstanceNames[0])))
 	_, err = e.Kubectl(t.Context(), "-n", key.Namespace, "patch", "mysql", key.Name, "--subresource=status", "--type=merge", "-p", `{"status":{"targetPrimary":"c1-9"}}`)
 	NewWithT(t).Expect(err).To(MatchError(ContainSubstring("name one of status.instanceNames")))
 	if after := status(t, e, key); after.Status.TargetPrimary != before.Status.CurrentPrimary || after.Status.CurrentPrimaryGeneration != before.Status.CurrentPrimaryGeneration {

@@ -18,15 +18,72 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
+func TestOperatorUpgrade(t *testing.T) {
+	extended(featureOperator).require(t)
+	commits := releasedCommits(t)
+	t.Run("oldest", func(t *testing.T) { upgradeFromTheOldestRelease(t, commits[0]) })
+	t.Run("latest", func(t *testing.T) { upgradeFromTheLatestRelease(t, commits[len(commits)-1]) })
+}
+
+// releasedCommits returns the commits of compat/releases, oldest first.
+func releasedCommits(t *testing.T) (commits []string) {
+	t.Helper()
+	text, err := os.ReadFile("../../compat/releases")
+	must(t, err)
+	for line := range strings.Lines(string(text)) {
+		if !strings.HasPrefix(line, "#") {
+			commits = append(commits, strings.Fields(line)...)
+		}
+	}
+	return commits
+}
+
+// The latest release creates a Cluster, which has automatic rollouts. The checkout's operator takes it over without
+// starting one, fails over with the old instance managers, and upgrades them in place. Clients notice only the failover.
+func upgradeFromTheLatestRelease(t *testing.T, commit string) {
+	e, g, ctx := environment(t), NewWithT(t), t.Context()
+	removeAllClusters(t, e)
+	oldImage := installRelease(t, e, commit)
+	c := newCluster("upgrade-latest", 3)
+	c.Spec.MinReadySeconds = new(int32(1))
+	c.Spec.Backup = framework.Archiving(newBucket(t, namespace, "upgrade").Store())
+	key := createReady(t, e, c)
+	becomesTrue(t, e, key, api.ConditionRecoverable)
+	images := func() map[string]string { return managerImages(t, e, key) }
+
+	t.Log("upgrading the operator")
+	undisturbed(t, e, key, func() {
+		must(t, installCheckout(ctx, e))
+		_, err := e.OperatorLeader(ctx)
+		must(t, err)
+		g.Consistently(images, "10s", "500ms").Should(And(HaveLen(3), HaveEach(oldImage)))
+		ready(t, e, key)
+	})
+
+	t.Log("failing over with the old instance managers")
+	whileWriting(t, e, key, func() {
+		promoted, err := e.ForceFailover(ctx, key, status(t, e, key).Status.CurrentPrimary, readyWithin)
+		must(t, err)
+		g.Expect(images()).To(HaveKeyWithValue(promoted, oldImage))
+	})
+	must(t, e.AwaitAckers(ctx, key, readyWithin))
+	comesToRest(t, e, key, 3*time.Second)
+
+	t.Log("upgrading the instance managers in place")
+	undisturbed(t, e, key, func() {
+		setInPlace(t, e, key, true)
+		managersRun(t, e, key, status(t, e, key).Status.OperatorExecutableHash)
+	})
+}
+
 // The oldest release creates a Cluster. The checkout's operator takes it over under writes without restarting a server
 // or changing a password, although a change is pending and root's Secret is stale. Opting in to rollouts does neither.
 // It fails over with the old instance managers, and replaces them on a restart. No acknowledged write is lost.
-func TestUpgradeFromTheOldestRelease(t *testing.T) {
-	extended(featureOperator).require(t)
+func upgradeFromTheOldestRelease(t *testing.T, commit string) {
 	onlyMySQL(t, "the oldest release has no other flavor")
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	removeAllClusters(t, e)
-	oldImage := installRelease(t, e)
+	oldImage := installRelease(t, e, commit)
 
 	key := create(t, e, newCluster("upgrade", 3))
 	removeAfterFailure(t, e, key) // logs the status
@@ -115,7 +172,7 @@ func staleRootSecret(t *testing.T, e *framework.Environment, key client.ObjectKe
 	}
 }
 
-// removeAllClusters deletes the suite's Clusters; later tests create the shared ones again. It skips the test if the
+// removeAllClusters deletes the suite's Clusters; later tests create the shared one again. It skips the test if the
 // lab has other Clusters, because the old CRD would prune their newer fields.
 func removeAllClusters(t *testing.T, e *framework.Environment) {
 	t.Helper()
@@ -135,13 +192,13 @@ func removeAllClusters(t *testing.T, e *framework.Environment) {
 	}, "3m", "200ms").Should(BeZero(), "Clusters that are still being deleted")
 }
 
-// installRelease replaces the operator with the oldest release, from that release's own manifests, and returns its
+// installRelease replaces the operator with a released commit, from that release's own manifests, and returns its
 // image. The checkout's operator is installed again when the test ends.
-func installRelease(t *testing.T, e *framework.Environment) (image string) {
+func installRelease(t *testing.T, e *framework.Environment, commit string) (image string) {
 	t.Helper()
 	ctx, work := t.Context(), t.TempDir()
-	release := output(t, "../../compat/build.sh")
-	tag := "release-" + filepath.Base(release)[:7]
+	release := output(t, "../../compat/build.sh", commit)
+	tag := "release-" + commit[:7]
 	image, archive := "cnmsql/operator:"+tag, filepath.Join(work, "operator.tar")
 	output(t, e.Lab.Script, "image", "--user", "65532:65532", archive, image, "/operator",
 		"/operator="+filepath.Join(release, "operator"), "/instance="+filepath.Join(release, "instance"))
