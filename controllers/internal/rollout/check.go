@@ -66,14 +66,6 @@ func (p *pass) block(reason, message string) bool {
 	return false
 }
 
-// validators are the instances that validate the present spec. A server of another image proves nothing; the trial
-// validates for a new image.
-func (p *pass) validators() []*Instance {
-	return slices.DeleteFunc(slices.Clone(p.members), func(i *Instance) bool {
-		return i.Report == nil || i.Image != p.Cluster.WantedImage() || i.Report.Server.ConfigGeneration == 0
-	})
-}
-
 // haltOnRejection reports whether a running server rejects the present spec, in which case it has halted the rollout.
 func (p *pass) haltOnRejection() bool {
 	for _, i := range p.validators() {

@@ -2,11 +2,7 @@ package rollout
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 )
@@ -29,7 +25,7 @@ func Decide(in Input) Decision {
 		return p.d
 	}
 	p.run()
-	nameCatalog(p)
+	p.nameCatalog()
 	p.r.ObservedGeneration = in.Cluster.Generation
 	p.r.Retry = in.Cluster.Annotations[api.AnnotationRolloutRetry]
 	p.d.Status = p.r
@@ -81,7 +77,7 @@ func (p *pass) progress() {
 		p.r.Step.StartedAt = p.now()
 	}
 	p.yieldStep()
-	yieldToRepair(p)
+	p.yieldToRepair()
 	if p.r.Step != nil && !p.advance() {
 		return
 	}
@@ -189,21 +185,6 @@ func (p *pass) restartRequested() bool {
 	return slices.ContainsFunc(p.pending(), func(i *Instance) bool {
 		return i.Pod != nil && order.Means(i.Name) && i.Pod.RestartOrder != order.Value
 	})
-}
-
-func (p *pass) hibernating() bool {
-	c := meta.FindStatusCondition(p.Cluster.Status.Conditions, api.ConditionHibernated)
-	return c != nil && (c.Status == metav1.ConditionTrue || c.Reason == api.ReasonHibernationWaits)
-}
-
-func (p *pass) whyPaused() string {
-	switch {
-	case p.manual():
-		return fmt.Sprintf("spec.primaryUpdateStrategy is manual: change it to continue, or run kubectl cnmsql restart %s", p.Cluster.Name)
-	case p.Cluster.MaintenanceInProgress():
-		return "spec.nodeMaintenanceWindow is in progress"
-	}
-	return ""
 }
 
 // pause withdraws the order to delete a Pod, unless its deletion has begun.

@@ -25,7 +25,7 @@ func (p *pass) haltOnFailure() bool {
 	for _, name := range p.r.Instances {
 		i := p.instance(name)
 		// An applier error from before the update returns before the status lists it again.
-		excused := slices.Contains(p.r.Unproven, name) && (p.outOfService(i) || i.Running() || writtenOff(p, i))
+		excused := slices.Contains(p.r.Unproven, name) && (p.outOfService(i) || i.Running() || p.writtenOff(i))
 		if i.Pod == nil || i.Stopping() || i.Revision != p.target || excused || !p.unfenced(i) {
 			continue
 		}
@@ -128,7 +128,7 @@ func (p *pass) restore() {
 		p.recreate(api.UpdateByRestart)
 	case stage == needsPod:
 		p.recreate("")
-	case stage == arrived && i.Running() && (i.Ready() || p.outOfService(i) || mayLag(p, i)):
+	case stage == arrived && i.Running() && (i.Ready() || p.outOfService(i) || p.mayLag(i)):
 		p.event(api.EventInstanceRestored, "%s runs the previous spec again", i.Name)
 		p.r.Step = nil
 	}

@@ -5,65 +5,32 @@ import (
 	"slices"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/rollout/upgrade"
-	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 // pass is one decision under construction.
 type pass struct {
-	Input
-	// target is the revision of the present spec.
-	target string
+	view
 	// r is the status as decided so far.
 	r *api.RolloutStatus
-	// members are copies of the Cluster's instances, in the order of status.instanceNames.
-	members []*Instance
-	d       Decision
+	d Decision
 }
 
 func newPass(in Input) *pass {
-	p := &pass{Input: in, target: in.Cluster.Revision(), r: in.Cluster.Status.Rollout.DeepCopy()}
+	p := &pass{view: newView(in), r: in.Cluster.Status.Rollout.DeepCopy()}
 	if p.r == nil {
 		p.r = &api.RolloutStatus{State: api.RolloutComplete}
-	}
-	for _, name := range in.Cluster.Status.InstanceNames {
-		i := Instance{Instance: snapshot.Instance{Name: name}}
-		if at := slices.IndexFunc(in.Instances, func(i Instance) bool { return i.Name == name }); at >= 0 {
-			i = in.Instances[at]
-		}
-		if i.Pod == nil || i.Report != nil && i.Report.PodUID != "" && i.Report.PodUID != i.Pod.UID {
-			i.Report = nil
-		}
-		p.members = append(p.members, &i)
 	}
 	return p
 }
 
-// instance never returns nil.
-func (p *pass) instance(name string) *Instance {
-	if at := slices.IndexFunc(p.members, func(i *Instance) bool { return i.Name == name }); at >= 0 {
-		return p.members[at]
-	}
-	return &Instance{Instance: snapshot.Instance{Name: name}}
-}
-
-func (p *pass) primary() *Instance { return p.instance(p.Cluster.Status.CurrentPrimary) }
-
-func (p *pass) isPrimary(i *Instance) bool { return i.Name == p.Cluster.Status.CurrentPrimary }
-
-func (p *pass) manual() bool { return p.Cluster.UpdateStrategy() == api.UpdateManual }
-
-func (p *pass) now() metav1.Time { return metav1.NewTime(p.Now).Rfc3339Copy() }
-
 // want is the revision that an instance is built from, by the status as decided so far.
-func (p *pass) want(name string) string { return decided(p).ForInstance(name).Revision() }
+func (p *pass) want(name string) string { return p.decided().ForInstance(name).Revision() }
 
 // decided is the Cluster with the status as decided so far. It must not be changed.
-func decided(p *pass) *api.Cluster {
+func (p *pass) decided() *api.Cluster {
 	c := *p.Cluster
 	c.Status.Rollout = p.r
 	return &c

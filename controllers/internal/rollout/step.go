@@ -39,7 +39,7 @@ func (p *pass) startNext(pending []*Instance) {
 		return
 	}
 	i := p.nextInstance(pending)
-	if onLostNode(p, i) {
+	if p.onLostNode(i) {
 		p.wait(api.ReasonInstancesNotReady, "%s is down, and is updated once its node is back or deleted", i.Name)
 		return
 	}
@@ -104,7 +104,7 @@ func (p *pass) turn(i *Instance) int {
 		}
 		return turnPrimary
 	}
-	if onLostNode(p, i) {
+	if p.onLostNode(i) {
 		return turnLost
 	}
 	if i.DataGone() && p.verdict().SeriesChange && p.primary().Revision != p.target {
@@ -120,7 +120,7 @@ func (p *pass) turn(i *Instance) int {
 // whyNotNow is what keeps a serving instance from being updated.
 func (p *pass) whyNotNow(next *Instance) string {
 	for _, i := range p.members {
-		if why := p.whyNotServing(i); why != "" && !p.outOfService(i) && !writtenOff(p, i) {
+		if why := p.whyNotServing(i); why != "" && !p.outOfService(i) && !p.writtenOff(i) {
 			return why
 		}
 	}
@@ -140,7 +140,7 @@ func (p *pass) yieldStep() {
 	untouched := i.hasOldPod(s) && !i.Stopping() && i.Revision != p.target && !i.reloaded(p.target)
 	promoted := p.turn(i) == turnPrimary && untouched && slices.ContainsFunc(pending, func(other *Instance) bool { return other != i && p.turn(other) < turnLost })
 	stranded := !p.isPrimary(i) && slices.Contains(pending, p.primary()) && p.turn(p.primary()) == turnDownPrimary
-	lost := stuckOnLostNode(p, i)
+	lost := p.stuckOnLostNode(i)
 	if !promoted && !stranded && !lost && p.unfenced(i) {
 		return
 	}
@@ -245,7 +245,7 @@ func (p *pass) converge(i *Instance, revision string) stage {
 		*s = *p.newStep(i)
 	}
 	if !s.Recreate && !api.SamePod(i.Revision, revision) {
-		if r, to := (resizer{p}), decided(p).ForInstance(i.Name); r.mayResize(i, to) {
+		if r, to := (resizer{p}), p.decided().ForInstance(i.Name); r.mayResize(i, to) {
 			return r.resize(i, to)
 		}
 	}
@@ -333,10 +333,3 @@ func (p *pass) recreate(method api.PrimaryUpdateMethod) {
 	}
 	s.Recreate, s.Method, s.ReadySince = true, method, nil
 }
-
-// canTakeOver is a first test only. The topology chooses the target, and waits for it to catch up.
-func (p *pass) canTakeOver(i *Instance) bool {
-	return !p.isPrimary(i) && i.Revision == p.target && !p.outOfService(i) && !mayLag(p, i) && p.whyNotServing(i) == ""
-}
-
-func (p *pass) canTakeOverNow(i *Instance) bool { return p.canTakeOver(i) && !i.Report.WarmingUp() }

@@ -20,19 +20,19 @@ const orderGrace = protocol.MaxWarmUp + 5*time.Minute
 // waitsForWindow reports whether an instance's restart must wait for a maintenance window. If so, it has set the state.
 func (p *pass) waitsForWindow(i *Instance) bool {
 	m := schedule.MaintenanceAt(p.Cluster.Spec.MaintenanceWindows, p.Now)
-	if m.Open || neverWaits(p, i) {
+	if m.Open || p.neverWaits(i) {
 		return false
 	}
 	if !m.Start.IsZero() {
 		p.recheck(m.Start.Sub(p.Now))
 	}
-	hold(p, i, api.ReasonWaitingForWindow, fmt.Sprintf("the rollout needs a restart%s, and is waiting for %s; kubectl cnmsql rollout now %s skips the wait",
-		restartCause(p, i), m.Awaited(), p.Cluster.Name))
+	p.hold(i, api.ReasonWaitingForWindow, fmt.Sprintf("the rollout needs a restart%s, and is waiting for %s; kubectl cnmsql rollout now %s skips the wait",
+		p.restartCause(i), m.Awaited(), p.Cluster.Name))
 	return true
 }
 
 // restartCause is why a change could not be applied to the running instance, in parentheses; empty if that was not tried.
-func restartCause(p *pass, i *Instance) string {
+func (p *pass) restartCause(i *Instance) string {
 	if f := (resizer{p}).fallbackOf(i.Name); f != nil {
 		return " (" + f.Message + ")"
 	}
@@ -46,13 +46,13 @@ func restartCause(p *pass, i *Instance) string {
 // set the state, which also requests the turn. So it must be the last check before a restart.
 func (p *pass) waitsForTurn(i *Instance) bool {
 	u := api.CatalogUpdateOf(p.Cluster)
-	if u == nil || u.Image != p.Cluster.WantedImage() || u.State == api.CatalogRolling || neverWaits(p, i) {
+	if u == nil || u.Image != p.Cluster.WantedImage() || u.State == api.CatalogRolling || p.neverWaits(i) {
 		return false
 	}
 	if end := schedule.MaintenanceAt(p.Cluster.Spec.MaintenanceWindows, p.Now).End; !end.IsZero() {
 		p.recheck(end.Sub(p.Now))
 	}
-	hold(p, i, u.Reason(), cmp.Or(u.Message, "the update to "+u.Image+" is waiting for its turn"))
+	p.hold(i, u.Reason(), cmp.Or(u.Message, "the update to "+u.Image+" is waiting for its turn"))
 	return true
 }
 
@@ -78,7 +78,7 @@ func OvertakesCatalog(c *api.Cluster) bool {
 }
 
 // nameCatalog adds the remedy for a failure that a catalog's change has caused. The spec is not at fault then.
-func nameCatalog(p *pass) {
+func (p *pass) nameCatalog() {
 	u := api.CatalogUpdateOf(p.Cluster)
 	if u != nil && u.Failed != "" && (p.r.State == api.RolloutHalted || p.r.State == api.RolloutBlocked) {
 		remedy := fmt.Sprintf("; if the image is at fault, correct %s, or replace spec.imageCatalogRef with imageName: %s", p.Cluster.Status.Catalog.Source, u.From)
@@ -86,7 +86,7 @@ func nameCatalog(p *pass) {
 	}
 }
 
-func hold(p *pass, i *Instance, reason, message string) {
+func (p *pass) hold(i *Instance, reason, message string) {
 	if s := p.r.Step; s != nil {
 		// A crash during the wait is not the change's fault.
 		s.Recreate, s.Method, s.Restarts = false, "", i.restarts()
@@ -100,14 +100,14 @@ func hold(p *pass, i *Instance, reason, message string) {
 }
 
 // neverWaits reports whether an instance's update needs neither a window nor a turn.
-func neverWaits(p *pass, i *Instance) bool {
+func (p *pass) neverWaits(i *Instance) bool {
 	leftToUser := p.isPrimary(i) && p.Cluster.UpdateStrategy() == api.UpdateSupervised
-	return leftToUser || api.RollsOutNow(decided(p)) || needsRepair(p, i) || resizer{p}.heldUpBy(i) || restartBegun(p, i)
+	return leftToUser || api.RollsOutNow(p.decided()) || p.needsRepair(i) || resizer{p}.heldUpBy(i) || p.restartBegun(i)
 }
 
 // needsRepair reports whether an instance is down for a cause that the change may remove. A Pod that was merely evicted
 // returns with the revision that it had, and damaged data need a re-clone.
-func needsRepair(p *pass, i *Instance) bool {
+func (p *pass) needsRepair(i *Instance) bool {
 	status := &p.Cluster.Status
 	switch {
 	case status.Discarding(i.Name) != nil, i.Report != nil && i.Report.Server.DamagedExits > 0, resizer{p}.onlyShrinks(i):
@@ -119,7 +119,7 @@ func needsRepair(p *pass, i *Instance) bool {
 }
 
 // restartBegun reports whether the step of an instance has gone too far to wait.
-func restartBegun(p *pass, i *Instance) bool {
+func (p *pass) restartBegun(i *Instance) bool {
 	s := p.r.Step
 	if s == nil {
 		return false
@@ -131,24 +131,22 @@ func restartBegun(p *pass, i *Instance) bool {
 // nextInstance is the first instance in turn. While restarts wait, one that needs a repair goes ahead of it.
 func (p *pass) nextInstance(pending []*Instance) *Instance {
 	ordered := p.inTurn(pending)
-	if at := slices.IndexFunc(ordered, repairDue(p)); at > 0 && p.r.State == api.RolloutWaiting {
+	if at := slices.IndexFunc(ordered, p.repairDue); at > 0 && p.r.State == api.RolloutWaiting {
 		return ordered[at]
 	}
 	return ordered[0]
 }
 
-func repairDue(p *pass) func(*Instance) bool {
-	return func(i *Instance) bool { return p.turn(i) <= turnDown && needsRepair(p, i) }
-}
+func (p *pass) repairDue(i *Instance) bool { return p.turn(i) <= turnDown && p.needsRepair(i) }
 
 // yieldToRepair abandons a step whose restart is waiting, if another instance needs a repair.
-func yieldToRepair(p *pass) {
+func (p *pass) yieldToRepair() {
 	if p.r.Step == nil || p.r.State != api.RolloutWaiting {
 		return
 	}
 	i := p.instance(p.r.Step.Instance)
 	untouched := i.hasOldPod(p.r.Step) && i.Running() && i.Revision != p.target && !i.reloaded(p.target)
-	if untouched && slices.ContainsFunc(p.pending(), repairDue(p)) {
+	if untouched && slices.ContainsFunc(p.pending(), p.repairDue) {
 		p.r.Step = nil
 		p.unlist(named(i.Name))
 	}
