@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
-	"k8s.io/utils/ptr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/internal/stopdelay"
 )
 
 // Options configure Await.
@@ -54,17 +54,13 @@ func Await(ctx context.Context, o Options, signals <-chan os.Signal) *Order {
 	}
 	o.Log.Info("the Pod is being stopped", "signal", signalled)
 	order := &Order{Cluster: o.Cluster(), ordered: o.Ordered}
-	grace, smart := api.DefaultMaxStopDelay, api.DefaultSmartShutdownTimeout
-	if c := order.Cluster; c != nil {
-		grace, smart = c.Spec.MaxStopDelay, ptr.Deref(c.Spec.SmartShutdownTimeout, 0)
-	}
-	limit := time.Duration(grace) * time.Second
+	var grace *time.Duration
 	if o.Grace > 0 {
-		limit = min(limit, o.Grace)
+		grace = &o.Grace
 	}
-	limit = pace.ShutdownFor(limit)
-	order.Smart = min(time.Duration(smart)*time.Second, limit/2)
-	order.Ctx, order.cancel = context.WithTimeout(context.WithoutCancel(ctx), limit)
+	limits := stopdelay.For(order.Cluster, grace)
+	order.Smart = limits.Switchover
+	order.Ctx, order.cancel = context.WithTimeout(context.WithoutCancel(ctx), limits.Shutdown)
 	hurry, hurried := context.WithCancel(order.Ctx)
 	order.Hurry = hurry
 	go func() {

@@ -3,12 +3,10 @@ package catchup
 import (
 	"time"
 
-	"k8s.io/utils/ptr"
-
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/internal/stopdelay"
 )
 
 // stepDownMargin is how long before a stopping primary steps down by itself the switchover starts in any case. Otherwise a
@@ -36,13 +34,12 @@ func DelaysEviction(p *plan.Plan, to *snapshot.Instance) bool {
 
 // untilStepDown is how much longer the manager of a deleted primary waits for a switchover. It is 0 in a node shutdown.
 func untilStepDown(view *plan.View) time.Duration {
-	pod, spec := view.Primary().Pod, &view.Cluster.Spec
+	pod := view.Primary().Pod
 	if pod.GraceEnds.IsZero() {
 		return 0
 	}
 	grace := time.Duration(pod.GraceSeconds) * time.Second
-	limit := pace.ShutdownFor(min(grace, time.Duration(spec.MaxStopDelay)*time.Second))
-	wait := min(time.Duration(ptr.Deref(spec.SmartShutdownTimeout, 0))*time.Second, limit/2)
+	wait := stopdelay.For(view.Cluster, &grace).Switchover
 	// A deletion that seems to lie in the future shows that the clocks differ.
 	return wait - view.Snapshot.Now.Sub(pod.GraceEnds.Add(-grace)).Abs()
 }
