@@ -71,7 +71,7 @@ func (m *member) commit(statements ...string) gtid.Set {
 }
 
 func (m *member) waitsForSettings(r protocol.Report) bool {
-	return r.Archive != nil && r.Archive.Failure != nil && r.Archive.Failure.Cause == protocol.CauseIncompatibleSettings && m.archiver.Running() == nil
+	return r.Archive != nil && r.Archive.Failure != nil && r.Archive.Failure.Cause == protocol.CauseIncompatibleSettings && m.backup.Archiver.Running() == nil
 }
 
 func (m *member) awaitRetention(want string) {
@@ -114,12 +114,12 @@ func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
 	c := newCluster(t, false)
 	r, m := c.archiveTo(), c.bootstrap()
 	cnf := func() string {
-		text, err := os.ReadFile(m.configurer.File())
+		text, err := os.ReadFile(m.configuration.Configurer.File())
 		c.must(err)
 		return string(text)
 	}
 	plain, pid := cnf(), m.supervisor.State().Pid
-	if a := m.reporter.Report().Archive; a != nil || m.archiver.Running() != nil {
+	if a := m.reporter.Report().Archive; a != nil || m.backup.Archiver.Running() != nil {
 		t.Errorf("archiving is off: %+v", a)
 	}
 
@@ -143,7 +143,7 @@ func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
 	c.must(m.server.Execute(t.Context(), "SET GLOBAL sync_binlog = 1"))
 	m.await("resuming", time.Minute, covering(executed))
 
-	c.must(m.archiver.Running().Kill())
+	c.must(m.backup.Archiver.Running().Kill())
 	m.await("reporting the archiver's exit", time.Minute, func(r protocol.Report) bool { return r.Archive.Failure != nil })
 	executed = m.commit("INSERT INTO d.t VALUES ('after the restart')")
 	m.await("archived by a new archiver", time.Minute, covering(executed))
@@ -152,9 +152,9 @@ func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
 	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 3600, BinlogExpireSeconds: new(int32(1))})
 	m.awaitRetention("0 16777216")
 	m.await("purging", time.Minute, func(r protocol.Report) bool {
-		usage, err := supervisor.VolumeUsage(m.archiving.BinlogDir())
+		usage, err := supervisor.VolumeUsage(m.paths().Layout().Binlog)
 		c.must(err)
-		c.must(m.purger.Purge(t.Context(), m.watcher.Cluster(), usage))
+		c.must(m.backup.Purger.Purge(t.Context(), m.watcher.Cluster(), usage))
 		return r.MySQL != nil && executed.Count()-r.MySQL.Purged.Count() == 1
 	})
 
@@ -175,7 +175,7 @@ func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
 	m.await("finding no backup in another store", time.Minute, checked(protocol.CauseBackupNotFound))
 	c.archiveTo()
 	c.api.Change(func(o *api.Cluster) { o.Spec.Backup = nil })
-	m.await("without an archiver", time.Minute, func(r protocol.Report) bool { return m.archiver.Running() == nil && r.Archive == nil })
+	m.await("without an archiver", time.Minute, func(r protocol.Report) bool { return m.backup.Archiver.Running() == nil && r.Archive == nil })
 
 	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 3600})
 	report := m.await("archiving again", time.Minute, covering(executed))
@@ -208,7 +208,7 @@ func TestNewPrimaryArchivesFormerPrimarysLogs(t *testing.T) {
 	executed := second.commit("INSERT INTO d.t VALUES ('new primary')")
 	second.await("archived", time.Minute, covering(executed))
 	c.expectRecovery(r, executed)
-	if a := first.reporter.Report().Archive; a == nil || a.State != nil || first.archiver.Running() != nil {
+	if a := first.reporter.Report().Archive; a == nil || a.State != nil || first.backup.Archiver.Running() != nil {
 		t.Errorf("the replica reports %+v", a)
 	}
 
@@ -217,7 +217,7 @@ func TestNewPrimaryArchivesFormerPrimarysLogs(t *testing.T) {
 	second.await("failing", time.Minute, func(r protocol.Report) bool { return r.Archive.Failure != nil })
 	unarchived := second.commit("INSERT INTO d.t VALUES ('during the outage')", "FLUSH BINARY LOGS").Minus(executed)
 	report := second.await("purging", time.Minute, func(r protocol.Report) bool {
-		c.must(second.purger.Purge(t.Context(), second.watcher.Cluster(), archiver.Usage{Used: 1 << 40}))
+		c.must(second.backup.Purger.Purge(t.Context(), second.watcher.Cluster(), archiver.Usage{Used: 1 << 40}))
 		return r.MySQL != nil && r.MySQL.Purged.Contains(unarchived)
 	})
 	if !branch.Numbers(report.Archive.PurgedUncovered).Equal(branch.Numbers(unarchived).Minus(branch.Numbers(executed))) {

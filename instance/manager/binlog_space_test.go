@@ -40,7 +40,7 @@ func (m *member) writeLogs(mebibytes int) (executed gtid.Set) {
 
 // logPercent is how full the volume is with binary logs and relay logs.
 func (m *member) logPercent() (percent float64) {
-	entries, err := os.ReadDir(m.archiving.BinlogDir())
+	entries, err := os.ReadDir(m.paths().Layout().Binlog)
 	m.c.must(err)
 	for _, e := range entries {
 		if info, err := e.Info(); err == nil {

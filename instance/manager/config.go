@@ -7,6 +7,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/config"
+	"cnmsql.co/operator/instance/manager/internal/subsystem"
 	"cnmsql.co/operator/instance/mysqld"
 )
 
@@ -45,7 +46,7 @@ type Config struct {
 	InPlace *InPlace
 
 	// inherited is nil unless this manager has replaced another in place.
-	inherited *handover
+	inherited *subsystem.State
 	// ports is set by tests: the members of a group cannot share a port in one network namespace.
 	ports map[string]uint16
 }

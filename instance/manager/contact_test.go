@@ -33,7 +33,7 @@ func TestReplicaReportsContactWithThePrimary(t *testing.T) {
 	}
 
 	// Contact does not show whether the sessions work, because a TCP connection is enough for it.
-	o := two.contactOptions()
+	o := two.replication.Async.ContactOptions()
 	addresses, err := o.Resolve(t.Context(), "c-1")
 	c.must(err)
 	for _, endpoint := range []contact.Endpoint{o.Manager, o.Server} {

@@ -64,36 +64,17 @@ func TestACopyFinishesAlthoughCommitsWaitForTheJoiner(t *testing.T) {
 	one.await("waiting", 30*time.Second, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.SemiSync.Waiting > 0 })
 	two = c.start(2)
 	two.await("stalled", 60*time.Second, func(r protocol.Report) bool { return r.Provision != nil && r.Provision.Stalled })
-	g.Eventually(one.copies.Blocked, time.Minute).Should(gomega.BeTrue())
-	c.must(one.mode.(*async).SetSemiSync(t.Context(), protocol.SemiSyncSettings{WaitFor: 1, Generation: 1, LetGo: true}))
+	g.Eventually(one.backup.Copies.Blocked, time.Minute).Should(gomega.BeTrue())
+	c.must(one.replication.Async.SetSemiSync(t.Context(), protocol.SemiSyncSettings{WaitFor: 1, Generation: 1, LetGo: true}))
 
 	// A primary that stayed read-only for the copy would count as failed.
 	one.await("stepped down", 30*time.Second, func(r protocol.Report) bool { return !r.MySQL.Writable() })
 	r = one.await("writable during the copy", 60*time.Second, waitingForAcknowledgements)
-	g.Expect(one.copies.Blocked()).To(gomega.BeTrue())
+	g.Expect(one.backup.Copies.Blocked()).To(gomega.BeTrue())
 	g.Expect(r.MySQL.SemiSync.Waiting).To(gomega.BeZero())
 
 	two.await("a replica again", 120*time.Second, acknowledging("c-1"))
 	two.await("ahead of that", 60*time.Second, func(now protocol.Report) bool {
 		return now.MySQL != nil && !r.MySQL.Executed.Contains(now.MySQL.Executed)
 	})
-}
-
-func TestWritesArePausedNoLongerThanTheyWouldWait(t *testing.T) {
-	for name, c := range map[string]struct {
-		change func(*protocol.MySQL)
-		want   bool
-	}{
-		"no replica":         {func(*protocol.MySQL) {}, true},
-		"not writable yet":   {func(m *protocol.MySQL) { m.ReadOnly, m.SemiSync.SourceEnabled = true, false }, true},
-		"a replica is back":  {func(m *protocol.MySQL) { m.SemiSync.Clients = 1 }, false},
-		"semi-sync disabled": {func(m *protocol.MySQL) { m.SemiSync.SourceEnabled = false }, false},
-		"timeout elapsed":    {func(m *protocol.MySQL) { m.SemiSync.TimeoutMillis = 30_000 }, false},
-	} {
-		m := &protocol.MySQL{SemiSync: protocol.SemiSync{SourceEnabled: true, SourceActive: true, WaitFor: 1, TimeoutMillis: 3600_000}}
-		c.change(m)
-		if got := commitsWouldWait(m, time.Minute); got != c.want {
-			t.Errorf("%s: %t", name, got)
-		}
-	}
 }

@@ -1,7 +1,6 @@
 package manager
 
 import (
-	"context"
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
@@ -9,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	. "github.com/onsi/gomega"
@@ -22,23 +20,6 @@ import (
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
 )
-
-func TestNoDataIsCreatedForBootstrappedGroup(t *testing.T) {
-	for _, recovers := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			d, c := recoveringData(t.TempDir())
-			if !recovers {
-				c.Spec.Bootstrap = nil
-			}
-			c.Status.GroupReplication = &api.GroupReplicationStatus{Bootstrapped: true}
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
-			if origin, err := d.origin(ctx); err == nil || awaitsRecovery(c) {
-				t.Errorf("the target of a bootstrap has the origin %q", origin)
-			}
-		})
-	}
-}
 
 // The steps share one group, because forming it takes most of the time.
 func TestGroupLifecycle(t *testing.T) {
@@ -86,7 +67,7 @@ func (g *testGroup) forms() {
 			expect(code).To(Equal(http.StatusOK), "%s of %s: %s", path, m.Instance, body)
 		}
 		metrics := httptest.NewRecorder()
-		m.metrics().Listener.Handler.ServeHTTP(metrics, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+		m.monitoring.Metrics().Listener.Handler.ServeHTTP(metrics, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 		expect(strings.Split(metrics.Body.String(), "\n")).To(And(
 			ContainElements("mysql_up 1", `cnmsql_instance_gr_member_state{state="ONLINE"} 1`),
 			Not(ContainElement(MatchRegexp(`^mysql_exporter_collector_success.* 0$|^mysql_slave_status`)))))
@@ -99,7 +80,7 @@ func (g *testGroup) forms() {
 
 func (g *testGroup) appliesDeclarations() {
 	expect := NewWithT(g.t).Expect
-	result, err := g.primary.declared.Apply(g.t.Context(), protocol.Declaration{
+	result, err := g.primary.accounts.Declared.Apply(g.t.Context(), protocol.Declaration{
 		Generation: g.api.Status().CurrentPrimaryGeneration, Owner: protocol.Owner{Kind: "Database", Name: "shop"},
 		Schema: &protocol.DeclaredSchema{Name: "shop"}, Accounts: []protocol.DeclaredAccount{{Name: "clerk", Password: "clerk-secret"}},
 	})
@@ -124,7 +105,7 @@ func (g *testGroup) appliesDeclarations() {
 		})
 		expect(r.Server.Reload.Outcome).To(Equal(protocol.ReloadApplied), "%+v", r.Server.Reload)
 		expect(m.variable("group_replication_member_expel_timeout")).To(Equal("1"))
-		m.settings.Refresh()
+		m.configuration.Settings.Refresh()
 		expect(m.readSettings().Deviations).To(BeEmpty())
 	}
 }

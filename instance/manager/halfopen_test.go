@@ -111,10 +111,10 @@ func (c *cluster) reconnectPastHalfOpenConnections() {
 		c.must(two.server.Follow(t.Context(), source, m.Held()))
 	}
 	begin("CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY)")("at first")
-	resume, err := two.mode.(*async).Pause(t.Context())
+	resume, err := two.replication.Async.Pause(t.Context())
 	c.must(err)
 	defer resume()
-	direct, err := two.data.source("c-1")
+	direct, err := two.accounts.Credentials.Source("c-1")
 	c.must(err)
 
 	// The old and the new dump thread race to remove the old connection. Logins hang only in some rounds.

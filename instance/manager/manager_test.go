@@ -23,6 +23,7 @@ import (
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/testing/apitest"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/pki/pkitest"
 	"cnmsql.co/operator/instance/protocol"
@@ -114,9 +115,11 @@ func (c *cluster) write(dir, name, content string) {
 // member is one running manager.
 type member struct {
 	*manager
-	c       *cluster
-	signals chan os.Signal
-	ended   chan error
+	server     *mysql.Server
+	supervisor *mysqld.Supervisor
+	c          *cluster
+	signals    chan os.Signal
+	ended      chan error
 }
 
 // start runs the manager of instance n, in a new Pod on the volume it had before.
@@ -163,6 +166,7 @@ func (c *cluster) start(n int) *member {
 	guard, err := newWatchdog(e, mysqltest.Reaper(), mysqltest.Log(c.t, name))
 	c.must(err)
 	m.manager = assemble(e, client, mysqltest.Reaper(), guard, mysqltest.Log(c.t, name))
+	m.server, m.supervisor = m.dbServer.SQL, m.dbServer.Supervisor
 	go func() { m.ended <- m.run(m.signals) }()
 	c.t.Cleanup(func() {
 		m.signals <- syscall.SIGTERM
@@ -294,11 +298,11 @@ func TestFirstInstanceServesResumesAndStops(t *testing.T) {
 	// has acted.
 	first := m.supervisor.State().Pid
 	m.await("killed", 10*time.Second, func(protocol.Report) bool {
-		m.mode.(*async).watchdog.Arm(1)
+		m.replication.Async.Watchdog.Arm(1)
 		return m.supervisor.State().Pid != first
 	})
 	m.await("writable again", 60*time.Second, writable)
-	t.Logf("watchdogs started: %d, last exit: %s", m.mode.(*async).watchdog.Starts(), m.supervisor.State().LastExit)
+	t.Logf("watchdogs started: %d, last exit: %s", m.replication.Async.Watchdog.Starts(), m.supervisor.State().LastExit)
 
 	// A configuration that mysqld rejects is reported while the server keeps running.
 	restarts := m.supervisor.State().Restarts

@@ -44,7 +44,7 @@ func (c *cluster) rotationRequest(phase protocol.RotationPhase) protocol.Passwor
 // sendPasswords waits until every member reports every account that is being changed as wanted.
 func sendPasswords(request protocol.Passwords, want func(protocol.PasswordReport) bool, members ...*member) {
 	for _, m := range members {
-		m.data.keyring.SetPasswords(request)
+		m.accounts.Credentials.Keyring.SetPasswords(request)
 	}
 	for _, m := range members {
 		m.await("done with the passwords", 2*time.Minute, func(r protocol.Report) bool {
@@ -116,7 +116,7 @@ func TestPasswordsRotateAcrossARestartAndASwitchover(t *testing.T) {
 	request := c.rotationRequest(protocol.PhaseAdd)
 	request.Generation--
 	request.Accounts = map[string]protocol.BuiltinAccount{api.BuiltinRoot: request.Accounts[api.BuiltinRoot]}
-	one.data.keyring.SetPasswords(request)
+	one.accounts.Credentials.Keyring.SetPasswords(request)
 	r := one.await("done", time.Minute, func(r protocol.Report) bool {
 		return r.Passwords.Version == request.Version && len(r.Passwords.Accounts) > 0
 	})

@@ -6,6 +6,7 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/server"
 )
 
 func TestASourceSeesTheProgressOfItsStandby(t *testing.T) {
@@ -13,10 +14,16 @@ func TestASourceSeesTheProgressOfItsStandby(t *testing.T) {
 	a, b := sourceAndFollower(t)
 	g, written := gomega.NewWithT(t), a.write()
 	g.Eventually(func() (bool, error) {
-		set, err := a.server.StandbyProgress(t.Context(), b.mode.(*async).replicaSelf())
+		set, err := a.server.StandbyProgress(t.Context(), b.watcher.Cluster().Spec.ReplicaSelf(b.Cluster))
 		return set != nil && set.Contains(written.Position()), err
 	}).WithTimeout(replicaWait).Should(gomega.BeTrue())
 	g.Expect(a.server.StandbyProgress(t.Context(), "another")).To(gomega.BeNil())
-	g.Expect((&preflight{m: a.manager}).Read(t.Context())).NotTo(gomega.BeNil())
-	g.Expect((&preflight{m: b.manager}).Read(t.Context())).To(gomega.BeNil())
+	g.Expect(a.routes().Preflight.Read(t.Context())).NotTo(gomega.BeNil())
+	g.Expect(b.routes().Preflight.Read(t.Context())).To(gomega.BeNil())
+}
+
+func (m *member) routes() *server.Control {
+	c := &server.Control{}
+	m.subsystems.Routes(c)
+	return c
 }

@@ -47,7 +47,7 @@ func managerOf(t *testing.T, s *apitest.Server, listen string) *manager {
 		t.Fatal(err)
 	}
 	m := assemble(c, client, mysqltest.Reaper(), nil, logr.Discard())
-	t.Cleanup(m.server.Close)
+	t.Cleanup(m.dbServer.SQL.Close)
 	return m
 }
 
@@ -80,7 +80,7 @@ func TestLastLagLimitAppliesDuringAPIOutage(t *testing.T) {
 	g.Eventually(m.watcher.Cluster).WithTimeout(waitTimeout).ShouldNot(gomega.BeNil())
 
 	ready := func(lag time.Duration) (int, string) {
-		probes := m.mode.probes()
+		probes := m.replication.Probes()
 		probes.Present = late{lag}
 		w := httptest.NewRecorder()
 		probes.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz", nil))

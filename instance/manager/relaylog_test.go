@@ -190,7 +190,7 @@ func TestBackgroundFlushLosesNoCommitSilentlyInAPowerLoss(t *testing.T) {
 	p.Eventually(p.members[replicaNode].variable).WithArguments("sync_relay_log").Should(Equal("0"))
 	p.awaitFlush(true)
 	p.Expect(p.members[replicaNode].supervisor.State().Pid).To(Equal(pid))
-	p.members[replicaNode].settings.Refresh()
+	p.members[replicaNode].configuration.Settings.Refresh()
 	p.Eventually(func() []protocol.Deviation { return p.members[replicaNode].readSettings().Deviations }).
 		ShouldNot(ContainElement(HaveField("Variable", "sync_relay_log")))
 

@@ -70,8 +70,8 @@ func TestParametersFollowTheInstancesRevision(t *testing.T) {
 	g.Expect(s.ConfigError).To(BeEmpty())
 	g.Expect(s.Outdated()).To(BeFalse())
 	g.Expect(m.variable("wait_timeout")).To(Equal("600"))
-	g.Expect(os.ReadFile(m.configurer.File())).To(ContainSubstring("wait_timeout = 600"))
-	m.settings.Refresh()
+	g.Expect(os.ReadFile(m.configuration.Configurer.File())).To(ContainSubstring("wait_timeout = 600"))
+	m.configuration.Settings.Refresh()
 	g.Expect(m.readSettings().Deviations).To(BeEmpty())
 
 	s = m.reloaded(protocol.ReloadNeedsRestart, func(o *api.Cluster) { setParameter(o, "ft_min_word_len", "7"); list(o) })

@@ -90,12 +90,12 @@ func (c *cluster) useSource(source *member, members ...*member) {
 		o.Spec.ExternalClusters = []api.ExternalCluster{{Name: "other", ConnectionParameters: &api.ConnectionParameters{Host: host, User: "follow"}}}
 	})
 	for _, m := range members {
-		c.must(m.sourceAccess.SetSourceAccess(protocol.SourceAccess{
+		c.must(m.replicaCluster.SourceAccess.SetSourceAccess(protocol.SourceAccess{
 			Version: protocol.SourceAccessVersion(host), Name: "other", Host: host, Port: api.PortMySQL,
 			User: "follow", Password: sourcePassword, SSLMode: api.SSLVerifyIdentity, CA: string(source.c.authority.Certificate),
 		}))
 		m.await("aware of its source", replicaWait, func(protocol.Report) bool {
-			_, known := m.sourceAccess.Current()
+			_, known := m.replicaCluster.SourceAccess.Current()
 			return known
 		})
 	}
@@ -220,7 +220,7 @@ func switchOver(from, to *member) {
 
 func (m *member) hasSourceChannel() bool {
 	m.c.t.Helper()
-	c, err := follower.NewConnection(follower.ConnectionOptions{Server: m.server, Access: m.sourceAccess, Clock: clock.Boot{}}).Observe(m.c.t.Context())
+	c, err := follower.NewConnection(follower.ConnectionOptions{Server: m.server, Access: m.replicaCluster.SourceAccess, Clock: clock.Boot{}}).Observe(m.c.t.Context())
 	m.c.must(err)
 	return c != nil
 }

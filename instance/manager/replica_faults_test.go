@@ -22,10 +22,10 @@ func (m *member) crash() {
 // changeAccess sends a changed access, as the operator does after a Secret has changed.
 func (m *member) changeAccess(change func(*protocol.SourceAccess)) {
 	m.c.t.Helper()
-	a, _ := m.sourceAccess.Current()
+	a, _ := m.replicaCluster.SourceAccess.Current()
 	change(&a)
 	a.Version += "+"
-	m.c.must(m.sourceAccess.SetSourceAccess(a))
+	m.c.must(m.replicaCluster.SourceAccess.SetSourceAccess(a))
 }
 
 // restarted crashes the server of the first instance and then restarts its manager. It calls check after each.

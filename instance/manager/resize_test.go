@@ -56,7 +56,7 @@ func TestTheBufferPoolFollowsAResize(t *testing.T) {
 	hasPool(1024)
 	resize(protocol.ReloadApplied, 640)
 	hasPool(640)
-	m.settings.Refresh()
+	m.configuration.Settings.Refresh()
 	g.Expect(m.readSettings().Deviations).To(BeEmpty())
 
 	// A request also corrects a size that is not in my.cnf.

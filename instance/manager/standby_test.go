@@ -128,7 +128,7 @@ func (r *region) seed(store string) *member {
 	r.transition(api.TransitionBootstrap, "", "c-1")
 	m := r.start(1)
 	m.await("the primary", standbyWait, func(r protocol.Report) bool { return r.Leads() })
-	recovered := m.recovered.Load()
+	recovered := m.reporter.Report().Recovered
 	r.api.Change(func(o *api.Cluster) {
 		o.Status.EstablishedAt, o.Status.Replica.State = new(metav1.Now()), api.ReplicaFollowing
 		o.Status.Recovery = &api.RecoveryStatus{ArchiveID: recovered.ArchiveID, EndTime: new(metav1.NewMicroTime(recovered.EndTime))}
@@ -352,7 +352,7 @@ func (w *standbyWorld) blockApplier() (gtid.Set, *sql.Tx) {
 	blocked := w.source[0].commit("UPDATE d.t SET v = COALESCE(v, 0) + 1 WHERE id = 1")
 	w.standby[1].await("at "+before.String(), standbyWait, applied(before))
 	primary.await("applying "+blocked.String(), standbyWait, func(protocol.Report) bool {
-		c, err := primary.archiveFeed.Observe(t.Context())
+		c, err := primary.replicaCluster.ArchiveFeed.Observe(t.Context())
 		return err == nil && c != nil && before.Union(c.Received).Contains(blocked)
 	})
 	return blocked, lock

@@ -63,7 +63,7 @@ func TestOnlyAcknowledgingReplicaIsReclonedWhileCommitsWait(t *testing.T) {
 	default:
 	}
 	asked := time.Now()
-	c.must(one.mode.(*async).SetSemiSync(t.Context(), protocol.SemiSyncSettings{WaitFor: 1, Generation: 1, LetGo: true}))
+	c.must(one.replication.Async.SetSemiSync(t.Context(), protocol.SemiSyncSettings{WaitFor: 1, Generation: 1, LetGo: true}))
 	select {
 	case err := <-told:
 		if err == nil {
@@ -80,7 +80,7 @@ func TestOnlyAcknowledgingReplicaIsReclonedWhileCommitsWait(t *testing.T) {
 	})
 	t.Logf("cloned %s after the commit was released", time.Since(asked).Round(time.Millisecond))
 	one.await("open", 10*time.Second, waitingForAcknowledgements)
-	if n := one.mode.(*async).Reasserts(); n != 0 {
+	if n := one.replication.Async.Reasserts(); n != 0 {
 		t.Errorf("%d reasserts", n)
 	}
 	if _, err := app.ExecContext(t.Context(), "INSERT INTO t VALUES (3)"); err != nil {
@@ -109,7 +109,7 @@ func TestUnacknowledgeableCommitIsReleased(t *testing.T) {
 	_, err := app.ExecContext(t.Context(), "CREATE TABLE t (id INT PRIMARY KEY)")
 	c.must(err)
 
-	resume, err := two.mode.(*async).Pause(t.Context())
+	resume, err := two.replication.Async.Pause(t.Context())
 	c.must(err)
 	c.must(two.server.SetSemiSync(t.Context(), false, false, 0))
 	result := make(chan error, 1)

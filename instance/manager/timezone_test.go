@@ -83,7 +83,7 @@ func TestTimeZonesAreLoadedIntoARunningCluster(t *testing.T) {
 
 	// A server that starts before it has its zone reports that, and applies the zone when it arrives.
 	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.LoadTimeZones = false })
-	g.Eventually(primary.timeZoneIntent).Should(HaveField("Load", BeFalse()))
+	g.Eventually(primary.configuration.TimeZoneIntent).Should(HaveField("Load", BeFalse()))
 	primary.asRoot("TRUNCATE mysql.time_zone_name")
 	executed := primary.commit()
 	replica.await("caught up", time.Minute, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.Executed.Contains(executed) })

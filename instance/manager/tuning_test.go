@@ -25,7 +25,7 @@ import (
 // tunedOptions returns the lines of my.cnf that spec.mysql.tuning has added.
 func (m *member) tunedOptions() map[string]string {
 	m.c.t.Helper()
-	text, err := os.ReadFile(m.configurer.File())
+	text, err := os.ReadFile(m.configuration.Configurer.File())
 	m.c.must(err)
 	_, section, _ := strings.Cut(string(text), "spec.mysql.tuning")
 	section, _, _ = strings.Cut(section, "\n\n")
@@ -70,14 +70,14 @@ func TestEveryTunedOptionIsInEffect(t *testing.T) {
 	}
 
 	// A killed server loads the periodic dump, which is no change of its settings.
-	dump := filepath.Join(one.configurer.Layout().Data, flavor.BufferPoolFile)
+	dump := filepath.Join(one.configuration.Configurer.Layout().Data, flavor.BufferPoolFile)
 	g.Expect(os.RemoveAll(dump)).To(Succeed())
 	g.Expect(one.ask(flavor.BufferPoolDumpWanted)).To(Equal("1"))
 	g.Eventually(func() (string, error) {
-		return dump, one.configurer.Reloader.Set(t.Context(), flavor.DumpBufferPool, "innodb_buffer_pool_dump_now")
+		return dump, one.configuration.Configurer.Reloader.Set(t.Context(), flavor.DumpBufferPool, "innodb_buffer_pool_dump_now")
 	}, time.Minute, 100*time.Millisecond).Should(BeARegularFile())
-	one.settings.Refresh()
-	g.Eventually(one.settings.Report, time.Minute).Should(And(Not(BeNil()), HaveField("Deviations", BeEmpty())))
+	one.configuration.Settings.Refresh()
+	g.Eventually(one.configuration.Settings.Report, time.Minute).Should(And(Not(BeNil()), HaveField("Deviations", BeEmpty())))
 	one.supervisor.Kill()
 	r := one.await("restarted", time.Minute, func(r protocol.Report) bool {
 		return r.Server.Restarts == 1 && r.MySQL != nil && r.BufferPoolLoad == nil && r.Server.WantedConfigHash != ""

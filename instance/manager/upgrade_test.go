@@ -87,7 +87,7 @@ func TestAClusterIsUpgradedThroughEverySeries(t *testing.T) {
 // upgrade replaces a replica's Pod with one of a newer series, while the old Pod still seems to hold the volume.
 func (c *cluster) upgrade(old *member, root string, primary *member) *member {
 	c.t.Helper()
-	g, layout := NewWithT(c.t), old.configurer.Layout()
+	g, layout := NewWithT(c.t), old.configuration.Configurer.Layout()
 	old.stop()
 	before, err := provision.ReadState(layout.State)
 	c.must(err)
@@ -166,7 +166,7 @@ func reportsUpgradeBlockers(c *cluster, primary *member) {
 func internalAccountsSuffice(c *cluster, primary *member) {
 	c.t.Helper()
 	g := NewWithT(c.t)
-	g.Expect(primary.accounts.Report()).To(Or(BeNil(), HaveValue(BeZero())))
+	g.Expect(primary.accounts.Builtin.Report()).To(Or(BeNil(), HaveValue(BeZero())))
 	if !mysqltest.IsMySQL(c.t) {
 		return
 	}

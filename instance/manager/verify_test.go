@@ -32,7 +32,7 @@ func (m *member) writeLedger() (stop func()) {
 func TestVerifyComparesWithTheSourceUnderWrites(t *testing.T) {
 	a1, b1 := sourceAndFollower(t)
 	var routes server.Control
-	b1.mode.addRoutes(&routes)
+	b1.subsystems.Routes(&routes)
 	quiet := func(comparison.Progress) {}
 	expect := func(want map[string]comparison.Outcome) {
 		t.Helper()

@@ -1,0 +1,42 @@
+package configuration
+
+import (
+	"context"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/config/upgrade"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func (s *Subsystem) newInspector() *upgrade.Inspector {
+	return &upgrade.Inspector{Ask: s.Server.SQL.Ask, Dialect: s.Dialect, Interval: upgrade.Interval, Wanted: func() bool {
+		c := s.Cluster()
+		return c != nil && needsUpgradeFacts(c.Status.Rollout) && c.Status.CurrentPrimary == s.Instance && s.Server.Process.Running()
+	}}
+}
+
+// needsUpgradeFacts spares the primary days of queries while a rollout waits. Only a change of series depends on them.
+func needsUpgradeFacts(r *api.RolloutStatus) bool {
+	if !r.Open() || r.State != api.RolloutWaiting {
+		return r.Open()
+	}
+	target, noTarget := flavor.Detect(r.Version)
+	stable, noStable := flavor.Detect(r.StableVersion)
+	return noTarget == nil && (noStable != nil || !target.Version.ClonesFrom(stable.Version))
+}
+
+func (s *Subsystem) upgradeReport() *protocol.Upgrade {
+	r := s.inspector.Report()
+	r.DataVersion = s.versions.DataVersion()
+	return &r
+}
+
+// checkVersion runs before anything opens the data.
+func (s *Subsystem) checkVersion(ctx context.Context) error {
+	server, err := s.Configurer.ImageServer(ctx)
+	if err != nil {
+		return err
+	}
+	return s.versions.BeforeStart(server)
+}

@@ -1,0 +1,116 @@
+package provisioning
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/backup/mariabackup"
+	"cnmsql.co/operator/instance/internal/control/kube"
+	"cnmsql.co/operator/instance/internal/customqueries"
+	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/mariadb/dataupgrade"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/internal/replicacluster/source"
+	"cnmsql.co/operator/internal/shortlist"
+)
+
+// copyConnectTimeout bounds the TCP and the TLS handshake with the source's instance manager.
+const copyConnectTimeout = 10 * time.Second
+
+// maxSkipped is how many of the things that a dump left out its warning names.
+const maxSkipped = 8
+
+// newSeeding connects the seeding of a replica cluster to the Cluster and to the source's credentials.
+func (s *Subsystem) newSeeding() *provision.Seeding {
+	return &provision.Seeding{Request: s.seedRequest, Dump: s.dumpSource, Copy: s.copySource, MonitorPassword: customqueries.Password}
+}
+
+func (s *Subsystem) seedRequest() provision.SeedRequest {
+	c := s.Cluster()
+	if origin, _ := firstOrigin(c); origin != provision.Seed || kube.HadData(c) {
+		return provision.SeedRequest{}
+	}
+	access, _ := s.SourceAccess.Current() // without a version until there is one
+	files := s.SourceAccess.Files()
+	return provision.SeedRequest{Access: access, CA: files.CA, Cert: files.Cert, Key: files.Key, Want: source.RequirementsOf(c)}
+}
+
+// copySource gets a copy from an instance of another Cluster as that Cluster's backup Jobs do.
+func (s *Subsystem) copySource(ctx context.Context, a protocol.SourceAccess, progress func(protocol.Provision)) error {
+	version, err := s.Backup.Copies.ImageVersion(ctx)
+	if err != nil {
+		return err
+	}
+	config, err := source.TLSConfig(a)
+	if err != nil {
+		return err
+	}
+	address := net.JoinHostPort(a.Host, strconv.Itoa(api.PortControl))
+	if config == nil || a.Cert == "" {
+		return cannotCopy(address, errors.New("the source has no sslCert"))
+	}
+	client := &http.Client{Transport: &http.Transport{
+		DialContext: (&net.Dialer{Timeout: copyConnectTimeout}).DialContext, TLSClientConfig: config, TLSHandshakeTimeout: copyConnectTimeout,
+	}}
+	defer client.CloseIdleConnections()
+	base := url.URL{Scheme: "https", User: url.UserPassword(api.BuiltinReplication, a.Password), Host: address}
+	dir := s.Layout.Data
+	err = mariabackup.Joiner{
+		Tools: s.Backup.Copies.Tools, Dir: dir, Progress: progress, PrepareLimit: s.MaxStart(),
+		Fetch: func(ctx context.Context) (*mariabackup.Download, error) {
+			download, err := mariabackup.Fetch(ctx, client, base.String(), version)
+			if err != nil && !errors.Is(err, mariabackup.ErrBusy) {
+				err = cannotCopy(address, err)
+			}
+			return download, err
+		},
+	}.Run(ctx)
+	if err != nil {
+		return err
+	}
+	return dataupgrade.RecordVersion(dir, version)
+}
+
+func cannotCopy(address string, cause error) error {
+	return &source.Error{Problems: []protocol.SourceProblem{{Reason: api.ReasonSourceUnreachable, Message: fmt.Sprintf(
+		"The instance cannot get a copy from the source's instance manager at %s: %v. Set spec.replica.seed to dump. "+
+			"A clone needs that address, and the source's replication certificate and replication password.", address, cause)}}}
+}
+
+func (s *Subsystem) dumpSource(ctx context.Context, from, to *sql.DB, progress func(percent int32)) (string, error) {
+	var skipped []dump.Skipped
+	_, err := dump.Copy(ctx, dump.Options{
+		Source: from, Target: to, Dialect: s.Dialect.OrDefault(), Progress: progress, Log: s.Log.WithName("dump"),
+		Skipped: func(item dump.Skipped) { skipped = append(skipped, item) },
+	})
+	return describeSkipped(skipped, s.Instance), err
+}
+
+// describeSkipped returns the warning for what a dump left out. Passwords come first, because they lock applications out.
+// The accounts of a provider or an installation need no attention.
+func describeSkipped(skipped []dump.Skipped, instance string) string {
+	var passwords, others []string
+	for _, s := range skipped {
+		switch text := fmt.Sprintf("%.300s", s); {
+		case s.Kind == dump.SkippedPassword:
+			passwords = append(passwords, text)
+		case s.Kind != dump.SkippedAccount:
+			others = append(others, text)
+		}
+	}
+	all := slices.Concat(passwords, others)
+	if len(all) == 0 {
+		return ""
+	}
+	return "The dump did not copy: " + shortlist.Join(all, maxSkipped, "; ", "; and %d more in the log of "+instance) + "."
+}

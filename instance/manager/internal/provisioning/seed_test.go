@@ -1,0 +1,43 @@
+package provisioning
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/provision"
+)
+
+func TestAReplicaClusterNeverStartsEmpty(t *testing.T) {
+	seeding, enabled, disabled := &api.ReplicaStatus{State: api.ReplicaSeeding}, &api.ReplicaConfiguration{}, &api.ReplicaConfiguration{Enabled: new(false)}
+	for _, tc := range []struct {
+		name   string
+		spec   *api.ReplicaConfiguration
+		status *api.ReplicaStatus
+		want   provision.Origin
+	}{
+		{"an ordinary Cluster", nil, nil, provision.InitDB},
+		{"a Cluster that may be demoted later", disabled, nil, provision.InitDB},
+		{"the status is not written yet", enabled, nil, ""},
+		{"seeding", enabled, seeding, provision.Seed},
+		{"promoted while seeding", disabled, seeding, provision.Seed},
+	} {
+		c := &api.Cluster{Spec: api.ClusterSpec{Replica: tc.spec}, Status: api.ClusterStatus{Replica: tc.status}}
+		if got, known := firstOrigin(c); got != tc.want || known != (tc.want != "") {
+			t.Errorf("%s: %q, %t", tc.name, got, known)
+		}
+	}
+}
+
+func TestTheWarningOfADumpNamesPasswordsFirstAndIsBounded(t *testing.T) {
+	provider := dump.Skipped{Kind: dump.SkippedAccount, Name: "rdsadmin"}
+	if got := describeSkipped([]dump.Skipped{provider}, "c-1"); got != "" {
+		t.Errorf("a provider's account causes the warning %q", got)
+	}
+	skipped := append(slices.Repeat([]dump.Skipped{{Kind: dump.SkippedGrant, Name: "grant-1"}}, 100), dump.Skipped{Kind: dump.SkippedPassword, Name: "shop"})
+	if got := describeSkipped(skipped, "c-1"); !strings.Contains(got, "shop") || strings.Count(got, "grant-1") != maxSkipped-1 {
+		t.Error(got)
+	}
+}

@@ -1,0 +1,78 @@
+package replicacluster
+
+import (
+	"context"
+	"path/filepath"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/replicacluster/follower"
+	"cnmsql.co/operator/instance/internal/replicacluster/verify"
+	"cnmsql.co/operator/instance/role"
+)
+
+// Lease is the holder of the primary lease.
+type Lease interface {
+	Remaining() time.Duration
+	Recorded(annotation string) string
+	Record(ctx context.Context, annotation, text string) error
+}
+
+// NewFollower creates the part that follows the source. The asynchronous mode runs it; a group has none.
+func (s *Subsystem) NewFollower() *follower.Follower {
+	connection := follower.NewConnection(follower.ConnectionOptions{
+		Server: s.Server.SQL, Access: s.SourceAccess, Clock: clock.Boot{},
+		Self: s.replicaSelf, Final: s.finalGTIDSet,
+		LossFile: filepath.Join(s.Layout.State, "source-loss.json"), Lease: primaryLease{s.Lease, s.Cluster},
+	})
+	return follower.New(follower.Options{
+		Server: s.Server.SQL, Feeds: []follower.Feed{connection, s.ArchiveFeed},
+		Feed: func() follower.Feed {
+			switch c := s.Cluster(); {
+			case c == nil || c.Spec.ReplicaSource() == nil:
+				return nil
+			case c.Spec.FollowsArchive():
+				return s.ArchiveFeed
+			}
+			return connection
+		},
+		HoldsLease: func() bool { return s.Lease.Remaining() > 0 },
+		Changed:    s.Role.Wake, Clock: clock.Boot{},
+	})
+}
+
+// NewVerifier creates the part that compares the tables with the source's.
+func (s *Subsystem) NewVerifier(f *follower.Follower) *verify.Verifier {
+	return &verify.Verifier{Server: s.Server.SQL, Follower: f, Access: s.SourceAccess.Current, Log: s.Log.WithName("verify")}
+}
+
+// primaryLease implements follower.Lease.
+type primaryLease struct {
+	Lease
+	cluster func() *api.Cluster
+}
+
+func (l primaryLease) ClusterUID() string {
+	if c := l.cluster(); c != nil {
+		return string(c.UID)
+	}
+	return ""
+}
+
+// replicaSelf returns the name by which a source hands over to this Cluster.
+func (s *Subsystem) replicaSelf() string {
+	if c := s.Cluster(); c != nil {
+		return c.Spec.ReplicaSelf(c.Name)
+	}
+	return ""
+}
+
+// finalGTIDSet returns what the Cluster had executed at its last demotion.
+func (s *Subsystem) finalGTIDSet() gtid.Set {
+	if c := s.Cluster(); c != nil && c.Status.Replica != nil {
+		return role.ReplicaIntentOf(c).Final
+	}
+	return gtid.Set{}
+}

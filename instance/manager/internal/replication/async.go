@@ -1,0 +1,178 @@
+package replication
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"cnmsql.co/operator/instance/agent"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/accounts/rotation"
+	"cnmsql.co/operator/instance/internal/async/ackrequest"
+	"cnmsql.co/operator/instance/internal/async/contact"
+	"cnmsql.co/operator/instance/internal/async/holder"
+	"cnmsql.co/operator/instance/internal/async/relaylog"
+	"cnmsql.co/operator/instance/internal/async/rewind"
+	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/control/kube"
+	"cnmsql.co/operator/instance/internal/control/report"
+	"cnmsql.co/operator/instance/internal/replicacluster/follower"
+	"cnmsql.co/operator/instance/internal/scheduler"
+	"cnmsql.co/operator/instance/manager/internal/subsystem"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/instance/server"
+)
+
+// Async is the mode of asynchronous and semi-sync replication, where the primary lease decides which instance may
+// write.
+type Async struct {
+	*agent.Loop
+	*Options
+	Holder *holder.Holder
+
+	rewinder    *rewind.Rewinder // nil on MariaDB
+	relayLog    *relaylog.Guard
+	tracked     trackedServer
+	follower    *follower.Follower
+	heartbeat   lagMeter
+	contact     *contact.Probe
+	partition   *contact.PartitionProbe
+	acks        *ackrequest.Requester
+	reconnect   *ackrequest.Reconnector
+	waker       *ackrequest.Waker
+	shutdown    *agent.Shutdown
+	events      *scheduler.Scheduler
+	eventSwitch *scheduler.Switch
+}
+
+func newAsync(o *Options, events *scheduler.Scheduler, eventSwitch *scheduler.Switch) *Async {
+	a := &Async{Options: o, events: events, eventSwitch: eventSwitch}
+	a.rewinder = o.newRewinder()
+	a.relayLog = o.newRelayLog(a.rewinder)
+	a.tracked = o.newTrackedServer(a.guarded())
+	a.follower = o.ReplicaCluster.NewFollower()
+	a.Holder = o.newHolder(a.follower)
+	a.contact = contact.New(o.ContactOptions())
+	a.partition = contact.NewPartitionProbe(o.ContactOptions(), o.Reports.Report)
+	a.heartbeat = o.newLagMeter()
+	keyring := o.Credentials.Keyring
+	a.Loop = agent.NewLoop(agent.LoopOptions{
+		Name: o.Instance, Instance: o.Server.Process, Server: channelRecorder{a.tracked, keyring}, Watcher: o.Watcher,
+		Keeper: a.Holder, Peers: o.Control.Peers, API: o.API, Clock: clock.Boot{}, Stopping: &o.Server.Stopping,
+		Source: o.Credentials.Source, StaleLogin: keyring.StaleLogin, Publish: a.publish, Dialect: o.Dialect,
+		NoRoom: o.Reports.NoRoom, Follower: a.follower, BeforeStep: o.Backup.Pauser.Interrupt, Log: o.Log.WithName("role"),
+	})
+	acks := o.ackOptions(a.Loop)
+	a.acks, a.reconnect = ackrequest.New(acks), ackrequest.NewReconnector(acks)
+	a.waker = ackrequest.NewWaker(acks, o.Server.Supervisor)
+	a.shutdown = agent.NewShutdown(agent.ShutdownOptions{
+		Name: o.Instance, Stopping: &o.Server.Stopping, Instance: o.Server.Process, Reader: a.guarded(), Keeper: a.Holder,
+		Watcher: o.Watcher, Ordered: o.podStopping, NoRoom: o.Reports.NoRoom, Grace: o.Grace, Peers: o.Control.Peers,
+		Wake: o.WakeAll, Abandon: o.Abandon, AwaitStep: a.AwaitStep, Leads: a.follower.Active, Disconnect: o.disconnect,
+		Log: o.Log.WithName("shutdown"),
+	})
+	return a
+}
+
+func (o *Options) ackOptions(loop *agent.Loop) ackrequest.Options {
+	acks := ackrequest.Options{
+		Server: o.Server.SQL, Report: o.Reports.Report, Kill: func() { o.Server.Supervisor.Kill() }, Log: o.Log.WithName("semi-sync"),
+		Peers: func(ctx context.Context) []protocol.Report {
+			if c := o.Cluster(); c != nil {
+				return o.Control.Peers.Ask(ctx, c.Status.InstanceNames)
+			}
+			return nil
+		},
+	}
+	if !o.Dialect.IsMariaDB() {
+		acks.Release = loop.ReleaseCommits
+	}
+	return acks
+}
+
+func (a *Async) hooks() subsystem.Hooks {
+	return subsystem.Hooks{
+		Loops: []subsystem.Loop{a.run},
+		Report: func(o *report.Options) {
+			o.Reader, o.Lease, o.Acknowledgements = a.tracked, a.Holder.Report, a.Server.SQL.Acknowledgements
+			o.Heartbeat, o.Reasserts, o.Rewind = a.heartbeat.State, a.Reasserts, a.rewindReport
+			o.PrimaryContact, o.Partition = a.contact.Report, a.partition.Report
+		},
+		Routes: func(c *server.Control) {
+			c.Settings, c.Voter, c.Refused = a.Loop, a.Holder, agent.ErrRefused
+			c.Verifier = a.ReplicaCluster.NewVerifier(a.follower)
+		},
+		SaveFrozen: a.save,
+		Resume:     a.resume,
+	}
+}
+
+func (a *Async) run(ctx context.Context) error {
+	return subsystem.RunAll(ctx,
+		a.watch, a.Holder.Run, a.Loop.Run, // the role
+		a.relayLog.Run, a.tracked.history.Run, a.heartbeat.Run, // the position
+		a.acks.Run, a.reconnect.Run, a.waker.Run, // semi-sync
+		a.contact.Run, a.partition.Run, // contact with the primary
+		a.follower.Run, a.tracked.readers.Run,
+	)
+}
+
+// ReadServer implements subsystem.Role.
+func (a *Async) ReadServer(ctx context.Context) (*protocol.MySQL, error) {
+	return a.Server.SQL.Read(ctx)
+}
+
+// Shutdown implements Mode.
+func (a *Async) Shutdown(ctx context.Context, signals <-chan os.Signal) error {
+	return a.shutdown.Run(ctx, signals)
+}
+
+// Probes implements Mode.
+func (a *Async) Probes() *server.Probes {
+	return &server.Probes{
+		Present: a.Reports, Readiness: a.readiness, Fenced: func() time.Duration { return a.Holder.State().FencedFor },
+	}
+}
+
+// Donor is the primary.
+func (a *Async) Donor(ctx context.Context) (string, error) {
+	c, err := kube.Await(ctx, a.Cluster, a.OtherPrimary)
+	if err != nil {
+		return "", fmt.Errorf("waiting for a primary to clone: %w", err)
+	}
+	return c.Status.CurrentPrimary, nil
+}
+
+// publish passes a decision of the role loop to the parts that depend on the role.
+func (a *Async) publish(facts *protocol.MySQL, readAt time.Duration, d role.Decision) {
+	a.Reports.Publish(facts, readAt, d)
+	a.heartbeat.Wake()
+	a.events.Wake()
+	a.eventSwitch.Wake()
+}
+
+// readiness uses the last seen Cluster, so it does not change during an API server outage.
+func (a *Async) readiness(r protocol.Report) string {
+	c := a.Cluster()
+	if c == nil {
+		return server.Ready(r, "", 0, time.Now())
+	}
+	return server.Ready(r, c.Status.CurrentPrimary, c.MaxReadyLag(), time.Now())
+}
+
+// channelRecorder tells the keyring which password the replication channel has stored.
+type channelRecorder struct {
+	agent.Server
+	keyring *rotation.Keyring
+}
+
+func (c channelRecorder) Follow(ctx context.Context, source mysql.Source, known gtid.Set) error {
+	err := c.Server.Follow(ctx, source, known)
+	if err == nil {
+		c.keyring.Followed(source.Password)
+	}
+	return err
+}

@@ -1,0 +1,27 @@
+package replication
+
+import (
+	"context"
+	"net"
+	"net/netip"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/async/contact"
+	"cnmsql.co/operator/instance/internal/clock"
+)
+
+// ContactOptions configures the probe of the primary.
+func (o *Options) ContactOptions() contact.Options {
+	handshake := func(ctx context.Context, instance string, conn net.Conn) (net.Conn, error) {
+		return o.Control.Certificates.Handshake(ctx, conn, api.InstanceHost(o.Namespace, instance))
+	}
+	return contact.Options{
+		Instance: o.Instance, Cluster: o.Cluster,
+		Resolve: func(ctx context.Context, instance string) ([]netip.Addr, error) {
+			return o.Control.Resolver.Resolve(ctx, api.InstanceHost(o.Namespace, instance))
+		},
+		Manager: contact.Manager{Port: api.PortControl, Handshake: handshake},
+		Server:  contact.Server{Port: o.Port, Source: o.Credentials.Source},
+		Clock:   clock.Boot{}, Changed: o.Reports.Send, Log: o.Log.WithName("contact"),
+	}
+}

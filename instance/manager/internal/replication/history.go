@@ -1,0 +1,66 @@
+package replication
+
+import (
+	"context"
+	"fmt"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/agent"
+	"cnmsql.co/operator/instance/internal/async/history"
+	"cnmsql.co/operator/instance/internal/async/readers"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// trackedServer is a server whose state includes its history.
+type trackedServer struct {
+	agent.Server
+	o       *Options
+	history *history.Tracker
+	readers *readers.Watcher
+}
+
+func (o *Options) newTrackedServer(guarded agent.Server) trackedServer {
+	return trackedServer{Server: guarded, o: o, history: history.New(history.Options{
+		Read: o.findingWithoutData(guarded.Read), StateDir: o.Layout.State, LogDir: o.Layout.Binlog, Log: o.Log.WithName("history"),
+		Role: func() (primary, known bool) {
+			c := o.Cluster()
+			return c != nil && c.Status.CurrentPrimary == o.Instance, c != nil && o.Server.Process.Complete()
+		},
+		ForgetApplied: func(ctx context.Context) error { return mysql.ForgetApplied(ctx, o.Server.SQL) },
+		Primary:       o.leadingPrimary,
+	}), readers: readers.New(o.Server.SQL, o.Log.WithName("readers"))}
+}
+
+// Read implements agent.Server.
+func (s trackedServer) Read(ctx context.Context) (*protocol.MySQL, error) { return s.history.Read(ctx) }
+
+// OpenWrites implements agent.Server. The role loop keeps a primary read-only that is behind a reachable replica. One
+// that is behind an unreachable replica, as after a restore from a snapshot, starts a new history first.
+func (s trackedServer) OpenWrites(ctx context.Context) error {
+	if c := s.o.Cluster(); c != nil {
+		if err := s.recordLoss(ctx, &c.Status); err != nil {
+			return fmt.Errorf("checking for lost transactions: %w", err)
+		}
+	}
+	s.readers.BeforeWrites(ctx)
+	return s.Server.OpenWrites(ctx)
+}
+
+func (s trackedServer) recordLoss(ctx context.Context, status *api.ClusterStatus) error {
+	own, err := s.Read(ctx)
+	if err != nil {
+		return err
+	}
+	ahead := history.UnreachableAhead(status, s.o.Instance, own, func(names []string) []protocol.Report {
+		askCtx, cancel := context.WithTimeout(ctx, pace.OpenTimeout/2)
+		defer cancel()
+		return s.o.Control.Peers.Ask(askCtx, names)
+	})
+	if len(ahead) == 0 {
+		return nil
+	}
+	s.o.Log.Info("this server lost transactions that unreachable replicas have; replicas must be re-cloned", "ahead", ahead)
+	return s.history.Restart(status.GTIDExecutedByInstance[ahead[0]])
+}

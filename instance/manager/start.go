@@ -1,0 +1,49 @@
+package manager
+
+import (
+	"context"
+
+	"cnmsql.co/operator/instance/manager/internal/accounts"
+	"cnmsql.co/operator/instance/manager/internal/backup"
+	"cnmsql.co/operator/instance/manager/internal/configuration"
+	"cnmsql.co/operator/instance/manager/internal/control"
+	"cnmsql.co/operator/instance/manager/internal/replication"
+	"cnmsql.co/operator/instance/mysqld"
+)
+
+// serverCallbacks implements dbserver.Callbacks.
+type serverCallbacks struct {
+	configuration *configuration.Subsystem
+	replication   *replication.Subsystem
+	backup        *backup.Subsystem
+	accounts      *accounts.Subsystem
+	control       *control.Subsystem
+}
+
+func (s *serverCallbacks) PrepareStart(ctx context.Context) (mysqld.Command, error) {
+	command, err := s.configuration.BeforeStart(ctx)
+	if err != nil {
+		return command, err
+	}
+	// An upgrade or an account repair runs a server, which would replace missing relay logs with empty ones and run crash
+	// recovery. So replication comes first.
+	options, err := s.replication.BeforeStart(ctx)
+	if err != nil {
+		return command, err
+	}
+	command.Args = append(command.Args, options...)
+	if err := s.backup.Copies.Upgrade(ctx, command); err != nil {
+		return command, err
+	}
+	s.accounts.Builtin.BeforeStart(ctx, command)
+	return command, ctx.Err()
+}
+
+func (s *serverCallbacks) AwaitLogin(ctx context.Context) error {
+	return s.accounts.Builtin.AwaitLogin(ctx, func() {
+		s.configuration.Answered()
+		s.replication.Answered()
+	})
+}
+
+func (s *serverCallbacks) PinPeers() func() { return s.control.Resolver.PinPeers() }
