@@ -34,6 +34,10 @@ func TestMain(m *testing.M) {
 			fmt.Printf("--- FAIL: the shipped Roles are enough\n%v\n", err)
 			code = 1
 		}
+		if err := e.Lab.DataRaces(); err != nil {
+			fmt.Printf("--- FAIL: the programs have no data race\n%v\n", err)
+			code = 1
+		}
 	}
 	os.Exit(code)
 }
