@@ -95,7 +95,7 @@ func TestReportShowsActiveLeaseConfirmation(t *testing.T) {
 		l := w.listen()
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		if known := l.lines[len(l.lines)-1].Role.Attempt; known == nil || *known != w.api.Present().Status.PrimaryTransition.Attempt {
+		if known := l.lines()[len(l.lines())-1].Role.Attempt; known == nil || *known != w.api.Present().Status.PrimaryTransition.Attempt {
 			t.Errorf("knows of the attempt %v", known)
 		}
 		w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
@@ -107,9 +107,9 @@ func TestReportShowsActiveLeaseConfirmation(t *testing.T) {
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		var word time.Duration
-		for i, r := range l.lines {
-			if l.at[i] >= at && r.Lease.Vouching {
-				word = l.at[i] - at
+		for i, r := range l.lines() {
+			if l.at()[i] >= at && r.Lease.Vouching {
+				word = l.at()[i] - at
 			}
 		}
 		if word < leaseTimes.Word-protocol.WatchHeartbeat || word > leaseTimes.Word {

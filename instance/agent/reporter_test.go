@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,8 +17,22 @@ import (
 
 // listener collects the lines of one watch.
 type listener struct {
-	lines []protocol.Report
-	at    []time.Duration
+	mu      sync.Mutex
+	reports []protocol.Report
+	times   []time.Duration
+}
+
+func (l *listener) lines() []protocol.Report {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.reports
+}
+
+// at returns when each line arrived.
+func (l *listener) at() []time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.times
 }
 
 func (w *world) listen() *listener {
@@ -35,7 +50,9 @@ func (w *world) listen() *listener {
 				if err := json.Unmarshal(line, &r); err != nil {
 					w.t.Errorf("line %q: %v", line, err)
 				}
-				l.lines, l.at = append(l.lines, r), append(l.at, w.clock.Now())
+				l.mu.Lock()
+				l.reports, l.times = append(l.reports, r), append(l.times, w.clock.Now())
+				l.mu.Unlock()
 			case <-stop:
 				return
 			}
@@ -56,8 +73,8 @@ func TestStreamStartsWithCurrentReport(t *testing.T) {
 		w.start()
 		l := w.listen()
 		synctest.Wait()
-		if len(l.lines) != 1 || l.lines[0].Instance != self || l.lines[0].MySQL == nil || l.lines[0].Role.Name != "replica" {
-			t.Fatalf("lines %+v", l.lines)
+		if len(l.lines()) != 1 || l.lines()[0].Instance != self || l.lines()[0].MySQL == nil || l.lines()[0].Role.Name != "replica" {
+			t.Fatalf("lines %+v", l.lines())
 		}
 	})
 }
@@ -70,15 +87,15 @@ func TestIdleInstanceReportsEveryHeartbeat(t *testing.T) {
 		l := w.listen()
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		for i := 1; i < len(l.at); i++ {
-			if gap := l.at[i] - l.at[i-1]; gap > protocol.WatchHeartbeat {
+		for i := 1; i < len(l.at()); i++ {
+			if gap := l.at()[i] - l.at()[i-1]; gap > protocol.WatchHeartbeat {
 				t.Fatalf("%s between two lines", gap)
 			}
-			if l.lines[i].Sequence <= l.lines[i-1].Sequence {
+			if l.lines()[i].Sequence <= l.lines()[i-1].Sequence {
 				t.Fatal("the sequence does not grow")
 			}
 		}
-		if n := len(l.lines); n < 30 || n > 45 {
+		if n := len(l.lines()); n < 30 || n > 45 {
 			t.Errorf("%d lines in a minute of quiet", n)
 		}
 	})
@@ -96,10 +113,10 @@ func TestGTIDChangesAreReportedOnceASecond(t *testing.T) {
 			w.wake() // as steps of the role would
 		}
 		synctest.Wait()
-		if n := len(l.lines); n < 9 || n > 12 {
+		if n := len(l.lines()); n < 9 || n > 12 {
 			t.Errorf("%d lines in 10 s", n)
 		}
-		if !l.lines[len(l.lines)-1].MySQL.Executed.Contains(gtids(t, uuidA+":1-270")) {
+		if !l.lines()[len(l.lines())-1].MySQL.Executed.Contains(gtids(t, uuidA+":1-270")) {
 			t.Error("the last line is old")
 		}
 	})
@@ -115,10 +132,10 @@ func TestDeadServerIsReportedAtOnce(t *testing.T) {
 		w.server.become(protocol.ServerDown, 0)
 		died := w.clock.Now()
 		synctest.Wait()
-		for i, r := range l.lines {
+		for i, r := range l.lines() {
 			if r.Server.State == protocol.ServerDown {
-				if r.MySQL != nil || l.at[i] != died {
-					t.Errorf("reported after %s: %+v", l.at[i]-died, r)
+				if r.MySQL != nil || l.at()[i] != died {
+					t.Errorf("reported after %s: %+v", l.at()[i]-died, r)
 				}
 				return
 			}

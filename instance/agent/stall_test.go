@@ -21,7 +21,10 @@ func (w *world) awaitsTwo() *listener {
 	return w.listen()
 }
 
-func (l *listener) stalled() bool { return l.lines[len(l.lines)-1].MySQL.SemiSync.Stalled }
+func (l *listener) stalled() bool {
+	lines := l.lines()
+	return lines[len(lines)-1].MySQL.SemiSync.Stalled
+}
 
 // A lost replica must be excluded within a second. The operator needs the other half.
 func TestStalledCommitsAreReportedWithinHalfASecond(t *testing.T) {
@@ -126,7 +129,7 @@ func TestUnacknowledgedCommitsAreReportedUntilRecorded(t *testing.T) {
 		w.start()
 		w.server.alter(func(m *protocol.MySQL) { m.SemiSync.SourceActive, m.SemiSync.Waiting = true, 1 })
 		l := w.listen()
-		active := func() bool { synctest.Wait(); return l.lines[len(l.lines)-1].MySQL.SemiSync.SourceActive }
+		active := func() bool { synctest.Wait(); return l.lines()[len(l.lines())-1].MySQL.SemiSync.SourceActive }
 		time.Sleep(time.Minute)
 		if !active() {
 			t.Error("commits that wait are no lapse")
@@ -156,7 +159,7 @@ func TestBriefSemiSyncFallbackIsReported(t *testing.T) {
 		w.start()
 		w.server.alter(func(m *protocol.MySQL) { m.SemiSync.SourceActive = true })
 		l := w.listen()
-		active := func() bool { synctest.Wait(); return l.lines[len(l.lines)-1].MySQL.SemiSync.SourceActive }
+		active := func() bool { synctest.Wait(); return l.lines()[len(l.lines())-1].MySQL.SemiSync.SourceActive }
 		time.Sleep(10 * time.Second)
 		if !active() {
 			t.Error("it was never off")

@@ -67,10 +67,11 @@ func TestWatchThatDoesNotStartIsReopened(t *testing.T) {
 func TestShortLivedWatchesBackOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWatching(t)
-		opened := 0
-		w.api.OnWatch = func(stream *watch.RaceFreeFakeWatcher) { opened++; stream.Stop() }
+		var watches atomic.Int32
+		w.api.OnWatch = func(stream *watch.RaceFreeFakeWatcher) { watches.Add(1); stream.Stop() }
 		w.start()
 		time.Sleep(10 * time.Minute)
+		opened := int(watches.Load())
 		if least := int(2 * 10 * time.Minute / (maxRewatch * 3 / 2)); opened < least || opened > 3*least+20 {
 			t.Errorf("%d watches were opened in ten minutes, want about %d", opened, 2*least)
 		}
