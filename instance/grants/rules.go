@@ -9,6 +9,8 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/flavor/grantsql"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/showgrants"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // Rules are what an account's declaration may contain.
@@ -74,9 +76,9 @@ func (r Rules) Parse(a protocol.DeclaredAccount) (Declared, []Problem) {
 
 // ParseTarget parses *.*, schema.* or schema.table. Names may be in backticks.
 func ParseTarget(text string) (grantsql.Target, error) {
-	s := scanner{text}
-	t, ok := s.target()
-	if !ok || !s.done() {
+	r := sqltoken.Mode{}.Reader(text)
+	t, ok := showgrants.TakeTarget(r)
+	if !ok || !r.Done() || r.AfterComment {
 		return t, errors.New("must be *.*, schema.* or schema.table: put a name with other characters than letters, digits, _ and $ in backticks")
 	}
 	if t.Level() >= grantsql.Schema {

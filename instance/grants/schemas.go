@@ -9,6 +9,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/flavor/grantsql"
+	"cnmsql.co/operator/internal/sqltoken"
 	"cnmsql.co/operator/internal/systemschema"
 )
 
@@ -40,12 +41,12 @@ func ambiguous(a, b string) bool {
 
 // parseGrantTarget is ParseTarget for a grant. It also accepts a schema pattern, and \_ as SHOW GRANTS prints it.
 func parseGrantTarget(text string) (grantsql.Target, error) {
-	s := scanner{rest: text}
-	schema, ok := s.schemaPattern()
-	if !ok || !s.symbol(".") {
+	r := sqltoken.Mode{}.Reader(text)
+	schema := takeSchemaPattern(r)
+	if schema == "" || !r.Take(".") {
 		return ParseTarget(text)
 	}
-	if !s.symbol("*") || !s.done() {
+	if !r.Take("*") || !r.Done() || r.AfterComment {
 		if IsPattern(schema) {
 			return grantsql.Target{}, errors.New("must end in .* because it has a pattern: the server has no patterns in grants on tables")
 		}
@@ -59,6 +60,19 @@ func parseGrantTarget(text string) (grantsql.Target, error) {
 		return grantsql.Target{}, fmt.Errorf("has a schema name that %w", err)
 	}
 	return grantsql.Target{Schema: schema}, nil
+}
+
+// takeSchemaPattern reads a schema name, which may contain wildcards and escapes even without backticks.
+func takeSchemaPattern(r *sqltoken.Reader) string {
+	if r.Kind == sqltoken.QuotedName {
+		name, _ := r.TakeName()
+		return name
+	}
+	start := r.Start
+	for adjacent := true; adjacent && (r.Kind == sqltoken.Word || r.Is("%", `\`)); adjacent = r.Start == r.Taken {
+		r.Advance()
+	}
+	return r.Since(start)
 }
 
 // systemPrivileges are the privileges that monitoring tools need on each system schema. None changes stored data.

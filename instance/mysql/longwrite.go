@@ -4,15 +4,22 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"regexp"
 
 	"cnmsql.co/operator/instance/mysql/internal/processlist"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/sqlconn"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
-// schemaChange matches the statements that may rebuild a table or an index, after any comments.
-var schemaChange = regexp.MustCompile(`(?is)^(\s|/\*!\d*|/\*.*?\*/|(--|#)[^\n]*\n)*(ALTER|OPTIMIZE|REPAIR|(CREATE|DROP)\s+(\w+\s+){0,3}INDEX)\b`)
+// changesSchema reports whether a statement may rebuild a table or an index.
+func changesSchema(statement string) bool {
+	r := sqltoken.Mode{}.Reader(statement)
+	if r.TakeAny("CREATE", "DROP") {
+		r.Skip("OR", "REPLACE", "ONLINE", "OFFLINE", "UNIQUE", "FULLTEXT", "SPATIAL", "VECTOR")
+		return r.Is("INDEX")
+	}
+	return r.Is("ALTER", "OPTIMIZE", "REPAIR")
+}
 
 // OldestLongWrite returns the oldest schema change or large transaction of a client, or nil. One that is rolling back
 // counts. One that waits for a metadata lock does not, because that wait may not end.
@@ -27,7 +34,7 @@ func (s *Server) OldestLongWrite(ctx context.Context) (oldest *protocol.LongWrit
 		if err := rows.Scan(&c.ID, &c.User, &c.Command, &c.State, &statement, &seconds, &large); err != nil {
 			return err
 		}
-		long := s.sessions.IsClient(c) && !waitsForLock(c) && (large || schemaChange.MatchString(statement))
+		long := s.sessions.IsClient(c) && !waitsForLock(c) && (large || changesSchema(statement))
 		if long && (oldest == nil || seconds > oldest.Seconds) {
 			oldest = &protocol.LongWrite{Session: c.ID, Seconds: seconds}
 		}

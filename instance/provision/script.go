@@ -11,6 +11,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/sqlscript"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // runPostInitSQL runs the items in order, in one session of root.
@@ -39,7 +40,7 @@ func runScript(ctx context.Context, session *mysql.Server, script string) error 
 		return err
 	}
 	scanner := sqlscript.NewScanner(strings.NewReader(script))
-	scanner.NoBackslashEscapes = strings.Contains(mode, "NO_BACKSLASH_ESCAPES")
+	scanner.NoBackslashEscapes = sqltoken.ParseMode(mode).NoBackslashEscapes
 	scanner.MariaDBComments = session.Dialect().Scripts().MariaDBComments
 	for {
 		statement, err := scanner.Next()

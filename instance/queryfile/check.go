@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // MaxQueries is how many queries a Cluster may have. With the other limits, a set fits into protocol.MaxQuerySet.
@@ -26,9 +27,14 @@ var (
 	errColumns = fmt.Errorf("has more than %d columns", maxColumns)
 
 	validName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]{0,63}$`).MatchString
-	// reads skips comments, except those that the server executes. It catches mistakes; privileges prevent writes.
-	reads = regexp.MustCompile(`(?is)^(\s|\(|(#|--[ \t])[^\n]*\n|--\n|/\*\s([^*]|\*+[^*/])*\*+/)*(SELECT|WITH|SHOW|TABLE|VALUES)\b`).MatchString
 )
+
+// reads reports whether a statement begins as a query does, on any server. It catches mistakes; privileges prevent writes.
+func reads(statement string) bool {
+	r := sqltoken.Mode{MariaDBComments: true}.Reader(statement)
+	r.Skip("(")
+	return r.Is("SELECT", "WITH", "SHOW", "TABLE", "VALUES") && !r.AfterVersionComment
+}
 
 // MetricName is the name of a column's metric. No built-in metric has this prefix.
 func MetricName(query, column string) string { return "cnmsql_custom_" + query + "_" + column }

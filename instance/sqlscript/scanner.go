@@ -6,7 +6,8 @@ import (
 	"errors"
 	"io"
 	"regexp"
-	"strings"
+
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // Statement is one piece of a script.
@@ -18,7 +19,7 @@ type Statement struct {
 	// Line is where SQL begins, counted from 1.
 	Line int
 
-	mariaDBComments bool
+	mode sqltoken.Mode
 }
 
 // Scanner reads a script statement by statement. It holds one statement in memory, and reads no further than the
@@ -26,7 +27,8 @@ type Statement struct {
 type Scanner struct {
 	// NoBackslashEscapes is whether sql_mode has NO_BACKSLASH_ESCAPES. The Scanner follows SET sql_mode statements.
 	NoBackslashEscapes bool
-	// MariaDBComments is whether /*M! ... */ is a version comment, whose content is SQL.
+	// MariaDBComments is whether /*M! ... */ is a version comment, whose content is SQL. It also selects the
+	// other rules of the mariadb client, which follows ANSI_QUOTES and has no dollar quotes.
 	MariaDBComments bool
 
 	in        *bufio.Reader
@@ -34,11 +36,10 @@ type Scanner struct {
 	delimiter []byte
 	line      int // of buf[0]
 
-	buf     []byte // whole lines that are not returned yet
-	pos     int    // how much of buf is scanned
-	start   int    // where the SQL begins in buf, or -1
-	quote   byte   // the quote that is open, or 0
-	comment bool   // inside /* */
+	buf   []byte         // whole lines that are not returned yet
+	pos   int            // how much of buf is scanned
+	start int            // where the SQL begins in buf, or -1
+	lexer sqltoken.Lexer // at pos
 }
 
 // NewScanner returns a Scanner whose delimiter is the semicolon.
@@ -49,6 +50,8 @@ func NewScanner(in io.Reader) *Scanner {
 // Next returns the next piece, which is valid until the next call, or io.EOF. The last statement needs no delimiter.
 // After a read error the unfinished statement is not returned.
 func (s *Scanner) Next() (Statement, error) {
+	s.lexer.Mode.NoBackslashEscapes, s.lexer.Mode.MariaDBComments = s.NoBackslashEscapes, s.MariaDBComments
+	s.lexer.Mode.DollarQuotes = !s.MariaDBComments
 	for {
 		if statement, found := s.scan(); found {
 			s.followSQLMode(statement)
@@ -84,42 +87,14 @@ func (s *Scanner) readLine() {
 func (s *Scanner) scan() (Statement, bool) {
 	for s.pos < len(s.buf) {
 		rest := s.buf[s.pos:]
-		switch {
-		case s.quote != 0:
-			s.scanQuoted(rest)
-		case s.comment:
-			s.scanComment(rest)
-		case isSpace(rest[0]):
-			s.pos++
-		default:
-			if statement, found := s.scanCode(rest); found {
-				return statement, true
-			}
+		if s.lexer.Unclosed() || sqltoken.IsSpace(rest[0]) {
+			_, n := s.lexer.Next(rest)
+			s.pos += n
+		} else if statement, found := s.scanCode(rest); found {
+			return statement, true
 		}
 	}
 	return Statement{}, false
-}
-
-func (s *Scanner) scanQuoted(rest []byte) {
-	escapes := s.quote != '`' && !s.NoBackslashEscapes
-	for i := 0; i < len(rest); i++ {
-		switch {
-		case rest[i] == s.quote:
-			s.pos, s.quote = s.pos+i+1, 0
-			return
-		case rest[i] == '\\' && escapes:
-			i++
-		}
-	}
-	s.pos = len(s.buf)
-}
-
-func (s *Scanner) scanComment(rest []byte) {
-	if i := bytes.Index(rest, []byte("*/")); i >= 0 {
-		s.pos, s.comment = s.pos+i+2, false
-		return
-	}
-	s.pos = len(s.buf)
 }
 
 // scanCode takes one step outside quotes and comments.
@@ -130,24 +105,36 @@ func (s *Scanner) scanCode(rest []byte) (Statement, bool) {
 		}
 	}
 	switch c := rest[0]; {
-	case c == s.delimiter[0] && bytes.HasPrefix(rest, s.delimiter):
+	case s.atDelimiter(rest):
 		return s.cut(s.pos, s.pos+len(s.delimiter)), true
 	case c == '\\' && len(rest) > 1 && (rest[1] == 'g' || rest[1] == 'G'):
 		return s.cut(s.pos, s.pos+2), true
-	case isLineComment(rest), s.start < 0 && bytes.HasPrefix(rest, []byte("--")):
+	case s.start < 0 && bytes.HasPrefix(rest, []byte("--")):
 		s.pos += len(firstLine(rest))
-	case bytes.HasPrefix(rest, []byte("/*")) && versionComment(rest, s.MariaDBComments) == 0:
-		s.pos, s.comment = s.pos+2, true
 	default:
-		if s.start < 0 {
-			s.start = s.pos
-		}
-		if isQuote(c) {
-			s.quote = c
-		}
-		s.pos++
+		s.scanToken(rest)
 	}
 	return Statement{}, false
+}
+
+// scanToken passes over a token, or over its part before a delimiter, as in END$$.
+func (s *Scanner) scanToken(rest []byte) {
+	kind, n := s.lexer.Next(rest)
+	if s.start < 0 && !kind.IsComment() {
+		s.start = s.pos
+	}
+	if !kind.IsComment() && !kind.IsQuoted() && kind != sqltoken.DollarQuoted {
+		for i := 1; i < n; i++ {
+			if s.atDelimiter(rest[i:]) {
+				n = i
+			}
+		}
+	}
+	s.pos += n
+}
+
+func (s *Scanner) atDelimiter(rest []byte) bool {
+	return rest[0] == s.delimiter[0] && bytes.HasPrefix(rest, s.delimiter)
 }
 
 var (
@@ -181,13 +168,14 @@ func (s *Scanner) cut(sqlEnd, end int) Statement {
 	if s.buf[end-1] != '\n' {
 		end = len(s.buf) - len(bytes.TrimLeft(s.buf[end:], " \t\r\n"))
 	}
-	out := Statement{Raw: s.buf[:end], Line: s.line, mariaDBComments: s.MariaDBComments}
+	out := Statement{Raw: s.buf[:end], Line: s.line, mode: s.lexer.Mode}
 	if s.start >= 0 {
 		out.SQL = bytes.TrimRight(s.buf[s.start:sqlEnd], " \t\r\n")
 		out.Line += bytes.Count(s.buf[:s.start], []byte("\n"))
 	}
 	s.line += bytes.Count(out.Raw, []byte("\n"))
 	s.buf, s.pos, s.start = s.buf[end:], 0, -1
+	s.lexer = sqltoken.Lexer{Mode: s.lexer.Mode}
 	return out
 }
 
@@ -196,8 +184,12 @@ func (s *Scanner) followSQLMode(statement Statement) {
 	if first := statement.Tokens(1); len(first) == 0 || !first[0].Is("SET") {
 		return
 	}
-	if value, found := statement.Assigned("sql_mode"); found {
-		s.NoBackslashEscapes = strings.Contains(strings.ToUpper(value.Text), "NO_BACKSLASH_ESCAPES")
+	for _, a := range statement.assignments("sql_mode") {
+		if a.global {
+			continue
+		}
+		mode := sqltoken.ParseMode(a.value.Text)
+		s.NoBackslashEscapes, s.lexer.Mode.ANSIQuotes = mode.NoBackslashEscapes, mode.ANSIQuotes && s.MariaDBComments
 	}
 }
 
@@ -207,11 +199,3 @@ func firstLine(text []byte) []byte {
 	}
 	return text
 }
-
-func isLineComment(text []byte) bool {
-	return text[0] == '#' || bytes.HasPrefix(text, []byte("--")) && (len(text) == 2 || isSpace(text[2]))
-}
-
-func isSpace(c byte) bool { return c == ' ' || c >= '\t' && c <= '\r' }
-
-func isQuote(c byte) bool { return c == '\'' || c == '"' || c == '`' }

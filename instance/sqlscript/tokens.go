@@ -1,8 +1,9 @@
 package sqlscript
 
 import (
-	"bytes"
 	"strings"
+
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // Token is a word, a quoted text or a single other character.
@@ -19,18 +20,15 @@ func (t Token) Is(word string) bool { return !t.Quoted && strings.EqualFold(t.Te
 // version comment such as /*!40000 ... */ counts.
 func (s Statement) Tokens(limit int) []Token {
 	var out []Token
+	lexer := sqltoken.Lexer{Mode: s.mode}
 	for rest := s.SQL; len(rest) > 0 && len(out) < limit; {
-		n := versionComment(rest, s.mariaDBComments)
-		if n == 0 {
-			n = ignored(rest)
-		}
+		kind, n := lexer.Next(rest)
 		switch {
-		case n > 0:
-		case isQuote(rest[0]):
-			end := closingQuote(rest)
-			out, n = append(out, Token{Text: string(rest[1:end]), Quoted: true}), min(end+1, len(rest))
-		default:
-			n = max(1, len(rest)-len(bytes.TrimLeftFunc(rest, isWord)))
+		case kind.IsQuoted() && lexer.Unclosed():
+			out = append(out, Token{Text: string(rest[1:n]), Quoted: true})
+		case kind.IsQuoted():
+			out = append(out, Token{Text: string(rest[1 : n-1]), Quoted: true})
+		case kind == sqltoken.Word, kind == sqltoken.Symbol:
 			out = append(out, Token{Text: string(rest[:n])})
 		}
 		rest = rest[n:]
@@ -43,68 +41,40 @@ const maxSetTokens = 256
 
 // Assigned returns the first token of the value that a SET statement gives a system variable, in any scope.
 func (s Statement) Assigned(variable string) (value Token, found bool) {
+	if all := s.assignments(variable); len(all) > 0 {
+		return all[0].value, true
+	}
+	return Token{}, false
+}
+
+type assignment struct {
+	value Token
+	// global is true if the session keeps its value.
+	global bool
+}
+
+// assignments returns what a SET statement assigns to a system variable, in order.
+func (s Statement) assignments(variable string) (all []assignment) {
 	tokens := s.Tokens(maxSetTokens)
 	if len(tokens) == 0 || !tokens[0].Is("SET") {
-		return Token{}, false
+		return nil
 	}
 	for i := 1; i+2 < len(tokens); i++ {
 		userVariable := tokens[i-1].Is("@") && !tokens[i-2].Is("@")
 		if userVariable || !tokens[i].Is(variable) {
 			continue
 		}
+		scope := tokens[i-1]
+		if scope.Is(".") {
+			scope = tokens[i-2]
+		}
+		global := scope.Is("GLOBAL") || scope.Is("PERSIST") || scope.Is("PERSIST_ONLY")
 		switch {
 		case tokens[i+1].Is("="):
-			return tokens[i+2], true
+			all = append(all, assignment{tokens[i+2], global})
 		case tokens[i+1].Is(":") && i+3 < len(tokens):
-			return tokens[i+3], true
+			all = append(all, assignment{tokens[i+3], global})
 		}
 	}
-	return Token{}, false
-}
-
-// versionComment is the length of the mark, with its version, by which text begins a version comment, or 0.
-func versionComment(text []byte, mariaDB bool) int {
-	rest, found := bytes.CutPrefix(text, []byte("/*!"))
-	if !found && mariaDB {
-		rest, found = bytes.CutPrefix(text, []byte("/*M!"))
-	}
-	if !found {
-		return 0
-	}
-	return len(text) - len(bytes.TrimLeft(rest, "0123456789"))
-}
-
-// ignored is the length of the space, comment or end of a version comment that text begins with.
-func ignored(text []byte) int {
-	switch {
-	case isSpace(text[0]):
-		return 1
-	case isLineComment(text):
-		return len(firstLine(text))
-	case bytes.HasPrefix(text, []byte("*/")):
-		return 2
-	case bytes.HasPrefix(text, []byte("/*")):
-		_, after, _ := bytes.Cut(text[2:], []byte("*/"))
-		return len(text) - len(after)
-	}
-	return 0
-}
-
-// closingQuote is the index of the quote that closes text[0], or len(text).
-func closingQuote(text []byte) int {
-	quote := text[0]
-	for i := 1; i < len(text); i++ {
-		doubled := text[i] == quote && i+1 < len(text) && text[i+1] == quote
-		switch {
-		case doubled, text[i] == '\\' && quote != '`':
-			i++
-		case text[i] == quote:
-			return i
-		}
-	}
-	return len(text)
-}
-
-func isWord(r rune) bool {
-	return r == '_' || r == '$' || r >= 0x80 || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
+	return all
 }

@@ -9,25 +9,35 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
-// namePart is a name in backquotes, or one without a backquote, dot or comma, and the separator after it.
-var namePart = regexp.MustCompile("^\\s*(?:((?:`[^`]*`)+)|([^`.,]*?))\\s*([.,]|$)")
+// cutNamePart reads a name in backquotes, or one without a backquote, dot or comma, and the separator after it.
+func cutNamePart(text string) (part, separator, rest string, ok bool) {
+	const space = " \t\n\f\r"
+	text = strings.TrimLeft(text, space)
+	if t := (sqltoken.Mode{}).First(text); t.Kind == sqltoken.QuotedName && !t.Unclosed {
+		part, rest = t.Value(), strings.TrimLeft(text[t.End():], space)
+	} else {
+		end := strings.IndexAny(text+",", "`.,")
+		part, rest = strings.TrimRight(text[:end], space), text[end:]
+	}
+	if rest == "" {
+		return part, "", "", true
+	}
+	return part, rest[:1], rest[1:], rest[0] == '.' || rest[0] == ','
+}
 
 // parseNames splits the values of a flag into names of the given number of parts.
 func parseNames(values []string, parts int) (names [][]string, err error) {
 	for _, rest := range values {
 		var name []string
 		for separator := ","; separator != ""; {
-			m := namePart.FindStringSubmatch(rest)
-			if m == nil {
+			part, next, after, ok := cutNamePart(rest)
+			if !ok {
 				return nil, errors.New("a backquote is misplaced: put the whole name in backquotes, and double a backquote in it")
 			}
-			part := m[2]
-			if m[1] != "" {
-				part = strings.ReplaceAll(m[1][1:len(m[1])-1], "``", "`")
-			}
-			name, separator, rest = append(name, part), m[3], rest[len(m[0]):]
+			name, separator, rest = append(name, part), next, after
 			switch {
 			case part == "":
 				return nil, errors.New("a name is empty")

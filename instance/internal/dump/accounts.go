@@ -3,12 +3,12 @@ package dump
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // account is a user or a role.
@@ -103,23 +103,21 @@ func readAccounts(ctx context.Context, s *session, d dialect) ([]account, error)
 
 // Patterns for the server's own output.
 const (
-	quotedName   = "(?:`[^`]*`)+"
-	quotedString = `(?:'(?:[^'\\]|\\.)*')+`
-	// unquoted matches as little text as possible, and never stops inside quotes.
-	unquoted   = "(?:`[^`]*`|'(?:[^'\\\\]|\\\\.)*'|[^`'])*?"
-	credential = `(?:` + quotedString + `|0x[0-9A-Fa-f]+)`
-	method     = `(?:BY PASSWORD ` + credential + `|(?:WITH|VIA) (?:` + quotedString + `|\w+)(?: (?:AS|USING) ` + credential + `)?)`
+	roleName   = sqltoken.AnyName + `@` + sqltoken.AnyName
+	credential = `(?:` + sqltoken.AnyString + `|0x[0-9A-Fa-f]+)`
+	method     = `(?:BY PASSWORD ` + credential + `|(?:WITH|VIA) (?:` + sqltoken.AnyString + `|\w+)(?: (?:AS|USING) ` + credential + `)?)`
 )
 
 var (
-	identifiedClause = regexp.MustCompile(`(?s)^(` + unquoted + `) IDENTIFIED ` + method +
+	identifiedClause = sqltoken.MustCompile(`(?s)^(.*?) IDENTIFIED ` + method +
 		`(?: AND IDENTIFIED ` + method + `| OR \w+(?: USING ` + credential + `)?)*`)
-	defaultRoleClause = regexp.MustCompile(`(?s)^(` + unquoted + `) DEFAULT ROLE ((?:` + quotedName + `@` + quotedName + `,?)+)`)
+	defaultRoleClause = sqltoken.MustCompile(`(?s)^(.*?) DEFAULT ROLE ((?:` + roleName + `,?)+)`)
+	oneRole           = sqltoken.MustCompile(roleName)
 )
 
 // replaceIdentified replaces the authentication methods in CREATE USER or GRANT.
 func replaceIdentified(statement, with string) string {
-	m := identifiedClause.FindStringSubmatch(statement)
+	m := identifiedClause.Find(statement)
 	if m == nil {
 		return statement
 	}
@@ -128,11 +126,19 @@ func replaceIdentified(statement, with string) string {
 
 // cutDefaultRoles removes the default roles from CREATE USER, because they may not exist yet.
 func cutDefaultRoles(create string) (rest string, roles []string) {
-	m := defaultRoleClause.FindStringSubmatch(create)
+	m := defaultRoleClause.Find(create)
 	if m == nil {
 		return create, nil
 	}
-	return m[1] + create[len(m[0]):], splitList(m[2])
+	return m[1] + create[len(m[0]):], listItems(oneRole, m[2])
+}
+
+// listItems returns the text of each match in a list.
+func listItems(item sqltoken.Pattern, list string) (items []string) {
+	for _, m := range item.FindAll(list) {
+		items = append(items, m[0])
+	}
+	return items
 }
 
 // createAccounts creates the accounts without their grants, and returns those that it created.

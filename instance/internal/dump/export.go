@@ -252,7 +252,7 @@ func (e *exporter) invalid(ctx context.Context, view object) (bool, error) {
 // withPrimaryStatus returns the definition of an event with the status that it has on the primary. A replica disables
 // every event, so only the primary's record shows which of them run.
 func (e *exporter) withPrimaryStatus(ctx context.Context, event object) (string, error) {
-	m := eventStatus.FindStringSubmatch(event.create)
+	m := eventStatus.Find(event.create)
 	if m == nil || !strings.HasPrefix(m[2], "DISABLE ON") {
 		return event.create, nil
 	}

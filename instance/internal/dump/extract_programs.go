@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // Definition is the text of a view or a stored program, with the session that it was created in. It can be stored as JSON.
@@ -54,8 +55,17 @@ type Trigger struct {
 	Definition
 }
 
-// triggerHead matches the definition of a trigger up to its body. Quoted text and comments are skipped as a whole.
-var triggerHead = regexp.MustCompile("(?is)^(?:`[^`]*`|\"[^\"]*\"|'[^']*'|/\\*.*?\\*/|(?:#|--\\s)[^\\n]*\\n|[^`\"'])*?\\bFOR\\s+EACH\\s+ROW\\b\\s*")
+// triggerHead returns the definition of a trigger up to its body, or "". A comment before the body is part of the body.
+func triggerHead(create string, mode sqltoken.Mode) string {
+	r := mode.Reader(create)
+	if !r.SkipPast("FOR", "EACH", "ROW") {
+		return ""
+	}
+	if gap := mode.First(create[r.Taken:]); gap.Kind == sqltoken.Space {
+		return r.Since(0) + gap.Text
+	}
+	return r.Since(0)
+}
 
 // head returns the statement up to the body. follows may be empty.
 func (t Trigger) head(table, follows string) string {
@@ -86,7 +96,7 @@ func readTriggers(ctx context.Context, s *session, tables map[Name]*Table) error
 		if err := o.read(ctx, s); err != nil {
 			return fmt.Errorf("reading the definition of %s: %w", o, err)
 		}
-		head := triggerHead.FindString(o.create)
+		head := triggerHead(o.create, sqltoken.ParseMode(o.sqlMode))
 		if head == "" {
 			return fmt.Errorf("the definition of %s has an unknown form", o)
 		}
@@ -131,7 +141,7 @@ func readPrograms(ctx context.Context, s *session, databases []string) ([]Progra
 }
 
 // viewName matches the definition of a view up to the end of its name.
-var viewName = regexp.MustCompile("^((?:`[^`]*`|[^`])*? VIEW )" + qualifiedName)
+var viewName = sqltoken.MustCompile(`(?s)^(.*? VIEW )` + qualifiedName)
 
 func readProgram(ctx context.Context, s *session, o object) (Program, error) {
 	// SHOW CREATE VIEW omits the session's database from the names, unless the view uses another one too.
@@ -144,9 +154,9 @@ func readProgram(ctx context.Context, s *session, o object) (Program, error) {
 	p := Program{Kind: string(o.kind), Name: o.Name}
 	switch o.kind {
 	case kindView:
-		o.create = viewName.ReplaceAllString(o.create, "$1$3")
+		o.create = viewName.Replace(o.create, func(m []string) string { return m[1] + m[3] })
 	case kindEvent:
-		m := eventStatus.FindStringSubmatch(o.create)
+		m := eventStatus.Find(o.create)
 		if m == nil {
 			return Program{}, errors.New("it has no status")
 		}

@@ -3,10 +3,10 @@ package dump
 import (
 	"cmp"
 	"errors"
-	"regexp"
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // Table is a table of an Extract. What ties it to other objects is apart from its definition, so that it can be loaded
@@ -53,29 +53,26 @@ type SequenceDefault struct {
 	Sequence Name
 }
 
-// SHOW CREATE TABLE begins a line with each column and constraint, and escapes the line breaks in strings.
+// SHOW CREATE TABLE begins a line with each column and constraint.
 const (
-	nameList      = `\((` + quotedName + `(?:, ?` + quotedName + `)*)\)`
-	qualifiedName = `(?:(` + quotedName + `)\.)?(` + quotedName + `)`
-	constraint    = `,\n  CONSTRAINT (` + quotedName + `) `
+	nameList      = `\((` + sqltoken.AnyName + `(?:, ?` + sqltoken.AnyName + `)*)\)`
+	qualifiedName = `(?:(` + sqltoken.AnyName + `)\.)?(` + sqltoken.AnyName + `)`
+	constraint    = `,\n  CONSTRAINT (` + sqltoken.AnyName + `) `
 )
 
 var (
-	oneName       = regexp.MustCompile(quotedName)
-	createHead    = regexp.MustCompile(`^CREATE (?:TABLE|SEQUENCE) ` + quotedName)
-	checkName     = regexp.MustCompile(constraint + `CHECK `)
-	anyForeignKey = regexp.MustCompile(constraint + `FOREIGN KEY `)
-	foreignKey    = regexp.MustCompile(constraint + `FOREIGN KEY ` + nameList + ` REFERENCES ` + qualifiedName + ` ` + nameList +
+	oneName       = sqltoken.MustCompile(sqltoken.AnyName)
+	createHead    = sqltoken.MustCompile(`^CREATE (?:TABLE|SEQUENCE) ` + sqltoken.AnyName)
+	checkName     = sqltoken.MustCompile(constraint + `CHECK `)
+	anyForeignKey = sqltoken.MustCompile(constraint + `FOREIGN KEY `)
+	foreignKey    = sqltoken.MustCompile(constraint + `FOREIGN KEY ` + nameList + ` REFERENCES ` + qualifiedName + ` ` + nameList +
 		`((?: ON (?:DELETE|UPDATE) (?:RESTRICT|CASCADE|SET NULL|SET DEFAULT|NO ACTION))*)`)
-	nextValue = regexp.MustCompile(`(\n  (` + quotedName + `) [^'\n]*?) DEFAULT nextval\(` + qualifiedName + `\)`)
+	nextValue = sqltoken.MustCompile(`(\n  (` + sqltoken.AnyName + `) .*?) DEFAULT nextval\(` + qualifiedName + `\)`)
 )
 
-func unquote(name string) string {
-	if name == "" {
-		return ""
-	}
-	return strings.ReplaceAll(name[1:len(name)-1], "``", "`")
-}
+var errUnknownForm = errors.New("its definition has an unknown form")
+
+func unquote(name string) string { return sqltoken.Mode{}.First(name).Value() }
 
 func newTable(source *table) (*Table, error) {
 	t := &Table{Name: source.Name, Bytes: source.bytes, source: source}
@@ -86,24 +83,28 @@ func newTable(source *table) (*Table, error) {
 	case !source.transactional():
 		t.Unsupported = "has the engine " + source.engine
 	}
-	head := createHead.FindString(source.create)
-	t.body = source.create[len(head):]
+	head := createHead.Find(source.create)
+	if head == nil {
+		return nil, errUnknownForm
+	}
+	t.body = source.create[len(head[0]):]
 	qualified := func(schema, name string) Name { return Name{cmp.Or(unquote(schema), t.Name.Schema), unquote(name)} }
-	for _, m := range foreignKey.FindAllStringSubmatch(t.body, -1) {
+	for _, m := range foreignKey.FindAll(t.body) {
 		t.ForeignKeys = append(t.ForeignKeys, ForeignKey{
-			Name: unquote(m[1]), Columns: oneName.FindAllString(m[2], -1),
-			Parent: qualified(m[3], m[4]), ParentColumns: oneName.FindAllString(m[5], -1), Actions: m[6],
+			Name: unquote(m[1]), Columns: listItems(oneName, m[2]),
+			Parent: qualified(m[3], m[4]), ParentColumns: listItems(oneName, m[5]), Actions: m[6],
 		})
 	}
-	for _, m := range nextValue.FindAllStringSubmatch(t.body, -1) {
+	for _, m := range nextValue.FindAll(t.body) {
 		t.Sequences = append(t.Sequences, SequenceDefault{Column: unquote(m[2]), Sequence: qualified(m[3], m[4])})
 	}
-	for _, m := range checkName.FindAllStringSubmatch(t.body, -1) {
+	for _, m := range checkName.FindAll(t.body) {
 		t.Checks = append(t.Checks, unquote(m[1]))
 	}
-	t.body = nextValue.ReplaceAllString(foreignKey.ReplaceAllString(t.body, ""), "$1")
-	if head == "" || anyForeignKey.MatchString(t.body) {
-		return nil, errors.New("its definition has an unknown form")
+	t.body = foreignKey.Replace(t.body, func([]string) string { return "" })
+	t.body = nextValue.Replace(t.body, func(m []string) string { return m[1] })
+	if anyForeignKey.Matches(t.body) {
+		return nil, errUnknownForm
 	}
 	return t, nil
 }
@@ -113,8 +114,8 @@ func (t *Table) create(name Name, checks map[string]string) string {
 	if t.source.kind == kindSequence {
 		return "CREATE SEQUENCE " + name.String() + t.body
 	}
-	return "CREATE TABLE " + name.String() + checkName.ReplaceAllStringFunc(t.body, func(clause string) string {
-		old := unquote(oneName.FindString(clause))
+	return "CREATE TABLE " + name.String() + checkName.Replace(t.body, func(m []string) string {
+		old := unquote(m[1])
 		return ",\n  CONSTRAINT " + flavor.Identifier(cmp.Or(checks[old], old)) + " CHECK "
 	})
 }

@@ -8,6 +8,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 func TestForeignKeysAndSequencesAreSplitFromADefinition(t *testing.T) {
@@ -28,8 +29,8 @@ func TestForeignKeysAndSequencesAreSplitFromADefinition(t *testing.T) {
 }
 
 func TestTriggerBodyBeginsAfterTheRealForEachRow(t *testing.T) {
-	const head = "CREATE DEFINER=`o'`@`%` TRIGGER `for each row` /* it's for each row */ BEFORE INSERT -- for each row\n ON app.t for\neach ROW "
-	NewWithT(t).Expect(triggerHead.FindString(head + "SET @a = 'FOR EACH ROW'")).To(Equal(head))
+	const head = "CREATE DEFINER=`o'`@`%` TRIGGER `for each row` /* it's for each row */ BEFORE INSERT -- for each row\n ON app.t for\neach /**/ ROW "
+	NewWithT(t).Expect(triggerHead(head+"/* body */ SET @a = 'FOR EACH ROW'", sqltoken.Mode{})).To(Equal(head))
 }
 
 func TestWriterReproducesValues(t *testing.T) {

@@ -3,38 +3,19 @@ package dump
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/showgrants"
+	"cnmsql.co/operator/internal/sqltoken"
 )
-
-// grantParts matches the list of privileges or roles of a GRANT, and the rest.
-var grantParts = regexp.MustCompile(`(?s)^GRANT (` + unquoted + `)( (?:ON|TO) .*)$`)
 
 // successors are the privileges that an upgrade grants in place of a removed one.
 var successors = map[string][]string{"SET_USER_ID": {"SET_ANY_DEFINER", "ALLOW_NONEXISTENT_DEFINER"}}
 
-// splitList splits at the commas outside names and parentheses.
-func splitList(list string) []string {
-	var items []string
-	start, depth, quoted := 0, 0, false
-	for i := range len(list) {
-		switch b := list[i]; {
-		case b == '`':
-			quoted = !quoted
-		case quoted:
-		case b == '(':
-			depth++
-		case b == ')':
-			depth--
-		case b == ',' && depth == 0:
-			items, start = append(items, strings.TrimSpace(list[start:i])), i+1
-		}
-	}
-	return append(items, strings.TrimSpace(list[start:]))
-}
+// isRevoke looks only at the verb, so that a partial revoke of an unknown form is never skipped like a grant.
+func isRevoke(row string) bool { return sqltoken.Mode{}.First(row).Is("REVOKE") }
 
 // notGrantable reports whether a GRANT failed because the target lacks its privilege, role or object.
 func notGrantable(err error) bool {
@@ -56,7 +37,7 @@ func (c *copier) grantSteps(ctx context.Context, accounts []account) []step {
 	var steps []step
 	for _, a := range accounts {
 		for _, shown := range a.grants {
-			if strings.HasPrefix(shown, "REVOKE ") {
+			if isRevoke(shown) {
 				continue
 			}
 			statement := replaceIdentified(shown, "")
@@ -78,13 +59,13 @@ func (c *copier) grantSteps(ctx context.Context, accounts []account) []step {
 // grantEach grants as much of a statement as the target accepts, and reports the rest.
 func (c *copier) grantEach(ctx context.Context, a account, statement string) error {
 	statements := []string{statement}
-	if m := grantParts.FindStringSubmatch(statement); m != nil {
+	if row := showgrants.Parse(statement); len(row.Items) > 0 {
 		statements = nil
-		for _, item := range splitList(m[1]) {
-			if next := successors[item]; next != nil && c.grant(ctx, "GRANT "+strings.Join(next, ", ")+m[2]) == nil {
+		for _, item := range row.Items {
+			if next := successors[item]; next != nil && c.grant(ctx, "GRANT "+strings.Join(next, ", ")+row.Tail) == nil {
 				continue
 			}
-			statements = append(statements, "GRANT "+item+m[2])
+			statements = append(statements, "GRANT "+item+row.Tail)
 		}
 	}
 	for _, s := range statements {
@@ -100,7 +81,7 @@ func (c *copier) grantEach(ctx context.Context, a account, statement string) err
 // finishAccount does what must follow all grants.
 func (c *copier) finishAccount(ctx context.Context, a account) error {
 	for _, statement := range a.grants {
-		if !strings.HasPrefix(statement, "REVOKE ") {
+		if !isRevoke(statement) {
 			continue
 		}
 		// Skipping a partial revoke would leave the account with more privileges than it has on the source.
@@ -133,9 +114,9 @@ func (c *copier) finishAccount(ctx context.Context, a account) error {
 func (c *copier) revokeReadOnlyBypass(ctx context.Context, a account) error {
 	privilege := c.dialect.readOnlyBypass
 	has := func(statement string) bool {
-		m := grantParts.FindStringSubmatch(statement)
-		return m != nil && strings.HasPrefix(m[2], " ON *.* ") &&
-			slices.ContainsFunc(splitList(m[1]), func(p string) bool { return p == privilege || p == "ALL PRIVILEGES" })
+		row := showgrants.Parse(statement)
+		return row.IsGlobal() &&
+			slices.ContainsFunc(row.Privileges, func(p showgrants.Privilege) bool { return p.Name == privilege || p.Name == "ALL PRIVILEGES" })
 	}
 	if privilege == "" || !slices.ContainsFunc(a.grants, has) {
 		return nil

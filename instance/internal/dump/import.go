@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/timezone"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // ImportOptions configures Import.
@@ -259,7 +259,7 @@ func (m *importer) createStoredObjects(ctx context.Context) error {
 }
 
 // storedFunctionCall matches the call of a function in a named database.
-var storedFunctionCall = regexp.MustCompile("`\\." + quotedName + `\(`)
+var storedFunctionCall = sqltoken.MustCompile(sqltoken.AnyName + `\.` + sqltoken.AnyName + `\(`)
 
 // viewStep skips a view that needs a database which is not loaded.
 func (m *importer) viewStep(ctx context.Context, view StoredObject) step {
@@ -267,7 +267,7 @@ func (m *importer) viewStep(ctx context.Context, view StoredObject) step {
 		run:   func() error { return m.create(ctx, view) },
 		waits: func(err error) bool { return errors.As(err, new(*mysql.MySQLError)) },
 		giveUp: func(err error) error {
-			if hasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase) || hasErrno(err, errnoNoSuchRoutine) && storedFunctionCall.Match(view.Create) {
+			if hasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase) || hasErrno(err, errnoNoSuchRoutine) && storedFunctionCall.Matches(string(view.Create)) {
 				m.result.Warnings = append(m.result.Warnings, fmt.Sprintf("%s was left out, because it needs a database that was not loaded (%v)", view, err))
 				return nil
 			}

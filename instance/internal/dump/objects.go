@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // objectKind is the keyword of SHOW CREATE. Routines have several: FUNCTION, PROCEDURE, PACKAGE and PACKAGE BODY.
@@ -120,12 +120,13 @@ func (c *copier) createObject(ctx context.Context, o object) (err error) {
 	return err
 }
 
-// eventStatus matches the definition of an event up to its status. Quoted names are skipped as a whole.
-var eventStatus = regexp.MustCompile("^((?:`[^`]*`|\"[^\"]*\"|[^`\"])*? ON COMPLETION (?:NOT )?PRESERVE )(ENABLE|DISABLE ON \\w+|DISABLE)")
+// eventStatus matches the definition of an event up to its status. In that part, double quotes can only enclose a name.
+var eventStatus = sqltoken.MustCompile(`(?s)^(.*? ON COMPLETION (?:NOT )?PRESERVE )(ENABLE|DISABLE ON \w+|DISABLE)`).
+	In(sqltoken.Mode{ANSIQuotes: true})
 
 // disableOnReplica gives an event the status of a replicated one, unless it is disabled.
 func disableOnReplica(create, replica string) (string, bool) {
-	m := eventStatus.FindStringSubmatch(create)
+	m := eventStatus.Find(create)
 	if m == nil || m[2] == "DISABLE" {
 		return create, m != nil
 	}

@@ -59,8 +59,8 @@ func (c Contents) schemaScript() []byte {
 
 // tablespace is the quoted name of the general tablespace that holds the table, if any.
 func (t StoredTable) tablespace() string {
-	if m := tablespaceOption.FindSubmatch(t.Create); m != nil && !bytes.HasPrefix(m[1], []byte("`innodb_")) {
-		return string(m[1])
+	if m := tablespaceOption.Find(string(t.Create)); m != nil && !strings.HasPrefix(m[1], "`innodb_") {
+		return m[1]
 	}
 	return ""
 }

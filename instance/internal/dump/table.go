@@ -3,12 +3,12 @@ package dump
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqltoken"
 	"cnmsql.co/operator/internal/systemschema"
 )
 
@@ -127,21 +127,23 @@ func (t *table) showCreate(ctx context.Context, s *session) (string, error) {
 	return row[1], nil
 }
 
-var autoIncrement = regexp.MustCompile(`(?m)^(\).*?) AUTO_INCREMENT=\d+`)
+var autoIncrement = sqltoken.MustCompile(`(?m)^(\).*?) AUTO_INCREMENT=\d+`)
 
 // withoutCounter removes the only part of a table's definition that changes without DDL.
-func withoutCounter(create string) string { return autoIncrement.ReplaceAllString(create, "$1") }
+func withoutCounter(create string) string {
+	return autoIncrement.Replace(create, func(m []string) string { return m[1] })
+}
 
 // literalDefault reports whether a column with this COLUMN_DEFAULT and EXTRA has a string as its default, and not an
 // expression.
 func literalDefault(value, extra string, d dialect) bool {
 	if d.quotesDefaults {
-		return onlyString.MatchString(value)
+		return onlyString.Matches(value)
 	}
 	return !strings.Contains(extra, "DEFAULT_GENERATED")
 }
 
-var onlyString = regexp.MustCompile(`^` + quotedString + `$`)
+var onlyString = sqltoken.MustCompile(`^` + sqltoken.AnyString + `$`)
 
 func readColumns(ctx context.Context, s *session, d dialect) (map[Name][]column, error) {
 	rows, err := s.rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME, COLLATION_NAME, EXTRA,"+

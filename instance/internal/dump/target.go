@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/timezone"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // restoreTimeout bounds restoring the target's settings after a failed or cancelled copy.
@@ -132,11 +132,11 @@ func (c *copier) createTables(ctx context.Context) error {
 	return nil
 }
 
-var tablespaceOption = regexp.MustCompile(`(?m)^(?:\) /\*!50100|[ (]\(?(?:SUB)?PARTITION .*?) TABLESPACE (?:= )?(` + quotedName + `)`)
+var tablespaceOption = sqltoken.MustCompile(`(?m)^(?:\) /\*!50100|[ (]\(?(?:SUB)?PARTITION .*?) TABLESPACE (?:= )?(` + sqltoken.AnyName + `)`)
 
 func (c *copier) createTable(ctx context.Context, t *table) error {
 	err := c.target.exec(ctx, "USE "+flavor.Identifier(t.Schema), t.create)
-	if m := tablespaceOption.FindStringSubmatch(t.create); m != nil && hasErrno(err, errnoNoSuchTablespace) {
+	if m := tablespaceOption.Find(t.create); m != nil && hasErrno(err, errnoNoSuchTablespace) {
 		err = c.target.exec(ctx, "CREATE TABLESPACE "+m[1], t.create)
 	}
 	if err != nil {

@@ -3,13 +3,13 @@ package dump
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/shortlist"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // Only what means the same on the target is translated.
@@ -122,7 +122,7 @@ func translate(c Contents, target abilities) (Contents, error) {
 		if d.readOnly() && !t.reads("80022") {
 			t.add(user, "the server has no read-only databases", "run ALTER DATABASE ... READ ONLY = 0")
 		}
-		d.Collation, d.Create = t.collation(user, d.Collation), t.definition(user, d.Create, true)
+		d.Collation, d.Create = t.collation(user, d.Collation), t.definition(user, d.Create, sqltoken.Mode{})
 	}
 	for i := range c.Tables {
 		t.table(&c.Tables[i])
@@ -135,7 +135,7 @@ func translate(c Contents, target abilities) (Contents, error) {
 
 func (t *translator) table(table *StoredTable) {
 	user := "table " + table.String()
-	table.Create, table.Columns = t.definition(user, table.Create, true), slices.Clone(table.Columns)
+	table.Create, table.Columns = t.definition(user, table.Create, sqltoken.Mode{}), slices.Clone(table.Columns)
 	for i := range table.Columns {
 		c := &table.Columns[i]
 		c.Collation = t.collation(user, c.Collation)
@@ -148,7 +148,7 @@ func (t *translator) table(table *StoredTable) {
 func (t *translator) object(o *StoredObject) {
 	user := o.String()
 	o.Collation, o.DatabaseCollation = t.collation(user, o.Collation), t.collation(user, o.DatabaseCollation)
-	o.Create = t.definition(user, o.Create, !strings.Contains(o.SQLMode, "NO_BACKSLASH_ESCAPES"))
+	o.Create = t.definition(user, o.Create, sqltoken.ParseMode(o.SQLMode))
 	var modes []string
 	for mode := range strings.FieldsFuncSeq(o.SQLMode, func(r rune) bool { return r == ',' }) {
 		switch {
@@ -189,47 +189,30 @@ func (t *translator) reads(version string) bool {
 	return t.accepts("SELECT 0 /*!" + version + " + 1 */")
 }
 
-// clausePattern finds the clauses to translate. It also matches quotes and other comments, to skip what is inside them.
-func clausePattern(texts string) *regexp.Regexp {
-	return regexp.MustCompile(`(?is)/\*!(\d{5} [^*]*?) ?\*/|\b(COLLATE(?:\s*=\s*|\s+))(\w+)|(\bgeomcollection\b)|` +
-		quotedName + `|` + texts + `|/\*[^!].*?\*/|(?:--\s|#)[^\n]*`)
-}
+// clauses finds what may need translation: a version comment, a collation, or MySQL's name of a type.
+var clauses = sqltoken.MustCompile(`(?i)/\*!(\d{5} [^*]*?) ?\*/|\b(COLLATE(?:\s*=\s*|\s+))(\w+)|\bgeomcollection\b`)
 
-var (
-	clauses        = clausePattern(`'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"`)
-	literalClauses = clausePattern(`'[^']*'|"[^"]*"`)
-)
-
-// definition translates a CREATE statement. escapes is whether a backslash in its strings is an escape.
-func (t *translator) definition(user string, create []byte, escapes bool) []byte {
-	pattern := literalClauses
-	if escapes {
-		pattern = clauses
-	}
+// definition translates a CREATE statement.
+func (t *translator) definition(user string, create []byte, mode sqltoken.Mode) []byte {
 	text := string(create)
-	var out []byte
-	done := 0
-	for _, at := range pattern.FindAllStringSubmatchIndex(text, -1) {
-		group := func(n int) string { return text[max(at[2*n], 0):max(at[2*n+1], 0)] }
-		with := group(0)
+	return []byte(clauses.In(mode).Replace(text, func(m []string) string {
 		switch {
-		case group(1) != "":
-			with = t.versionComment(user, group(1), with)
-		case group(3) != "":
-			with = group(2) + t.collation(user, group(3))
-		case group(4) != "" && strings.HasPrefix(text, "CREATE TABLE"):
-			with = "geometrycollection"
+		case m[1] != "":
+			return t.versionComment(user, m[1], m[0], mode)
+		case m[3] != "":
+			return m[2] + t.collation(user, m[3])
+		case strings.HasPrefix(text, "CREATE TABLE"):
+			return "geometrycollection"
 		}
-		out, done = append(append(out, text[done:at[0]]...), with...), at[1]
-	}
-	return append(out, text[done:]...)
+		return m[0]
+	}))
 }
 
 // versionComment keeps a target from silently skipping a clause. content is the version, a space and the clause.
-func (t *translator) versionComment(user, content, whole string) string {
+func (t *translator) versionComment(user, content, whole string, mode sqltoken.Mode) string {
 	version, clause, _ := strings.Cut(content, " ")
 	if t.reads(version) {
-		return "/*!" + version + " " + string(t.definition(user, []byte(clause), true)) + " */"
+		return "/*!" + version + " " + string(t.definition(user, []byte(clause), mode)) + " */"
 	}
 	same, known := skippedClauses[content]
 	if !known {

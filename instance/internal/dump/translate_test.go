@@ -26,6 +26,8 @@ func TestDefinitionsAreTranslatedOnlyWhereThatIsExact(t *testing.T) {
 		"(`COLLATE a` int COMMENT 'it\\'s COLLATE b') -- COLLATE c":    "(`COLLATE a` int COMMENT 'it\\'s COLLATE b') -- COLLATE c",
 		"(c int /*!80023 INVISIBLE */, KEY (c) /*!80000 INVISIBLE */)": "(c int INVISIBLE, KEY (c) IGNORED)",
 		"/*!50100 COLLATE utf8mb4_0900_bin */":                         "/*!50100 COLLATE utf8mb4_nopad_bin */",
+		"/**/ COLLATE utf8mb4_0900_bin /* a */":                        "/**/ COLLATE utf8mb4_nopad_bin /* a */",
+		"(c int) /*!80021 ENGINE_ATTRIBUTE '*' */":                     refused,
 		"(c text COLLATE utf8mb4_0900_ai_ci)":                          refused,
 		"(CHECK (c > 0) /*!80016 NOT ENFORCED */)":                     refused,
 	} {

@@ -4,21 +4,27 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"regexp"
 	"slices"
+	"strings"
 
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/internal/sqltoken"
 )
 
 // maxSize is the size in bytes above which a transaction is taken to have data.
 const maxSize = 64 << 10
 
-// gap matches a space or a plain comment. The server may execute a version comment, so that is no gap.
-const gap = `(?:\s|/\*(?:[^!M*]|M[^!*])[^*]*\*/|(?:#|-- )[^\n]*\n)`
-
-// harmless matches the statements that change no data. REPAIR TABLE can drop rows, and MariaDB's ANALYZE UPDATE runs the
+// harmless reports whether a statement changes no data. REPAIR TABLE can drop rows, and MariaDB's ANALYZE UPDATE runs the
 // update. An empty transaction is logged as BEGIN and COMMIT.
-var harmless = regexp.MustCompile(`(?i)^(?:(?:BEGIN|COMMIT)$|` + gap + `*(?:FLUSH|(?:ANALYZE|OPTIMIZE)` + gap + `+TABLES?)\b)`)
+func harmless(statement string) bool {
+	if strings.EqualFold(statement, "BEGIN") || strings.EqualFold(statement, "COMMIT") {
+		return true
+	}
+	r := sqltoken.Mode{MariaDBComments: true}.Reader(statement)
+	listed := r.Is("FLUSH") || r.TakeAny("ANALYZE", "OPTIMIZE") && r.Is("TABLE", "TABLES")
+	// The server may have run or skipped a version comment.
+	return listed && !r.AfterVersionComment
+}
 
 // entry is a transaction of a binary log.
 type entry struct {
@@ -89,7 +95,7 @@ func requireHarmless(e *binlog.Event) error {
 	if err != nil {
 		return err
 	}
-	if _, statement, ok := binlog.SplitQuery(body); !ok || !harmless.Match(statement) {
+	if _, statement, ok := binlog.SplitQuery(body); !ok || !harmless(string(statement)) {
 		return errData
 	}
 	return nil

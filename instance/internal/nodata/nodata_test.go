@@ -21,6 +21,7 @@ func TestOnlyListedStatementsHaveNoData(t *testing.T) {
 		"FLUSH STATUS":                            true,
 		"/* ApplicationName=x */ flush\ntables":   true,
 		"-- nightly\nOPTIMIZE TABLE`t`":           true,
+		"/** a */ FLUSH /*!40101 LOCAL */ LOGS":   true,
 		"ANALYZE TABLE t":                         true,
 		"COMMIT":                                  true,
 		"":                                        false,
@@ -37,7 +38,7 @@ func TestOnlyListedStatementsHaveNoData(t *testing.T) {
 		"# FLUSH\nDROP TABLE t":                   false,
 		"CREATE PROCEDURE p() BEGIN\nFLUSH LOGS;": false,
 	} {
-		if got := harmless.MatchString(statement); got != want {
+		if got := harmless(statement); got != want {
 			t.Errorf("%q: %t", statement, got)
 		}
 	}

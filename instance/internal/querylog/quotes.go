@@ -1,53 +1,50 @@
 package querylog
 
-// quotes follows the strings, quoted names and comments of a statement that arrives in pieces. Unlike package
-// sqlscript, it accepts invalid SQL and keeps no text.
+import (
+	"bytes"
+	"slices"
+
+	"cnmsql.co/operator/internal/sqltoken"
+)
+
+// quotes follows the strings, quoted names and comments of a statement that arrives in pieces. The statement may be
+// invalid, and of any length.
 type quotes struct {
-	// open is the quote character, '*' in a block comment, '#' in a line comment, or 0.
-	open byte
-	// last and beforeLast are the preceding bytes, or 0 if they are used up.
-	last, beforeLast byte
+	lexer sqltoken.Lexer
+	// held is the end of a piece that was cut within a line. It may begin a comment.
+	held []byte
 	// unsure is set by syntax whose meaning depends on the session's sql_mode or character set, or on the version.
 	unsure bool
 }
 
-func (q *quotes) inside() bool { return q.open != 0 && q.open != '#' }
-
-func (q *quotes) feed(text []byte) {
-	for _, c := range text {
-		before := q.open
-		switch {
-		case q.open == 0:
-			q.begin(c)
-		case q.open == '#':
-			if c == '\n' {
-				q.open = 0
-			}
-		case q.open == '*':
-			q.unsure = q.unsure || c == '!'
-			if q.last == '*' && c == '/' {
-				q.open = 0
-			}
-		case q.last == '\\' && q.open != '`':
-			q.unsure = q.unsure || c == q.open || q.beforeLast >= 0x80
-			c = 0
-		case c == q.open:
-			q.open = 0
-		}
-		if q.open != before {
-			c = 0
-		}
-		q.last, q.beforeLast = c, q.last
-	}
+// reset begins a statement.
+func (q *quotes) reset() {
+	*q = quotes{lexer: sqltoken.Lexer{Mode: sqltoken.Mode{SkipVersionComments: true}}}
 }
 
-func (q *quotes) begin(c byte) {
-	switch {
-	case c == '\'', c == '"', c == '`', c == '#', c == '*' && q.last == '/':
-		q.open = c
-	case c <= ' ' && c != '\n' && q.last == '-' && q.beforeLast == '-':
-		q.open = '#'
-	case c == '$', c == '[':
-		q.unsure = true
+func (q *quotes) inside() bool { return q.lexer.Unclosed() }
+
+func (q *quotes) feed(text []byte) {
+	if len(q.held) > 0 {
+		text = slices.Concat(q.held, text)
+	}
+	for len(text) >= sqltoken.Lookahead || bytes.HasSuffix(text, []byte("\n")) {
+		kind, n := q.lexer.Next(text)
+		q.unsure = q.unsure || q.lexer.Ambiguous() || dependsOnServer(kind, text[:n])
+		text = text[n:]
+	}
+	q.held = append(q.held[:0], text...)
+}
+
+// dependsOnServer reports whether a token may be a version comment, one of MySQL's dollar quotes, or the bracket that
+// quotes a name in MariaDB's MSSQL mode.
+func dependsOnServer(kind sqltoken.Kind, token []byte) bool {
+	switch kind {
+	case sqltoken.BlockComment:
+		return bytes.ContainsRune(token, '!')
+	case sqltoken.Word, sqltoken.Symbol:
+		return bytes.ContainsAny(token, "$[")
+	default:
+		return false
 	}
 }

@@ -38,6 +38,8 @@ type entry struct {
 type scanner struct {
 	in *bufio.Reader
 	entry
+	// quotes is kept here so that an entry costs no allocation.
+	quotes quotes
 }
 
 func (s *scanner) reset(r io.Reader) {
@@ -76,7 +78,8 @@ func (s *scanner) next() error {
 }
 
 func (s *scanner) readStatement() error {
-	var q quotes
+	q := &s.quotes
+	q.reset()
 	var tail [len(terminator)]byte
 	for {
 		piece, err := s.in.ReadSlice('\n')
@@ -105,7 +108,7 @@ func (s *scanner) readStatement() error {
 // endsBefore decides whether the next line still belongs to the statement. The server does not escape statements, so a
 // header inside quotes is text. But the quotes of a statement may never close, for example after a syntax error. Where
 // that is possible, a header counts if its time fits.
-func (s *scanner) endsBefore(ahead []byte, q quotes) bool {
+func (s *scanner) endsBefore(ahead []byte, q *quotes) bool {
 	banner := bannerAt(ahead)
 	next := headerAt(ahead[banner:])
 	switch {

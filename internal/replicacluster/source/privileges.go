@@ -1,13 +1,14 @@
 package source
 
 import (
-	"regexp"
+	"cmp"
 	"slices"
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/showgrants"
 	"cnmsql.co/operator/internal/systemschema"
 )
 
@@ -22,37 +23,26 @@ type privileges struct {
 	hasRoles bool
 }
 
-var (
-	globalGrant   = regexp.MustCompile(`^GRANT ([A-Z_, ]+) ON \*\.\* TO `)
-	partialRevoke = regexp.MustCompile("^REVOKE ([A-Z_, ]+) ON [`\"](.*)[`\"]\\.\\* FROM ")
-	roleGrant     = regexp.MustCompile("^GRANT [`\"']")
-)
+// privilegeAliases give MariaDB's privileges the names that this package uses.
+var privilegeAliases = map[string]string{"BINLOG MONITOR": "REPLICATION CLIENT", "REPLICA MONITOR": "SLAVE MONITOR"}
 
 // parseGrants reads the results of CURRENT_USER() and SHOW GRANTS.
 func parseGrants(user string, grants []string) privileges {
 	at := max(strings.LastIndex(user, "@"), 0)
 	p := privileges{account: flavor.Account(user[:at], strings.TrimPrefix(user[at:], "@")), revoked: map[string][]string{}}
 	for _, line := range grants {
-		p.hasRoles = p.hasRoles || roleGrant.MatchString(line)
-		if m := globalGrant.FindStringSubmatch(line); m != nil {
-			p.global = append(p.global, privilegeList(m[1])...)
-		}
-		if m := partialRevoke.FindStringSubmatch(line); m != nil && !systemschema.Server().Contains(m[2]) {
-			for _, name := range privilegeList(m[1]) {
-				p.revoked[name] = append(p.revoked[name], m[2])
+		row := showgrants.Parse(line)
+		p.hasRoles = p.hasRoles || row.Kind == showgrants.Roles
+		for _, privilege := range row.Privileges {
+			switch name := cmp.Or(privilegeAliases[privilege.Name], privilege.Name); {
+			case row.IsGlobal():
+				p.global = append(p.global, name)
+			case row.Kind == showgrants.PartialRevoke && !systemschema.Server().Contains(row.On.Schema):
+				p.revoked[name] = append(p.revoked[name], row.On.Schema)
 			}
 		}
 	}
 	return p
-}
-
-// privilegeList splits a list, and gives MariaDB's privileges the names that this package uses.
-func privilegeList(text string) []string {
-	list := strings.Split(strings.NewReplacer("BINLOG MONITOR", "REPLICATION CLIENT", "REPLICA MONITOR", "SLAVE MONITOR").Replace(text), ",")
-	for i := range list {
-		list[i] = strings.TrimSpace(list[i])
-	}
-	return list
 }
 
 func followPrivileges(d *flavor.Dialect, v flavor.Version) []string {
@@ -84,7 +74,7 @@ func (p privileges) lacking(needed []string) []protocol.SourceProblem {
 			missing = append(missing, name)
 		}
 		for _, schema := range p.revoked[name] {
-			statements = append(statements, "GRANT "+name+" ON `"+schema+"`.* TO "+p.account+";")
+			statements = append(statements, "GRANT "+name+" ON "+flavor.Identifier(schema)+".* TO "+p.account+";")
 		}
 	}
 	if len(missing) > 0 {

@@ -19,6 +19,7 @@ func TestTablesAreReadFromTheHeadOfAStatement(t *testing.T) {
 		"CREATE UNIQUE INDEX i ON x.t (a, b)":                               "[x.t]",
 		"CREATE DEFINER=`root`@`%` TRIGGER g BEFORE INSERT ON t FOR EACH":   "[db.t]",
 		"DELETE LOW_PRIORITY FROM t WHERE a = 1":                            "[db.t]",
+		`CREATE DEFINER='it\'s'@'%' VIEW v AS SELECT 1`:                     "[db.v]",
 		"DROP SCHEMA IF EXISTS shop":                                        "[shop.*]",
 		"CREATE PROCEDURE p() DROP TABLE t":                                 "[]",
 		"GRANT SELECT ON TABLE t TO u":                                      "[]",
