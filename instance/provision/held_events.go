@@ -11,6 +11,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/internal/shortlist"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // holdEvents disables the scheduled events that would run on the primary, and returns a warning if there are any. The
@@ -53,7 +54,7 @@ func activeEvents(ctx context.Context, s *scratch.Server, d *flavor.Dialect) ([]
 		return nil, err
 	}
 	record, err := s.Rows(ctx, d.Events.ReadRecord)
-	if n := scratch.ErrorNumber(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
+	if n := sqlconn.Errno(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
 		return nil, err
 	}
 	var disabled [][2]string

@@ -106,7 +106,7 @@ func (m *provisioner) cloneAside(ctx context.Context, host scratch.Host, request
 	}
 	stop(nil)
 	<-done
-	if n := scratch.ErrorNumber(err); n >= errnoCloneVersion && n <= errnoClonePlugin {
+	if n := sqlconn.Errno(err); n >= errnoCloneVersion && n <= errnoClonePlugin {
 		return &source.Error{Problems: []protocol.SourceProblem{{Reason: api.ReasonSourceSettings, Message: fmt.Sprintf(
 			"The source cannot be cloned: %v. Set spec.replica.seed to dump, or match the source in spec.mysql.parameters and spec.mysql.plugins.", err)}}}
 	}

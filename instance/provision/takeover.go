@@ -8,6 +8,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 var errNoOwner = errors.New("correct spec.bootstrap.recovery.owner or the username in its secret")
@@ -33,7 +34,7 @@ func (m *provisioner) takeOver(ctx context.Context, s *scratch.Server) error {
 	if m.p.Dialect.Stamps && !m.p.Recovery.seeds() {
 		// The rows carry the source's generations, which would outrank this Cluster's.
 		err := s.Exec(ctx, m.p.Dialect.Heartbeat.Clear)
-		if n := scratch.ErrorNumber(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
+		if n := sqlconn.Errno(err); err != nil && n != flavor.ErrnoUnknownDatabase && n != flavor.ErrnoNoSuchTable {
 			return fmt.Errorf("emptying the heartbeat table: %w", err)
 		}
 	}

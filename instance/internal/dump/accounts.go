@@ -8,6 +8,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 	"cnmsql.co/operator/internal/sqltoken"
 )
 
@@ -172,7 +173,7 @@ func (c *copier) createAccounts(ctx context.Context) ([]account, error) {
 func (c *copier) createAccount(ctx context.Context, a account) error {
 	create, _ := cutDefaultRoles(a.create)
 	err := c.target.exec(ctx, create)
-	if hasErrno(err, flavor.ErrnoPluginNotLoaded) {
+	if sqlconn.HasErrno(err, flavor.ErrnoPluginNotLoaded) {
 		// The account must exist nevertheless: it may be a definer, and replicated statements may name it.
 		c.skip(Skipped{SkippedPassword, a.String(), "it cannot log in until you set a password with ALTER USER ... IDENTIFIED BY: " + err.Error()})
 		return c.target.exec(ctx, replaceIdentified(create, c.dialect.noPassword))

@@ -8,6 +8,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/internal/shortlist"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // ErrSchemaChanged means that DDL ran while the server was read. A later attempt can succeed.
@@ -15,7 +16,7 @@ var ErrSchemaChanged = errors.New("the schema changed while it was read; pause s
 
 // asSchemaChange adds ErrSchemaChanged to the error of reading an object that was dropped or rebuilt since it was listed.
 func asSchemaChange(err error) error {
-	if hasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase, flavor.ErrnoUnknownColumn, flavor.ErrnoUnknownEvent,
+	if sqlconn.HasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase, flavor.ErrnoUnknownColumn, flavor.ErrnoUnknownEvent,
 		errnoDefinitionChanged, errnoNoSuchRoutine, errnoNoSuchTrigger) {
 		return fmt.Errorf("%w (%w)", ErrSchemaChanged, err)
 	}

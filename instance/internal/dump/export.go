@@ -12,6 +12,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 	"cnmsql.co/operator/internal/systemschema"
 )
 
@@ -257,7 +258,7 @@ func (e *exporter) withPrimaryStatus(ctx context.Context, event object) (string,
 		return event.create, nil
 	}
 	record, err := e.source.rows(ctx, e.dialect.Events.ReadRecord)
-	if err != nil && !hasErrno(err, flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable) {
+	if err != nil && !sqlconn.HasErrno(err, flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable) {
 		return "", err
 	}
 	status := "DISABLE"

@@ -8,6 +8,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/internal/showgrants"
+	"cnmsql.co/operator/internal/sqlconn"
 	"cnmsql.co/operator/internal/sqltoken"
 )
 
@@ -19,7 +20,7 @@ func isRevoke(row string) bool { return sqltoken.Mode{}.First(row).Is("REVOKE") 
 
 // notGrantable reports whether a GRANT failed because the target lacks its privilege, role or object.
 func notGrantable(err error) bool {
-	return hasErrno(err, flavor.ErrnoSyntax, errnoGrantSyntax, errnoIllegalGrant, errnoIllegalPrivilege,
+	return sqlconn.HasErrno(err, flavor.ErrnoSyntax, errnoGrantSyntax, errnoIllegalGrant, errnoIllegalPrivilege,
 		flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn, errnoNoSuchRoutine, errnoInvalidView, errnoNoSuchDefiner,
 		errnoUnknownAuthID, errnoInvalidRole, errnoRoleNotGranted, errnoNoSuchUser, errnoProxyDenied)
 }
@@ -85,7 +86,7 @@ func (c *copier) finishAccount(ctx context.Context, a account) error {
 			continue
 		}
 		// Skipping a partial revoke would leave the account with more privileges than it has on the source.
-		if err := c.grant(ctx, statement); hasErrno(err, errnoNoSuchGrant) {
+		if err := c.grant(ctx, statement); sqlconn.HasErrno(err, errnoNoSuchGrant) {
 			return fmt.Errorf("it has partial revokes; set partial_revokes to ON in spec.mysql.parameters: %w", err)
 		} else if err != nil {
 			return err

@@ -14,6 +14,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/timezone"
+	"cnmsql.co/operator/internal/sqlconn"
 	"cnmsql.co/operator/internal/sqltoken"
 )
 
@@ -137,7 +138,7 @@ func (m *importer) loadEventZones(ctx context.Context) error {
 func (m *importer) refuse(user string, err error) error {
 	const errnoDiskFull, errnoStorageEngine, errnoTableFull = 1021, 1030, 1114
 	rejected, ok := errors.AsType[*mysql.MySQLError](err)
-	if !ok || hasErrno(err, errnoDiskFull, errnoStorageEngine, errnoTableFull) {
+	if !ok || sqlconn.HasErrno(err, errnoDiskFull, errnoStorageEngine, errnoTableFull) {
 		return err
 	}
 	// A syntax error quotes the statement from where it stopped.
@@ -174,7 +175,7 @@ var changedDefinition = []string{"1101", "1071", "1246"}
 
 func (m *importer) createStoredTable(ctx context.Context, t StoredTable) error {
 	err := m.target.exec(ctx, "USE "+flavor.Identifier(t.Database), string(t.Create))
-	if hasErrno(err, errnoNoSuchTablespace) && t.tablespace() != "" {
+	if sqlconn.HasErrno(err, errnoNoSuchTablespace) && t.tablespace() != "" {
 		err = m.target.exec(ctx, "CREATE TABLESPACE "+t.tablespace(), string(t.Create))
 	}
 	if err != nil {
@@ -265,9 +266,9 @@ var storedFunctionCall = sqltoken.MustCompile(sqltoken.AnyName + `\.` + sqltoken
 func (m *importer) viewStep(ctx context.Context, view StoredObject) step {
 	return step{
 		run:   func() error { return m.create(ctx, view) },
-		waits: func(err error) bool { return errors.As(err, new(*mysql.MySQLError)) },
+		waits: func(err error) bool { return sqlconn.Errno(err) != 0 },
 		giveUp: func(err error) error {
-			if hasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase) || hasErrno(err, errnoNoSuchRoutine) && storedFunctionCall.Matches(string(view.Create)) {
+			if sqlconn.HasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase) || sqlconn.HasErrno(err, errnoNoSuchRoutine) && storedFunctionCall.Matches(string(view.Create)) {
 				m.result.Warnings = append(m.result.Warnings, fmt.Sprintf("%s was left out, because it needs a database that was not loaded (%v)", view, err))
 				return nil
 			}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // insert is one statement of the script of the rows.
@@ -103,7 +104,7 @@ func (m *importer) run(ctx context.Context, s *session, next insert) error {
 	const errnoTableFull = 1114
 	t := m.contents.Tables[next.table]
 	err := s.exec(ctx, next.sql)
-	if hasErrno(err, errnoTableFull) {
+	if sqlconn.HasErrno(err, errnoTableFull) {
 		return protocol.Failf(protocol.CauseVolumeFull, "loading %s: %v; use a larger volume", t, err)
 	}
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqlconn"
 	"cnmsql.co/operator/internal/sqltoken"
 )
 
@@ -113,7 +114,7 @@ func (c *copier) createObject(ctx context.Context, o object) (err error) {
 		if !ok {
 			return errors.New("its definition has no status")
 		}
-		if err = s.exec(ctx, create); !hasErrno(err, flavor.ErrnoSyntax) {
+		if err = s.exec(ctx, create); !sqlconn.HasErrno(err, flavor.ErrnoSyntax) {
 			break
 		}
 	}
@@ -199,7 +200,7 @@ func (c *copier) viewSteps(ctx context.Context) []step {
 				return nil
 			},
 			waits: func(err error) bool {
-				return hasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn, flavor.ErrnoUnknownDatabase,
+				return sqlconn.HasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn, flavor.ErrnoUnknownDatabase,
 					errnoNoSuchRoutine, errnoInvalidView, errnoNoSuchDefiner, errnoTableDenied, errnoColumnDenied, errnoRoutineDenied)
 			},
 			giveUp: func(err error) error {

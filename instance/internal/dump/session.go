@@ -3,11 +3,7 @@ package dump
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
-	"slices"
-
-	mysql "github.com/go-sql-driver/mysql"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/internal/sqlconn"
@@ -43,12 +39,6 @@ const (
 	errnoIllegalPrivilege   = 3619
 )
 
-// hasErrno reports whether err is a server error with one of the numbers.
-func hasErrno(err error, numbers ...uint16) bool {
-	e, ok := errors.AsType[*mysql.MySQLError](err)
-	return ok && slices.Contains(numbers, e.Number)
-}
-
 // session is one connection. It never returns to its pool, because its variables and locks would go with it.
 type session struct{ conn *sql.Conn }
 
@@ -65,7 +55,7 @@ func openSession(ctx context.Context, db *sql.DB, variables []string) (*session,
 	}
 	for _, v := range variables {
 		// A server without the variable also lacks the behavior that it controls.
-		if err := s.exec(ctx, "SET SESSION "+v); err != nil && !hasErrno(err, flavor.ErrnoUnknownVariable) {
+		if err := s.exec(ctx, "SET SESSION "+v); err != nil && !sqlconn.HasErrno(err, flavor.ErrnoUnknownVariable) {
 			s.close()
 			return nil, fmt.Errorf("setting %s: %w", v, err)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const (
@@ -106,7 +107,7 @@ func (s *Snapshot) connect(ctx context.Context) error {
 	}
 	for range workers {
 		reader, err := s.open(ctx)
-		if len(s.readers) > 0 && hasErrno(err, errnoTooManyConnections, errnoUserConnections, errnoUserLimit) {
+		if len(s.readers) > 0 && sqlconn.HasErrno(err, errnoTooManyConnections, errnoUserConnections, errnoUserLimit) {
 			s.keepReaders(s.readers[:max(len(s.readers)-1, 1)]) // leaves a connection for the locks
 			s.options.Log.Info("Reading with fewer sessions, because the server allows no more connections", "sessions", len(s.readers))
 			break

@@ -14,6 +14,7 @@ import (
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // ledger writes transactions that each add one row to two tables, so a GTID set determines the number of rows.
@@ -38,7 +39,7 @@ func startLedger(t *testing.T, source origin, writers int) *ledger {
 				err := s.exec(context.Background(), "BEGIN", "INSERT INTO app."+order[n%2]+" VALUES ()", "INSERT INTO app."+order[1-n%2]+" VALUES ()", "COMMIT")
 				l.longestMilliseconds.Store(max(l.longestMilliseconds.Load(), time.Since(began).Milliseconds()))
 				switch {
-				case hasErrno(err, errnoDeadlock):
+				case sqlconn.HasErrno(err, errnoDeadlock):
 					l.deadlocks.Add(1)
 				case err != nil:
 					t.Error(err)

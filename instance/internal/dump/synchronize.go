@@ -10,6 +10,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const startSnapshot = "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY"
@@ -208,7 +209,7 @@ func (s *Snapshot) lock(ctx context.Context, locker *session, mode string) error
 		killErr := s.control.exec(ctx, "KILL QUERY "+id)
 		return errors.Join(fmt.Errorf("%w: open transactions prevent LOCK TABLES", errBusy), killErr, <-result)
 	}
-	if hasErrno(err, errnoLockWaitTimeout, errnoDeadlock, errnoInterrupted, flavor.ErrnoOptionPrevents) {
+	if sqlconn.HasErrno(err, errnoLockWaitTimeout, errnoDeadlock, errnoInterrupted, flavor.ErrnoOptionPrevents) {
 		return fmt.Errorf("%w: locking the tables: %w", errBusy, err)
 	}
 	if err != nil {
@@ -240,7 +241,7 @@ var errPreparedXA = fmt.Errorf("%w: it has prepared XA transactions", errBusy)
 // countXA returns the counters of XA statements, or errPreparedXA unless it can rule out a prepared transaction.
 func (s *Snapshot) countXA(ctx context.Context) ([]string, error) {
 	prepared, err := s.control.rows(ctx, "XA RECOVER")
-	denied := hasErrno(err, errnoPrivilegeNeeded, errnoXAFailed)
+	denied := sqlconn.HasErrno(err, errnoPrivilegeNeeded, errnoXAFailed)
 	if err != nil && !denied {
 		return nil, err
 	}

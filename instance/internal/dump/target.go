@@ -11,6 +11,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/timezone"
+	"cnmsql.co/operator/internal/sqlconn"
 	"cnmsql.co/operator/internal/sqltoken"
 )
 
@@ -42,7 +43,7 @@ func (c *copier) checkEmpty(ctx context.Context) error {
 func (c *copier) relax(ctx context.Context) error {
 	for _, v := range loadSettings {
 		old, err := c.target.value(ctx, "SELECT @@global."+v.Name+" + 0")
-		if hasErrno(err, flavor.ErrnoUnknownVariable) {
+		if sqlconn.HasErrno(err, flavor.ErrnoUnknownVariable) {
 			continue
 		}
 		if err == nil {
@@ -136,7 +137,7 @@ var tablespaceOption = sqltoken.MustCompile(`(?m)^(?:\) /\*!50100|[ (]\(?(?:SUB)
 
 func (c *copier) createTable(ctx context.Context, t *table) error {
 	err := c.target.exec(ctx, "USE "+flavor.Identifier(t.Schema), t.create)
-	if m := tablespaceOption.Find(t.create); m != nil && hasErrno(err, errnoNoSuchTablespace) {
+	if m := tablespaceOption.Find(t.create); m != nil && sqlconn.HasErrno(err, errnoNoSuchTablespace) {
 		err = c.target.exec(ctx, "CREATE TABLESPACE "+m[1], t.create)
 	}
 	if err != nil {
@@ -169,7 +170,7 @@ func (c *copier) setPosition(ctx context.Context, position gtid.Set) error {
 	case c.dialect.IsMariaDB():
 		err = c.target.exec(ctx, flavor.SetGlobal("gtid_slave_pos", quoted))
 	default:
-		if err = c.target.exec(ctx, "RESET BINARY LOGS AND GTIDS"); hasErrno(err, flavor.ErrnoSyntax) {
+		if err = c.target.exec(ctx, "RESET BINARY LOGS AND GTIDS"); sqlconn.HasErrno(err, flavor.ErrnoSyntax) {
 			err = c.target.exec(ctx, "RESET MASTER")
 		}
 		if err == nil {

@@ -9,6 +9,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/shortlist"
+	"cnmsql.co/operator/internal/sqlconn"
 	"cnmsql.co/operator/internal/sqltoken"
 )
 
@@ -42,7 +43,7 @@ func readAbilities(ctx context.Context, s *session, d dialect) (abilities, error
 		"SELECT FULL_COLLATION_NAME FROM information_schema.COLLATION_CHARACTER_SET_APPLICABILITY",
 	} {
 		rows, err := s.rows(ctx, query)
-		if err != nil && !hasErrno(err, flavor.ErrnoUnknownColumn) {
+		if err != nil && !sqlconn.HasErrno(err, flavor.ErrnoUnknownColumn) {
 			return a, fmt.Errorf("listing the collations: %w", err)
 		}
 		for _, r := range rows {

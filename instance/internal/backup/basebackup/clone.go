@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const (
@@ -93,7 +94,7 @@ func (b *taker) giveUp(err error, number uint16, failures int) error {
 var donorError = regexp.MustCompile(`: (\d+) : `)
 
 func cloneErrorNumber(err error) uint16 {
-	number := scratch.ErrorNumber(err)
+	number := sqlconn.Errno(err)
 	if match := donorError.FindStringSubmatch(err.Error()); number == errDonor && match != nil {
 		if inner, err := strconv.ParseUint(match[1], 10, 16); err == nil && inner != 0 {
 			return uint16(inner)

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/dump"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // finishing carries out a plan. Each step looks at the server first, because an earlier attempt may have done it.
@@ -45,7 +45,7 @@ func dropIfLong(text string) string {
 
 // refused reports whether an error is the server's verdict on a statement, which no retry changes.
 func (f *finishing) refused(ctx context.Context, err error) bool {
-	return scratch.ErrorNumber(err) != 0 && !f.interrupted(ctx, err)
+	return sqlconn.Errno(err) != 0 && !f.interrupted(ctx, err)
 }
 
 // tolerate turns a refusal into a warning.
@@ -74,7 +74,7 @@ func (f *finishing) createPrograms(ctx context.Context) error {
 		for _, program := range todo {
 			err := f.patiently(ctx, "creating "+program.String(), func() error { return f.Create(ctx, program.Name.Schema, program.Definition) })
 			switch {
-			case err == nil, slices.Contains([]uint16{errnoTableExists, errnoRoutineExists, errnoEventExists}, scratch.ErrorNumber(err)):
+			case err == nil, sqlconn.HasErrno(err, errnoTableExists, errnoRoutineExists, errnoEventExists):
 			case f.refused(ctx, err):
 				waiting, reasons = append(waiting, program), append(reasons, err.Error())
 			default:

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/dump"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // plan is what follows the publishing. It is stored in the ledger, and a later version may read it: only add to it.
@@ -167,7 +167,7 @@ func (s *preparation) hasOrphans(ctx context.Context, child dump.Name, key dump.
 		found = len(rows) > 0
 		return err
 	})
-	if n := scratch.ErrorNumber(err); n == flavor.ErrnoNoSuchTable || n == flavor.ErrnoUnknownDatabase {
+	if n := sqlconn.Errno(err); n == flavor.ErrnoNoSuchTable || n == flavor.ErrnoUnknownDatabase {
 		return true, nil
 	}
 	return found, err
@@ -227,7 +227,7 @@ func (s *preparation) createInterim(ctx context.Context, m move, own dump.Trigge
 	// A stored body may have its own semicolon, before a comment.
 	for _, end := range []string{"; END IF", "END IF"} {
 		interim.Name, interim.Text = name, fmt.Appendf(nil, "%s\n%s\n%s", guard, own.Text, end)
-		if err = s.CreateTrigger(ctx, interim, m.ready, ""); scratch.ErrorNumber(err) != flavor.ErrnoSyntax {
+		if err = s.CreateTrigger(ctx, interim, m.ready, ""); sqlconn.Errno(err) != flavor.ErrnoSyntax {
 			break
 		}
 	}

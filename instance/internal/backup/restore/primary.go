@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/dump"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // Error numbers that this package branches on, besides those in package flavor.
@@ -64,12 +64,12 @@ func (p *primary) checkWritable(ctx context.Context) error {
 func (p *primary) interrupted(ctx context.Context, err error) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	return slices.Contains(interruptions, scratch.ErrorNumber(err)) || p.checkWritable(ctx) != nil
+	return sqlconn.HasErrno(err, interruptions...) || p.checkWritable(ctx) != nil
 }
 
 // classify gives the error of an attempt its cause and its remedy.
 func (p *primary) classify(ctx context.Context, err error) error {
-	switch number := scratch.ErrorNumber(err); {
+	switch number := sqlconn.Errno(err); {
 	case protocol.CauseOf(err) != protocol.CauseOther, errors.Is(err, errNeedsData):
 		return err
 	case p.interrupted(ctx, err):
@@ -93,7 +93,7 @@ func (p *primary) takeOver(ctx context.Context) error {
 		return fmt.Errorf("listing the sessions of earlier attempts: %w", err)
 	}
 	for _, r := range rows {
-		if err := p.Exec(ctx, "KILL CONNECTION "+r[0]); err != nil && scratch.ErrorNumber(err) != flavor.ErrnoUnknownThread {
+		if err := p.Exec(ctx, "KILL CONNECTION "+r[0]); err != nil && sqlconn.Errno(err) != flavor.ErrnoUnknownThread {
 			return fmt.Errorf("ending a session of an earlier attempt: %w", err)
 		}
 	}
@@ -149,7 +149,7 @@ func (p *primary) patiently(ctx context.Context, what string, run func() error) 
 			}
 			return nil
 		}
-		if n := scratch.ErrorNumber(err); n != errnoLockWaitTimeout && n != errnoDeadlock {
+		if n := sqlconn.Errno(err); n != errnoLockWaitTimeout && n != errnoDeadlock {
 			return fmt.Errorf("%.200s: %w", what, err)
 		}
 		if time.Now().After(end) {

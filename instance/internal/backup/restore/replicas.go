@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 const (
@@ -106,7 +106,7 @@ func (p *primary) await(ctx context.Context) error {
 				break
 			}
 			// A server that answers with an error has not applied the account or the ledger yet.
-			if unreachable := err != nil && scratch.ErrorNumber(err) == 0; unreachable || time.Since(started) > p.patience.replica {
+			if unreachable := err != nil && sqlconn.Errno(err) == 0; unreachable || time.Since(started) > p.patience.replica {
 				p.log.Info("no longer waiting for a replica", "address", f.address, "error", fmt.Sprint(err))
 				_ = f.db.Close()
 				r.following, r.dropped = slices.DeleteFunc(r.following, func(g replica) bool { return g == f }), append(r.dropped, f.address)

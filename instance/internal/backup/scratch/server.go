@@ -118,7 +118,7 @@ func (s *Server) Exec(ctx context.Context, statements ...string) error {
 	const syntaxError = 1064
 	for _, statement := range statements {
 		_, err := s.Session.ExecContext(ctx, statement)
-		if ErrorNumber(err) == syntaxError {
+		if sqlconn.Errno(err) == syntaxError {
 			return &driver.MySQLError{Number: syntaxError, Message: "syntax error (the statement is withheld)"}
 		}
 		if err != nil {
@@ -182,12 +182,4 @@ func (s *Server) disconnect() {
 		_ = s.Session.Close()
 	}
 	_ = s.DB.Close()
-}
-
-// ErrorNumber is the server's error number, or 0 if the error is not the server's.
-func ErrorNumber(err error) uint16 {
-	if e, ok := errors.AsType[*driver.MySQLError](err); ok {
-		return e.Number
-	}
-	return 0
 }

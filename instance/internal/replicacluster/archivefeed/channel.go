@@ -10,9 +10,9 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/recovery"
-	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/replicacluster/follower"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // noSuchChannel are the error numbers of MySQL and MariaDB for a channel that does not exist.
@@ -45,7 +45,7 @@ func (c channel) find(ctx context.Context) (exists, running bool, err error) {
 	return len(rows) > 0, len(rows) > 0 && rows[0][c.sql().Running] == "Yes", nil
 }
 
-func isMissing(err error) bool { return slices.Contains(noSuchChannel, scratch.ErrorNumber(err)) }
+func isMissing(err error) bool { return sqlconn.HasErrno(err, noSuchChannel...) }
 
 // start applies the downloaded file, and returns its size.
 func (c channel) start(ctx context.Context) (size int64, err error) {
