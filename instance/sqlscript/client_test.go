@@ -53,7 +53,7 @@ var awkwardScripts = []string{
 	"§ (\ndelimiter INT);§",
 	"use mysql\n§;\nUSE mysql; §",
 	"§\\G §\\g § \\N; §",
-	"§ AS $$ §; § $$; §",
+	"§ LANGUAGE JAVASCRIPT AS $$ §; § $$; §",
 	"§ AS\n$a$ §;\n $$ ' § $a$; §",
 	"§ a$$ §; § b$c$; §",
 	"SET sql_mode = 'NO_BACKSLASH_ESCAPES';\n§ '\\'; §;\nSET sql_mode = DEFAULT;\n§ '\\';§'; §",

@@ -10,5 +10,5 @@
 //   - Before a statement, -- begins a comment even without a space. MySQL's client sends that line to the server.
 //   - DELIMITER also counts after another statement on its line.
 //   - \g, \G and \d always count. MySQL 9 needs --commands for them.
-//   - A dollar quote begins only after AS, because MySQL 8.0 allows names such as $a$.
+//   - A dollar quote begins only after LANGUAGE ... AS, because MySQL 8.0 allows names such as $a$.
 package sqlscript

@@ -51,7 +51,7 @@ func NewScanner(in io.Reader) *Scanner {
 // After a read error the unfinished statement is not returned.
 func (s *Scanner) Next() (Statement, error) {
 	s.lexer.Mode.NoBackslashEscapes, s.lexer.Mode.MariaDBComments = s.NoBackslashEscapes, s.MariaDBComments
-	s.lexer.Mode.DollarQuotes = !s.MariaDBComments
+	s.lexer.Mode.DollarQuotes = false
 	for {
 		if statement, found := s.scan(); found {
 			s.followSQLMode(statement)
@@ -123,6 +123,9 @@ func (s *Scanner) scanToken(rest []byte) {
 	if s.start < 0 && !kind.IsComment() {
 		s.start = s.pos
 	}
+	if kind == sqltoken.Word && bytes.EqualFold(rest[:n], []byte("LANGUAGE")) {
+		s.lexer.Mode.DollarQuotes = !s.MariaDBComments
+	}
 	if !kind.IsComment() && !kind.IsQuoted() && kind != sqltoken.DollarQuoted {
 		for i := 1; i < n; i++ {
 			if s.atDelimiter(rest[i:]) {
@@ -183,6 +186,9 @@ func (s *Scanner) cut(sqlEnd, end int) Statement {
 func (s *Scanner) followSQLMode(statement Statement) {
 	if first := statement.Tokens(1); len(first) == 0 || !first[0].Is("SET") {
 		return
+	}
+	if tokens := statement.Tokens(2); len(tokens) == 2 && tokens[1].Is("STATEMENT") {
+		return // MariaDB's SET STATEMENT ... FOR leaves the session's mode alone
 	}
 	for _, a := range statement.assignments("sql_mode") {
 		if a.global {

@@ -129,13 +129,25 @@ func (p *parser) privilege() (Privilege, bool) {
 		return privilege, len(words) > 0
 	}
 	for more := true; more; more = p.Take(",") {
-		column, ok := p.TakeName()
+		column, ok := p.column()
 		if !ok {
 			return privilege, false
 		}
 		privilege.Columns = append(privilege.Columns, column)
 	}
 	return privilege, p.Take(")")
+}
+
+// column reads a column's name. A server that does not quote it may print several tokens, as in first-name.
+func (p *parser) column() (string, bool) {
+	if p.Kind == sqltoken.QuotedName {
+		return p.TakeName()
+	}
+	start := p.Start
+	for !p.Done() && !p.Is(",", ")") {
+		p.Advance()
+	}
+	return p.Since(start), p.Taken > start
 }
 
 // routineKind reads the keyword before the name of a routine, but not a schema that is named like one.

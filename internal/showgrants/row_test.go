@@ -27,6 +27,10 @@ func TestARowIsSplitOutsideItsNames(t *testing.T) {
 			Kind: Roles, Accounts: []grantsql.Name{{User: "a,b", Host: "%"}, {User: " TO "}},
 			Items: []string{"`a,b`@`%`", "` TO `"}, Tail: " TO PUBLIC",
 		},
+		"GRANT SELECT (first-name, id), INSERT ON s.t TO u": {
+			Kind: Privileges, Privileges: []Privilege{{"SELECT", []string{"first-name", "id"}}, {Name: "INSERT"}},
+			On: grantsql.Target{Schema: "s", Object: "t"}, Items: []string{"SELECT (first-name, id)", "INSERT"}, Tail: " ON s.t TO u",
+		},
 		"GRANT SELECT ON *.* TO `u": {},
 	} {
 		if got := Parse(text); !reflect.DeepEqual(got, want) {

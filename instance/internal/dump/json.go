@@ -3,7 +3,6 @@ package dump
 import (
 	"bytes"
 	"encoding/base64"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -162,7 +161,7 @@ func (b *jsonBuilder) writeString(text, sqlType string) {
 		// The text names the column type that the value came from. A literal is a VARBINARY, which is type 15.
 		encoded, varbinary := strings.CutPrefix(text, "base64:type15:")
 		if raw, err := base64.StdEncoding.DecodeString(encoded); varbinary && err == nil {
-			b.WriteString("_binary x'" + hex.EncodeToString(raw) + "'")
+			b.Write(appendBinary(nil, raw))
 			return
 		}
 		b.exact = false

@@ -30,7 +30,7 @@ func (g *Guard) BeforeStart(ctx context.Context, instance string, cluster func()
 		}
 		return nil, g.o.Rewinder.BeforeStart(ctx, crash)
 	}
-	if g.Dialect().RelayLog.TruncateOption == "" {
+	if !g.Dialect().IsMariaDB() {
 		return nil, nil
 	}
 	replica, err := g.checkChannel()
