@@ -187,9 +187,11 @@ with-api-server = $(shell grep -rl --include='*_test.go' 'controllers/internal/t
 concurrent      = $(shell grep -rlE --include='*.go' --exclude='*_test.go' '^\s+go [a-z]|\.Go\b|"sync(/atomic)?"' \
   ./cmd ./controllers ./instance ./internal ./plugin ./webhooks --exclude-dir=sim | xargs -n1 dirname | sort -u)
 
+# With several threads, Go 1.26 can crash when goroutines of a synctest bubble run expired timers under -race. The detector
+# finds missing synchronization on one thread too.
 test-race: ## Run the concurrent packages under the race detector; needs gcc
 	@CGO_ENABLED=1 GOGC=$(or $(GOGC),400) $(TELL) "compiling with the race detector; the first run takes several minutes" \
-	  go test $(race-flags) -short -timeout 1h $(concurrent)
+	  go test $(race-flags) -cpu 1 -short -timeout 1h $(concurrent)
 
 test-alerts: ## Test the alert rules with promtool
 	@promtool=$$(.ci/tool promtool); CNMSQL_PROMTOOL=$$promtool go test ./config -run '^TestAlertsInPrometheus$$'

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -22,6 +23,7 @@ import (
 
 // mortal is an operator that crashes at one of its writes. That write and all later ones of the pass are lost.
 type mortal struct {
+	mu           sync.Mutex // a pass patches Pods concurrently
 	dies, writes int
 	dead         bool
 	// deleted lists the UIDs of the deleted objects, in order. grace is the Pods' grace period.
@@ -34,6 +36,8 @@ type mortal struct {
 var errDead = errors.New("the operator has crashed")
 
 func (m *mortal) write(do func() error) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	if m.writes++; m.writes == m.dies {
 		m.dead = true
 	}

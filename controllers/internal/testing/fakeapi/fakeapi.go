@@ -47,8 +47,8 @@ type Server struct {
 	// Live bypasses this package: it sees hidden objects, and its writes are neither recorded nor checked.
 	Live client.Client
 
-	// dryRuns guards Tried, because dry runs are concurrent.
-	dryRuns sync.Mutex
+	// mu guards Writes and Tried, because a pass can send several requests at once.
+	mu sync.Mutex
 
 	t      testing.TB
 	hidden []string
@@ -110,6 +110,8 @@ func (s *Server) Taken() []string {
 }
 
 func (s *Server) wrote(verb string, o any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.Writes = append(s.Writes, fmt.Sprintf("%s %s", verb, describe(o)))
 }
 
@@ -129,8 +131,8 @@ func (s *Server) get(ctx context.Context, c client.WithWatch, key client.ObjectK
 
 func (s *Server) create(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 	if len((&client.CreateOptions{}).ApplyOptions(opts).DryRun) > 0 {
-		s.dryRuns.Lock()
-		defer s.dryRuns.Unlock()
+		s.mu.Lock()
+		defer s.mu.Unlock()
 		s.Tried++
 		return s.DryRun
 	}
