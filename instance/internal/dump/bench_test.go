@@ -179,7 +179,7 @@ func (b *bench) seed(t *testing.T, compare bool) cost {
 	}
 	announce("seeding")
 	c := b.measure(t, target, func() {
-		if execute(t, copier); compare {
+		if mysqltest.Execute(t, copier); compare {
 			NewWithT(t).Expect(checksums(t, target.db)).To(Equal(checksums(t, b.source.hosted)))
 		}
 		target.close()
@@ -196,7 +196,7 @@ func TestBenchmarkCopier(t *testing.T) {
 	if from == "" {
 		t.Skip("TestBenchmark runs it")
 	}
-	_, err := Copy(t.Context(), Options{Source: connect(t, from, "migrate", "secret"), Target: connect(t, to, benchUser, "")})
+	_, err := Copy(t.Context(), Options{Source: mysqltest.Connect(t, from, "migrate", "secret"), Target: mysqltest.Connect(t, to, benchUser, "")})
 	check(t, err)
 	status, err := os.ReadFile("/proc/self/status")
 	check(t, err)
@@ -219,7 +219,7 @@ func (b *bench) pipe(t *testing.T) cost {
 	line := tool("mysqldump", b.source.get(t, "SELECT @@socket"), "--single-transaction", "--set-gtid-purged=OFF", "--databases", "bench") +
 		" | " + tool("mysql", s.Socket, "--init-command=SET sql_log_bin = OFF")
 	announce("mysqldump | mysql")
-	c := b.measure(t, target, func() { execute(t, mysqld.Command{Args: []string{"bash", "-o", "pipefail", "-c", line}}) })
+	c := b.measure(t, target, func() { mysqltest.Execute(t, mysqld.Command{Args: []string{"bash", "-o", "pipefail", "-c", line}}) })
 	NewWithT(t).Expect(target.get(t, fmt.Sprintf("SELECT COUNT(*) FROM bench.t%d", benchTables-1))).To(Equal(strconv.FormatInt(b.rows, 10)))
 	return c
 }

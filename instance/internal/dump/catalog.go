@@ -14,6 +14,9 @@ import (
 // ErrSchemaChanged means that DDL ran while the server was read. A later attempt can succeed.
 var ErrSchemaChanged = errors.New("the schema changed while it was read; pause schema changes and try again")
 
+// ErrUnsupported means that Copy refused the source before it loaded any rows.
+var ErrUnsupported = errors.New("it cannot be copied exactly")
+
 // asSchemaChange adds ErrSchemaChanged to the error of reading an object that was dropped or rebuilt since it was listed.
 func asSchemaChange(err error) error {
 	if sqlconn.HasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase, flavor.ErrnoUnknownColumn, flavor.ErrnoUnknownEvent,
@@ -92,7 +95,10 @@ func (c catalog) refuseUnsupported() error {
 		problems = append(problems, fmt.Errorf("a dump cannot copy system-versioned tables; seed from a backup, "+
 			"or run ALTER TABLE ... DROP SYSTEM VERSIONING, which deletes the history, on %s", someOf(versioned)))
 	}
-	return errors.Join(problems...)
+	if len(problems) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: %w", ErrUnsupported, errors.Join(problems...))
 }
 
 // someOf lists names, shortened to fit in a condition's message.

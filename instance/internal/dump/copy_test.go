@@ -188,8 +188,8 @@ func TestCopyFromOlderSeries(t *testing.T) {
 	mysqltest.Extended(t)
 	for i, root := range olderRoots(t) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
-			g, socket := NewWithT(t), startPlain(t, root, "--loose-mysql-native-password=ON", "--plugin-dir="+root+"/usr/lib/mysql/plugin")
-			source := originOf(t, connect(t, socket, "root", ""), socket)
+			g, socket := NewWithT(t), mysqltest.StartPlain(t, root, "--loose-mysql-native-password=ON", "--plugin-dir="+root+"/usr/lib/mysql/plugin")
+			source := originOf(t, mysqltest.Connect(t, socket, "root", ""), socket)
 			if !mysqltest.IsMySQL(t) {
 				source.do(t, "INSTALL SONAME 'auth_ed25519'", "CREATE USER legacy@localhost IDENTIFIED VIA ed25519 USING PASSWORD('old') OR unix_socket")
 			} else {

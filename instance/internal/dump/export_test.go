@@ -28,19 +28,9 @@ type plain struct {
 
 func startAny(t *testing.T, root string) plain {
 	t.Helper()
-	socket := startPlain(t, root, "--plugin-dir="+root+"/usr/lib/mysql/plugin", "--log-bin-trust-function-creators=ON", "--event-scheduler=OFF")
-	db := connect(t, socket, "root", "")
-	return plain{serverOf(t, db), root, socket, dialectAt(root)}
-}
-
-// dialectAt is that of the server in a root filesystem.
-func dialectAt(root string) *flavor.Dialect {
-	kind := flavor.MySQL
-	if _, err := os.Lstat(filepath.Join(root, "usr/sbin/mariadbd")); err == nil {
-		kind = flavor.MariaDB
-	}
-	d, _ := flavor.DialectOf(kind)
-	return d
+	socket := mysqltest.StartPlain(t, root, "--plugin-dir="+root+"/usr/lib/mysql/plugin", "--log-bin-trust-function-creators=ON", "--event-scheduler=OFF")
+	db := mysqltest.Connect(t, socket, "root", "")
+	return plain{serverOf(t, db), root, socket, mysqltest.DialectAt(root)}
 }
 
 // exported is the output of Export, with the contents as a backup stores them.
@@ -81,7 +71,7 @@ func (p plain) source(t *testing.T, e *exported) {
 		check(t, err)
 		c := mysqltest.Command(p.root, "usr/bin/mysql", "--no-defaults", "--socket="+p.socket, "--user=root", "--comments")
 		c.Stdin = in
-		execute(t, c)
+		mysqltest.Execute(t, c)
 		check(t, in.Close())
 	}
 }

@@ -5,20 +5,14 @@ import (
 	"database/sql"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	driver "github.com/go-sql-driver/mysql"
-	. "github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysqld"
 )
 
 // hostedGrant is all that a hosted service must grant.
@@ -75,20 +69,9 @@ func (s server) get(t testing.TB, query string) string {
 	return s.query(t, query)[0][0]
 }
 
-func connect(t testing.TB, socket, user, password string) *sql.DB {
-	t.Helper()
-	c := driver.NewConfig()
-	c.Net, c.Addr, c.User, c.Passwd, c.Logger = "unix", socket, user, password, &driver.NopLogger{}
-	connector, err := driver.NewConnector(c)
-	check(t, err)
-	db := sql.OpenDB(connector)
-	t.Cleanup(func() { _ = db.Close() })
-	return db
-}
-
 func originOf(t testing.TB, root *sql.DB, socket string) origin {
 	t.Helper()
-	o := origin{serverOf(t, root), connect(t, socket, "migrate", "secret")}
+	o := origin{serverOf(t, root), mysqltest.Connect(t, socket, "migrate", "secret")}
 	o.do(t, "CREATE USER migrate@localhost IDENTIFIED BY 'secret'", hostedGrant, "SET GLOBAL log_bin_trust_function_creators = 1")
 	return o
 }
@@ -97,64 +80,12 @@ func originOf(t testing.TB, root *sql.DB, socket string) origin {
 func startSource(t testing.TB) origin {
 	t.Helper()
 	if !mysqltest.IsMySQL(t) { // an instance's root cannot grant all privileges
-		socket := startPlain(t, mysqltest.Root(t))
-		return originOf(t, connect(t, socket, "root", ""), socket)
+		socket := mysqltest.StartPlain(t, mysqltest.Root(t))
+		return originOf(t, mysqltest.Connect(t, socket, "root", ""), socket)
 	}
 	s := mysqltest.Start(t, "source", mysqltest.Options{})
 	serverOf(t, s.Control(t)).do(t, flavor.OpenForWrites, flavor.AdmitClients)
 	return originOf(t, s.DB(t), s.Socket)
-}
-
-// startPlain starts a server with its own default settings from a root filesystem, and returns its socket.
-func startPlain(t testing.TB, root string, options ...string) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("", "dump")
-	check(t, err)
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	socket := filepath.Join(dir, "mysql.sock")
-	base := []string{"--no-defaults", "--datadir=" + filepath.Join(dir, "data"), "--tmpdir=" + dir}
-	options = slices.Concat(base, []string{"--skip-networking", "--socket=" + socket, "--log-bin=binlog", "--server-id=7", "--binlog-format=ROW"}, options)
-	if tools := dialectAt(root).DataTools(); tools == nil {
-		execute(t, mysqltest.MysqldWith(root, append(base, "--initialize-insecure")...))
-		options = append(options, "--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--loose-mysqlx=OFF", "--secure-file-priv=NULL")
-	} else {
-		check(t, os.Mkdir(filepath.Join(dir, "data"), 0o750))
-		script, err := os.Create(filepath.Join(dir, "bootstrap.sql"))
-		check(t, err)
-		defer script.Close()
-		text := []byte(tools.Preamble)
-		for _, pattern := range tools.Scripts[:3] {
-			paths, _ := filepath.Glob(filepath.Join(root, "usr", pattern))
-			content, err := os.ReadFile(paths[0])
-			check(t, err)
-			text = append(text, content...)
-		}
-		_, err = script.WriteAt(text, 0)
-		check(t, err)
-		c := mysqltest.MysqldWith(root, slices.Concat(base, tools.Bootstrap)...)
-		c.Stdin = script
-		execute(t, c)
-	}
-	p, err := mysqltest.Reaper().Start(mysqltest.MysqldWith(root, options...))
-	check(t, err)
-	t.Cleanup(func() { _ = p.Kill(); <-p.Gone() })
-	NewWithT(t).Eventually(connect(t, socket, "root", "").Ping, time.Minute, 50*time.Millisecond).Should(Succeed())
-	return socket
-}
-
-func execute(t testing.TB, c mysqld.Command) {
-	t.Helper()
-	if c.Output == nil {
-		log := mysqltest.Log(t, "program")
-		c.Output = func(line string) { log.Info(line) }
-	}
-	p, err := mysqltest.Reaper().Start(c)
-	check(t, err)
-	exit, err := p.Wait(t.Context())
-	if err != nil || exit.Code != 0 {
-		_ = p.Kill()
-		t.Fatalf("%q: %v %v", c.Args, exit, err)
-	}
 }
 
 // startScratch starts the private server that an instance seeds.

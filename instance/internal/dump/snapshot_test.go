@@ -167,7 +167,7 @@ func TestSnapshotOnABusyServer(t *testing.T) {
 	})
 	t.Run("a connection limit reduces the readers", func(t *testing.T) {
 		source.do(t, "CREATE USER few@localhost WITH MAX_USER_CONNECTIONS 4", strings.Replace(hostedGrant, "migrate", "few", 1))
-		s, err := OpenSnapshot(t.Context(), connect(t, source.get(t, "SELECT @@socket"), "few", ""), SnapshotOptions{Dialect: mysqltest.Dialect(t)})
+		s, err := OpenSnapshot(t.Context(), mysqltest.Connect(t, source.get(t, "SELECT @@socket"), "few", ""), SnapshotOptions{Dialect: mysqltest.Dialect(t)})
 		check(t, err)
 		defer s.Close()
 		NewWithT(t).Expect(s.readers).To(HaveLen(2))

@@ -3,6 +3,7 @@ package restore
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/protocol"
@@ -27,6 +29,8 @@ type patience struct {
 	// lockPause is the time that the application gets between two attempts to lock a table.
 	lockPause time.Duration
 }
+
+var defaultPatience = patience{primary: 30 * time.Minute, lock: 10 * time.Minute, replica: time.Minute, lockPause: 3 * time.Second}
 
 // restorer is one run of a Job.
 type restorer struct {
@@ -48,8 +52,17 @@ type restorer struct {
 func Run(ctx context.Context, space scratch.Scratch, job protocol.RestoreJob, progress transfer.Report, log logr.Logger) (protocol.RestoreResult, error) {
 	r := &restorer{
 		job: job, progress: progress, log: log,
-		patience: patience{primary: 30 * time.Minute, lock: 10 * time.Minute, replica: time.Minute, lockPause: 3 * time.Second},
+		patience: defaultPatience,
 		obtain:   func(ctx context.Context) (*origin, error) { return obtain(ctx, space, job, progress) },
+	}
+	return r.run(ctx)
+}
+
+// FromServer is Run for data that is already on a server, on which nothing commits. It ignores job.Source.
+func FromServer(ctx context.Context, db *sql.DB, d *flavor.Dialect, job protocol.RestoreJob, log logr.Logger) (protocol.RestoreResult, error) {
+	r := &restorer{
+		job: job, progress: func(protocol.Progress) {}, log: log, patience: defaultPatience,
+		obtain: func(context.Context) (*origin, error) { return &origin{db: db, dialect: d, stop: func() {}}, nil },
 	}
 	return r.run(ctx)
 }

@@ -236,13 +236,13 @@ func (s *Server) Control(t testing.TB) *sql.DB {
 // Local connects through the socket.
 func (s *Server) Local(t testing.TB, user, password string) *sql.DB {
 	t.Helper()
-	return s.connect(t, "unix", s.Socket, user, password, nil)
+	return connect(t, "unix", s.Socket, user, password, nil)
 }
 
 // Client connects over TCP with TLS.
 func (s *Server) Client(t testing.TB, user, password string) *sql.DB {
 	t.Helper()
-	return s.connect(t, "tcp", fmt.Sprintf("127.0.0.1:%d", s.Port), user, password, &tls.Config{InsecureSkipVerify: true}) // #nosec G402 -- a server of this test
+	return connect(t, "tcp", fmt.Sprintf("127.0.0.1:%d", s.Port), user, password, &tls.Config{InsecureSkipVerify: true}) // #nosec G402 -- a server of this test
 }
 
 // Replica connects as a replica does, with its certificate.
@@ -250,11 +250,11 @@ func (s *Server) Replica(t testing.TB, client Pair) *sql.DB {
 	t.Helper()
 	certificate, err := tls.LoadX509KeyPair(client.Cert, client.Key)
 	check(t, err)
-	return s.connect(t, "tcp", fmt.Sprintf("127.0.0.1:%d", s.Port), Accounts.Replication.User, Accounts.Replication.Password,
+	return connect(t, "tcp", fmt.Sprintf("127.0.0.1:%d", s.Port), Accounts.Replication.User, Accounts.Replication.Password,
 		&tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{certificate}}) // #nosec G402 -- a server of this test
 }
 
-func (s *Server) connect(t testing.TB, network, address, user, password string, tls *tls.Config) *sql.DB {
+func connect(t testing.TB, network, address, user, password string, tls *tls.Config) *sql.DB {
 	t.Helper()
 	c := driver.NewConfig()
 	c.Net, c.Addr, c.User, c.Passwd = network, address, user, password

@@ -1,0 +1,135 @@
+package samedata
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/samedata/generate"
+	"cnmsql.co/operator/instance/internal/testing/samedata/judge"
+	"cnmsql.co/operator/internal/sqlconn"
+)
+
+var (
+	firstSeed  = flag.Uint64("seed", 1, "the first seed")
+	cases      = flag.Uint64("cases", 3, "the number of seeds")
+	shrinks    = flag.Int("shrink", 3, "the number of failures to shrink")
+	sourceRoot = flag.String("source-root", "", "the source's root filesystem, if it is not the target's")
+)
+
+// verdict is the result of one case on one path.
+type verdict struct {
+	err         error
+	differences []judge.Difference
+	warnings    []string
+}
+
+func (v verdict) refused() bool { return errors.Is(v.err, errRefused) }
+
+// symptom is empty if the case passes. Shrinking keeps it, so that it does not drift to another fault.
+func (v verdict) symptom() string {
+	switch {
+	case v.err != nil && !v.refused():
+		return fmt.Sprint("error ", sqlconn.Errno(v.err))
+	case len(v.differences) > 0:
+		return string(v.differences[0].Aspect)
+	}
+	return ""
+}
+
+func (v verdict) String() string {
+	switch {
+	case v.err != nil:
+		return v.err.Error()
+	case len(v.differences) == 0:
+		return "equal"
+	}
+	return fmt.Sprintf("%d differences, first in the %s\n  warnings: %.300q", len(v.differences), v.differences[0], v.warnings)
+}
+
+// run sends a case through some paths. It also returns what the source accepted of the case.
+func (w *world) run(t *testing.T, c generate.Case, through ...path) (generate.Case, []verdict) {
+	t.Helper()
+	w.source.reset(t, c.Settings)
+	c = w.source.build(t, c, generate.Data, generate.Access)
+	w.source.do(t, "FLUSH LOCAL TABLES")
+	load := w.source.workload(t, c)
+	verdicts, seen := make([]verdict, len(through)), make([]judge.Observation, len(through))
+	for i, p := range through {
+		result, err := p.copy(w, t, c)
+		if err == nil {
+			seen[i], err = result.target.observe(t, load)
+		}
+		verdicts[i] = verdict{err: err, warnings: result.warnings}
+	}
+	source, err := w.source.observe(t, load)
+	check(t, err)
+	for i, p := range through {
+		if verdicts[i].err == nil {
+			verdicts[i].differences = p.compare(source, seen[i])
+		}
+	}
+	return c, verdicts
+}
+
+// compare allows the differences that the path documents.
+func (p path) compare(source, target judge.Observation) []judge.Difference {
+	source = source.Rewrite(judge.Dump, strings.NewReplacer(" PRESERVE ENABLE ", " PRESERVE "+p.enabledEvent+" ").Replace)
+	target = target.Rewrite(judge.Dump, strings.NewReplacer(" DISABLE ON SLAVE ", " DISABLE ON REPLICA ").Replace)
+	for _, o := range []judge.Observation{source, target} {
+		maps.DeleteFunc(o, func(q judge.Question, _ []string) bool { return q.Aspect == judge.Account && !p.accounts })
+	}
+	return judge.Compare(source, target)
+}
+
+func (w *world) reproduction(t *testing.T, c generate.Case, p path, v verdict) string {
+	t.Helper()
+	small := generate.Shrink(c, func(smaller generate.Case) bool {
+		_, got := w.run(t, smaller, p)
+		return got[0].symptom() == v.symptom()
+	})
+	small, got := w.run(t, small, p)
+	return fmt.Sprintf("%s%s", small, got[0])
+}
+
+func TestGeneratedCasesAreEqualOrRefused(t *testing.T) {
+	w, shrinksLeft := newWorld(t), *shrinks
+	var drawn, accepted int
+	tally := make([]struct{ equal, refused, failed int }, len(paths))
+	for seed := *firstSeed; seed < *firstSeed+*cases; seed++ {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			whole := generate.New(seed, mysqltest.DialectAt(w.sourceRoot).IsMariaDB())
+			c, verdicts := w.run(t, whole, paths...)
+			drawn, accepted = drawn+len(whole.SQL(generate.Data)), accepted+len(c.SQL(generate.Data))
+			for i, v := range verdicts {
+				switch {
+				case v.refused():
+					tally[i].refused++
+					t.Logf("%s: %s", paths[i].name, v)
+				case v.symptom() == "":
+					tally[i].equal++
+				default:
+					tally[i].failed++
+					first := !t.Failed()
+					t.Errorf("SEED=%d, %s: %s", seed, paths[i].name, v)
+					if first && shrinksLeft > 0 {
+						shrinksLeft--
+						t.Logf("reproduction:\n%s", w.reproduction(t, c, paths[i], v))
+					}
+				}
+			}
+		})
+	}
+	t.Logf("the source accepted %d of %d statements", accepted, drawn)
+	for i, n := range tally {
+		all := n.equal + n.refused + n.failed
+		t.Logf("%s: %d equal, %d refused (%d%%), %d failed", paths[i].name, n.equal, n.refused, 100*n.refused/max(all, 1), n.failed)
+		if all > 2 && (n.refused > all/2 || accepted < drawn/2) {
+			t.Errorf("%s: too little was copied to prove anything", paths[i].name)
+		}
+	}
+}

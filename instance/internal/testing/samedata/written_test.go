@@ -1,0 +1,105 @@
+package samedata
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"testing"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/internal/testing/samedata/generate"
+)
+
+// written returns a case in the database d. A semicolon at the end of a line separates statements.
+func written(settings generate.Settings, data, probes string) generate.Case {
+	c := generate.Case{Settings: settings}
+	add := func(kind generate.Kind, script string) {
+		for text := range strings.SplitSeq(script, ";\n") {
+			c.Statements = append(c.Statements, generate.Statement{Kind: kind, Text: strings.TrimSpace(text)})
+		}
+	}
+	add(generate.Access, "CREATE USER app@localhost IDENTIFIED BY '"+generate.Password+"';\nGRANT ALL ON d.* TO app@localhost")
+	add(generate.Data, "CREATE DATABASE d;\nUSE d;\n"+data)
+	add(generate.Probe, probes)
+	return c
+}
+
+func requireAccepted(t *testing.T, whole, accepted generate.Case) {
+	t.Helper()
+	for _, statement := range whole.SQL(generate.Data) {
+		if !slices.Contains(accepted.SQL(generate.Data), statement) {
+			t.Fatalf("the source rejected %s", statement)
+		}
+	}
+}
+
+const (
+	virtualDay = "CREATE TABLE t (id int PRIMARY KEY, ts timestamp(6) NULL, day date AS (DATE(ts)) VIRTUAL, KEY (day));\n"
+	storedDay  = "CREATE TABLE t (id int PRIMARY KEY, ts timestamp(6) NULL, day date AS (ts) STORED);\n"
+	hourIndex  = "CREATE TABLE t (id int PRIMARY KEY, ts timestamp(6) NULL, KEY ((HOUR(ts))));\n"
+	nights     = "INSERT INTO t (id, ts) VALUES (1, '2020-01-02 00:30:00.5'), (2, '2020-07-02 00:30'), (3, '2020-07-02 23:30'), (4, NULL), (5, 0)"
+	inUTC      = "SET time_zone = '+00:00';\n"
+)
+
+// regressions are the smallest inputs of fixed faults. They do not change with the generator.
+var regressions = []struct {
+	name, zone, mode, data, probes string
+	only                           flavor.Flavor
+	refused                        bool
+}{
+	{
+		name: "labels that the server does not show",
+		data: `CREATE TABLE t (e enum('why?', '😀', 'it''s,)') NOT NULL DEFAULT '😀', s set('😀', '😁', '?') COLLATE utf8mb4_bin DEFAULT '😁,?',
+			w enum('a', '😀') CHARACTER SET utf16, b enum('a', x'ff') CHARACTER SET binary, j enum('a', x'ed40') CHARACTER SET cp932)`,
+		probes: "INSERT INTO d.t VALUES (2, 7, 2, 2, 2), (3, 1, 1, 1, 1)",
+	},
+	{name: "an unused four-byte label", data: "CREATE TABLE t (e enum('a', '😀'))", probes: "INSERT INTO d.t VALUES (2)"},
+	{name: "float defaults", data: "CREATE TABLE t (a float DEFAULT 139.6917, b float NOT NULL DEFAULT -3.4028234e38, c float unsigned DEFAULT 16777215)"},
+	{name: "string defaults", data: `CREATE TABLE t (a char(3) CHARACTER SET cp932 DEFAULT x'ed40', b char(3) CHARACTER SET sjis DEFAULT x'815f',
+		c char(3) CHARACTER SET utf16 NOT NULL DEFAULT '😀', d binary(3) DEFAULT x'ff3f', e char(4) NOT NULL DEFAULT 'why?' COMMENT ' DEFAULT 1')`},
+	{name: "a virtual column in the server's zone", zone: "+09:00", data: virtualDay + nights},
+	{name: "a virtual column in a named zone", zone: generate.NamedZone, data: virtualDay + nights},
+	{name: "a virtual column in UTC", zone: "+09:00", data: virtualDay + inUTC + nights},
+	{name: "a virtual column in an unknown zone", data: virtualDay + "SET time_zone = '+05:00';\n" + nights, refused: true},
+	{name: "a stored column in the server's zone", zone: "+09:00", data: storedDay + nights},
+	{name: "a stored column in UTC", zone: "+09:00", data: storedDay + inUTC + nights},
+	{name: "a stored column in an unknown zone", data: storedDay + "SET time_zone = '+05:00';\n" + nights, refused: true},
+	{name: "a functional index in the server's zone", zone: "+09:00", data: hourIndex + nights, only: flavor.MySQL},
+	{name: "a functional index in UTC", zone: "+09:00", data: hourIndex + inUTC + nights, only: flavor.MySQL},
+	{name: "a check in the server's zone", zone: "+09:00", data: "CREATE TABLE t (ts timestamp NULL, CHECK (HOUR(ts) < 5));\nINSERT INTO t VALUES ('2020-01-01')"},
+	{
+		name: "the hour that occurs twice", zone: generate.NamedZone, refused: true,
+		data: virtualDay + nights + ";\n" + inUTC + "INSERT INTO t (id, ts) VALUES (6, '2021-10-31 00:30'), (7, '2021-10-31 01:30')",
+	},
+	{
+		name: "the hour that occurs twice, where the zone does not matter", zone: generate.NamedZone,
+		data: "CREATE TABLE t (ts timestamp NULL, live int AS (ts IS NULL), KEY (live));\n" + inUTC + "INSERT INTO t (ts) VALUES ('2021-10-31 00:30'), ('2021-10-31 01:30')",
+	},
+	{name: "an expression that warns", data: "CREATE TABLE t (d date, g date AS (d - INTERVAL 1 DAY) STORED);\nINSERT INTO t (d) VALUES (0)"},
+	{
+		name: "sequences in an expression", only: flavor.MariaDB,
+		data: "CREATE SEQUENCE z;\nCREATE TABLE t (a int DEFAULT (NEXTVAL(z) - 1), b char(9) DEFAULT CONCAT(')', LASTVAL(z)) COMMENT 'c')",
+	},
+}
+
+func TestFixedFaultsStayFixed(t *testing.T) {
+	mysqltest.Extended(t)
+	w := newWorld(t)
+	for _, r := range regressions {
+		if r.only != "" && (r.only == flavor.MySQL) != mysqltest.IsMySQL(t) {
+			continue
+		}
+		t.Run(r.name, func(t *testing.T) {
+			settings := generate.Settings{TimeZone: cmp.Or(r.zone, "+00:00"), SQLMode: r.mode, Collation: generate.Plain.Collation}
+			c := written(settings, r.data, "INSERT INTO d.t () VALUES ();\n"+cmp.Or(r.probes, "DO 0"))
+			accepted, verdicts := w.run(t, c, paths...)
+			requireAccepted(t, c, accepted)
+			for i, v := range verdicts {
+				if v.symptom() != "" || v.refused() != r.refused {
+					t.Errorf("%s: %s", paths[i].name, v)
+				}
+			}
+		})
+	}
+}
