@@ -33,6 +33,11 @@ AUTO_REINIT ?=
 SATURATION ?= 2m
 # make sim-recovery, which also takes SEED.
 HISTORIES ?= 100000
+# make test-same-data, which also takes SEED and FLAVOR. SHRINK is the number of failures to shrink. SOURCE_VERSION is the
+# source's series, if it is older than the target's.
+CASES          ?= 300
+SHRINK         ?= 3
+SOURCE_VERSION ?=
 # make test-all and make e2e: one of FEATURES, or empty for all.
 FEATURE  ?=
 FEATURES := cluster failover maintenance security operator backup mariadb operations group replica
@@ -158,7 +163,7 @@ vulncheck: ## Check the programs for known vulnerabilities; needs a network
 	@go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./cmd/...
 
 ##@ Test
-.PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-race test-alerts test-envtest test-sim test-e2e sim sim-recovery fuzz test-mysql test-mariadb test-demo e2e chaos bench bench-failover
+.PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-race test-alerts test-envtest test-sim test-e2e sim sim-recovery fuzz test-mysql test-mariadb test-same-data test-demo e2e chaos bench bench-failover
 test: ## Run lint and the main paths of every test layer, as CI does
 	@ALL_LAYERS=1 BESIDE="test-mysql lint test-unit test-alerts test-sim" .ci/layers test-lab $(if $(CNMSQL_TEST_ALL),test-lab-end test-mariadb test-race) test-envtest
 
@@ -241,6 +246,11 @@ test-mysql: ## Test against a real mysqld and S3 server
 	older=$$($(if $(and $(CNMSQL_TEST_ALL),$(shell command -v micromamba)),$(older-roots))); \
 	other=$$($(if $(CNMSQL_TEST_ALL),$(if $(mariadb),,$(LAB) mariadb-root 11.8))); \
 	CNMSQL_OTHER_FLAVOR_ROOT=$$other CNMSQL_OLDER_ROOTS=$$older CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_MINIO=$$minio go test -count=1 -p 2 -parallel 2 -timeout $(if $(CNMSQL_TEST_ALL),1h,20m) $(chosen)
+
+test-same-data: ## Copy generated databases and compare them (SEED= CASES= FLAVOR=)
+	@root=$$($(server-root)); source=$$($(if $(SOURCE_VERSION),$(if $(mariadb),$(LAB) mariadb-root,e2e/lab/versions/rootfs.sh) $(SOURCE_VERSION))); \
+	CNMSQL_MYSQL_ROOT=$$root go test -count 1 -timeout 0 -v -run TestGeneratedCasesAreEqualOrRefused ./instance/internal/testing/samedata \
+	  -seed $(SEED) -cases $(CASES) -shrink $(SHRINK) -source-root "$$source"
 
 test-demo: bin/kubectl ## Run the demo and check that no acknowledged write is lost
 	@.ci/with-lab $(MAKE) demo

@@ -98,8 +98,34 @@ func readAccounts(ctx context.Context, s *session, d dialect) ([]account, error)
 			return nil, fmt.Errorf("reading the grants of %s: %w", a, err)
 		}
 		a.grants = slices.Concat(rows...)
+		if err := a.quoteRequirements(ctx, s); err != nil {
+			return nil, fmt.Errorf("reading the TLS requirements of %s: %w", a, err)
+		}
 	}
 	return accounts, nil
+}
+
+var requiresText = sqltoken.MustCompile(` REQUIRE (?:SUBJECT|ISSUER|CIPHER) `)
+
+// quoteRequirements escapes the strings of the REQUIRE clause, which some servers show as they are.
+func (a *account) quoteRequirements(ctx context.Context, s *session) error {
+	if !requiresText.Matches(a.create) {
+		return nil
+	}
+	row, err := s.row(ctx, "SELECT x509_subject, x509_issuer, ssl_cipher FROM mysql.user WHERE User = "+flavor.Quote(a.user)+" AND Host = "+flavor.Quote(a.host))
+	if err != nil {
+		return err
+	}
+	for i, keyword := range []string{" SUBJECT ", " ISSUER ", " CIPHER "} {
+		quote := func(statement string) string {
+			return strings.TrimSuffix(strings.Replace(statement+" ", keyword+"'"+row[i]+"' ", keyword+flavor.Quote(row[i])+" ", 1), " ")
+		}
+		a.create = quote(a.create)
+		for n, grant := range a.grants {
+			a.grants[n] = quote(grant)
+		}
+	}
+	return nil
 }
 
 // Patterns for the server's own output.

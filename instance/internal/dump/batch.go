@@ -39,10 +39,14 @@ func (b *batch) reset() {
 
 // send runs the statement of a batch, and empties it. The server turns most bad values and duplicate keys into
 // warnings, so send checks those and the number of rows.
-func (s *session) send(ctx context.Context, statement string, b *batch) error {
+func (s *session) send(ctx context.Context, t *table, statement string, b *batch) error {
 	if b.rows == 0 {
 		return nil
 	}
+	return s.with(ctx, t.settings, func() error { return s.store(ctx, t, statement, b) })
+}
+
+func (s *session) store(ctx context.Context, t *table, statement string, b *batch) error {
 	result, err := s.conn.ExecContext(ctx, statement)
 	if err != nil {
 		return fmt.Errorf("loading: %w", err)
@@ -55,7 +59,7 @@ func (s *session) send(ctx context.Context, statement string, b *batch) error {
 	if err != nil {
 		return fmt.Errorf("reading the warnings: %w", err)
 	}
-	if stored != b.rows || warnings != strconv.Itoa(b.invalidEnums) {
+	if stored != b.rows || warnings != strconv.Itoa(b.invalidEnums) && !t.mayWarn() {
 		return fmt.Errorf("the server stored %d of %d rows, with %s warnings instead of %d: %s", stored, b.rows, warnings, b.invalidEnums, s.firstWarnings(ctx))
 	}
 	b.reset()

@@ -38,13 +38,13 @@ type catalog struct {
 type schema struct{ name, create, collation string }
 
 func readCatalog(ctx context.Context, s *session, d dialect, everything bool) (c catalog, err error) {
-	if c.tables, err = readTables(ctx, s, d, everything && d.needsProviderTables); err != nil || !everything {
+	if c.tables, err = readTables(ctx, s, everything && d.needsProviderTables); err != nil || !everything {
 		return c, err
 	}
 	if c.schemas, err = readSchemas(ctx, s); err != nil {
 		return c, err
 	}
-	if c.objects, err = readObjects(ctx, s); err != nil {
+	if c.objects, err = readObjects(ctx, s, d); err != nil {
 		return c, err
 	}
 	c.accounts, err = readAccounts(ctx, s, d)

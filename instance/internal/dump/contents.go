@@ -36,6 +36,10 @@ type StoredTable struct {
 	Columns  []StoredColumn `json:"columns"`
 	// Complete are the statements that follow Create.
 	Complete []string `json:"complete,omitempty"`
+	// TimeZone is that of the session that loads the rows, and of their TIMESTAMP values. Empty means UTC.
+	TimeZone string `json:"timeZone,omitempty"`
+	// SQLModes are further modes of that session, with commas between them.
+	SQLModes string `json:"sqlModes,omitempty"`
 	// Offset and Length locate the table's statements in the script of the rows. Each is Insert and one line of values.
 	Offset int64  `json:"offset"`
 	Length int64  `json:"length"`

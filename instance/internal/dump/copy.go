@@ -116,7 +116,7 @@ func (c *copier) run(ctx context.Context) (gtid.Set, error) {
 	c.Log.Info("Copying the source", "position", c.snapshot.Position.String(), "tables", len(c.catalog.tables), "sessions", len(c.snapshot.readers))
 	// Whatever the target may refuse comes before the rows, which take the longest. Triggers must not see the rows.
 	for _, stage := range []func(context.Context) error{
-		c.relax, c.loadTimeZones, c.createSchemas, c.createTables, c.createDefinitions,
+		c.prepareTables, c.relax, c.loadTimeZones, c.createSchemas, c.createTables, c.createDefinitions,
 		c.copyRows, c.createTriggers, c.restoreReadOnlySchemas, c.restore,
 	} {
 		if err := stage(ctx); err != nil {
@@ -124,6 +124,17 @@ func (c *copier) run(ctx context.Context) (gtid.Set, error) {
 		}
 	}
 	return c.snapshot.Position, c.setPosition(ctx, c.snapshot.Position)
+}
+
+func (c *copier) prepareTables(ctx context.Context) error {
+	inexact, err := prepareAll(ctx, c.snapshot.control, c.dialect, c.catalog.tables)
+	if len(inexact) > 0 {
+		err = fmt.Errorf("%w: %s; change the table on the source, or seed by clone or from a backup", ErrUnsupported, someOf(inexact))
+	}
+	if err != nil {
+		return fmt.Errorf("source: %w", err)
+	}
+	return nil
 }
 
 // createDefinitions creates accounts, routines, events, views and grants.
@@ -205,8 +216,8 @@ func (c *copier) checkDerived(ctx context.Context, t *table, want Checksum) erro
 	return fmt.Errorf("table %s, column %s: %w", t, strings.Join(slices.Compact(columns), " or "), errNotReproducible)
 }
 
-var errNotReproducible = errors.New("SQL cannot reproduce the source's values, as with a stored generated column that depends on the time zone, " +
-	"or an ENUM or SET label with a four-byte character; change the column on the source, or seed by clone or from a backup")
+var errNotReproducible = errors.New("SQL cannot reproduce the source's values, as with a stored generated column that depends on session settings; " +
+	"change the column on the source, or seed by clone or from a backup")
 
 func (c *copier) skip(s Skipped) {
 	c.mu.Lock()

@@ -230,17 +230,14 @@ func TestCopyRefusesWhatItCannotReproduce(t *testing.T) {
 	cases := []refusal{
 		{"a stored column that depends on the time zone", []string{
 			"CREATE TABLE zoned (ts timestamp NULL, h datetime AS (ts) STORED)", "SET time_zone = '+05:00'", "INSERT INTO zoned (ts) VALUES ('2020-01-01')",
-		}, "`app`.`zoned`, column `h`"},
-		{"a label that SHOW CREATE TABLE loses", []string{
-			"CREATE TABLE moods (e enum('😀', 'x') CHARACTER SET utf8mb4)", "INSERT INTO moods VALUES (1)",
-		}, "`app`.`moods`, column `e`"},
+		}, "`app`.`zoned`"},
 	}
 	if mysqltest.IsMySQL(t) {
 		cases = append(cases, refusal{"a partial revoke", []string{
 			"SET GLOBAL partial_revokes = ON", "CREATE USER most", "GRANT SELECT ON *.* TO most", "REVOKE SELECT ON app.* FROM most",
 		}, "partial_revokes"})
 	} else {
-		cases = append(cases[1:],
+		cases = append(cases,
 			refusal{"system versioning", []string{"CREATE TABLE versioned (id int) WITH SYSTEM VERSIONING"}, "`app`.`versioned`"},
 			refusal{"another engine", []string{"SET enforce_storage_engine = NULL", "CREATE TABLE old (id int) ENGINE=MyISAM"}, "`app`.`old`"})
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // withMissingDefiners reports each definer that the target lacks, and provides it as a locked account while create runs.
-// The server refuses to create a view on another view whose definer does not exist.
+// The server refuses to create a view on another view or a function whose definer does not exist.
 func (c *copier) withMissingDefiners(ctx context.Context, create func() error) error {
 	existing, err := listAccounts(ctx, c.target, c.dialect)
 	if err != nil {
@@ -24,7 +24,7 @@ func (c *copier) withMissingDefiners(ctx context.Context, create func() error) e
 			continue
 		}
 		c.skip(Skipped{SkippedDefiner, o.String(), "its definer " + o.definer + " was not copied; create that account after the promotion"})
-		if at := strings.LastIndexByte(o.definer, '@'); o.kind == kindView && at > 0 && at < len(o.definer)-1 {
+		if at := strings.LastIndexByte(o.definer, '@'); (o.kind == kindView || o.kind == kindFunction) && at > 0 && at < len(o.definer)-1 {
 			temporary = append(temporary, account{user: o.definer[:at], host: o.definer[at+1:]}.String())
 		}
 	}

@@ -15,8 +15,10 @@ type dialect struct {
 	binaryJSON bool
 	// namedRoles: a role has no host, is created by CREATE ROLE, and is granted to its creator.
 	namedRoles bool
-	// quotesDefaults: information_schema quotes a default that is a string, instead of marking one that is an expression.
-	quotesDefaults bool
+	// typedNames: the definition of a routine or trigger has its name in the character set of its client.
+	typedNames bool
+	// skipsChecks: a session can load rows without evaluating CHECK constraints.
+	skipsChecks bool
 	// needsProviderTables: the source channel cannot skip a hosted service's tables, so they are copied. A filtered
 	// transaction would be missing from the binary log, and the Cluster's replicas would never reach its GTID.
 	needsProviderTables bool
@@ -40,7 +42,7 @@ func dialectOf(d *flavor.Dialect) dialect {
 	d = d.OrDefault()
 	if d.IsMariaDB() {
 		return dialect{
-			Dialect: d, snapshotPosition: true, needsProviderTables: true, namedRoles: true, quotesDefaults: true,
+			Dialect: d, snapshotPosition: true, needsProviderTables: true, namedRoles: true, skipsChecks: true, typedNames: true,
 			executed:       "SELECT @@global.gtid_current_pos",
 			owned:          "SELECT ''",
 			accounts:       "SELECT User, Host, is_role = 'Y', 0 FROM mysql.user ORDER BY 1, 2",
@@ -77,6 +79,8 @@ var commonVariables = []string{
 
 var readVariables = slices.Concat(commonVariables, []string{
 	"sql_mode = ''", "lock_wait_timeout = 30", "print_identified_with_as_hex = ON",
+	// An ENUM has up to 65,535 labels; see definedLabels.
+	"cte_max_recursion_depth = 70000", "max_recursive_iterations = 70000",
 	// A reader pauses while its last batch is loaded.
 	"net_write_timeout = 600",
 	// If the client vanishes, the server releases the snapshot.

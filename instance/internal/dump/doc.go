@@ -10,7 +10,9 @@
 // # Files
 //
 //	Sessions      session.go, dialect.go
-//	Definitions   catalog.go, table.go, objects.go, defaults.go, definers.go
+//	Definitions   catalog.go, table.go, objects.go, definers.go
+//	Exactness     exact.go and exact_programs.go (what SHOW CREATE gets wrong), expressions.go and settings.go (generated
+//	              values, and the session that reproduces them)
 //	Accounts      accounts.go, grants.go
 //	Reading rows  snapshot.go and synchronize.go (one position), scan.go (parts of a table), fields.go (what is read of
 //	              each column), checksum.go, meter.go (progress)

@@ -121,7 +121,7 @@ func notCloned(ctx context.Context, s *session, d dialect) ([]Name, error) {
 
 // readTables fills in the definitions, and returns the tables in the same order.
 func (e *exporter) readTables(ctx context.Context) ([]*table, error) {
-	all, err := readTables(ctx, e.source, e.dialect, false)
+	all, err := readTables(ctx, e.source, false)
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +150,14 @@ func (e *exporter) refuseInexact(ctx context.Context, tables []*table) error {
 	if err != nil {
 		return err
 	}
+	inexact, err := prepareAll(ctx, e.source, e.dialect, tables)
+	if err != nil {
+		return err
+	}
 	var engines, versioned, problems []string
+	if len(inexact) > 0 {
+		problems = append(problems, someOf(inexact)+": change these tables, or use method clone")
+	}
 	for _, t := range tables {
 		switch {
 		case slices.Contains(empty, t.Name):
@@ -172,7 +179,7 @@ func (e *exporter) refuseInexact(ctx context.Context, tables []*table) error {
 }
 
 func (e *exporter) define(ctx context.Context, t *table) (stored StoredTable, err error) {
-	stored = StoredTable{Database: t.Schema, Name: t.Name.Name, Create: []byte(t.create)}
+	stored = StoredTable{Database: t.Schema, Name: t.Name.Name, Create: []byte(t.exact), TimeZone: t.settings.zone, SQLModes: t.settings.modes}
 	if t.kind == kindSequence {
 		state, err := e.source.row(ctx, "SELECT * FROM "+t.String())
 		for i := range state {
@@ -187,29 +194,11 @@ func (e *exporter) define(ctx context.Context, t *table) (stored StoredTable, er
 	if t.engine == "MEMORY" {
 		e.warn("the backup has no rows of the MEMORY table %s", t)
 	}
-	stored.Complete, err = lostDefaults(ctx, e.source, t)
-	return stored, err
-}
-
-// lostDefaults returns the statements that do what repairDefaults does.
-func lostDefaults(ctx context.Context, s *session, t *table) (statements []string, err error) {
-	for _, col := range t.columns {
-		if !col.lossyDefault {
-			continue
-		}
-		want, err := s.value(ctx, defaultQuery(t, col))
-		if err != nil {
-			return nil, fmt.Errorf("reading the default of column %s: %w", col.quoted(), err)
-		}
-		if strings.ContainsFunc(want, func(r rune) bool { return r > 0xffff }) {
-			statements = append(statements, "ALTER TABLE "+t.String()+" ALTER COLUMN "+col.quoted()+" SET DEFAULT "+textLiteral(want))
-		}
-	}
-	return statements, nil
+	return stored, nil
 }
 
 func (e *exporter) readObjects(ctx context.Context) error {
-	objects, err := readObjects(ctx, e.source)
+	objects, err := readObjects(ctx, e.source, e.dialect)
 	if err != nil {
 		return err
 	}
@@ -223,6 +212,7 @@ func (e *exporter) readObjects(ctx context.Context) error {
 			invalid, err = e.invalid(ctx, o)
 		case kindEvent:
 			o.create, err = e.withPrimaryStatus(ctx, o)
+			o.create = runnableEvent(o.create, o.sqlMode)
 		default:
 		}
 		if err != nil {

@@ -1,7 +1,6 @@
 package dump
 
 import (
-	"bytes"
 	"context"
 	"database/sql"
 	"fmt"
@@ -24,9 +23,17 @@ func (e *exporter) writeRows(ctx context.Context, tables []*table) error {
 	}
 	offset, meter := int64(len(scriptHeader)), newMeter(tables, e.Progress)
 	var buffer []byte
+	var current rowSettings
 	for i, t := range tables {
 		if t.kind == kindSequence || slices.Contains(rowless, strings.ToUpper(t.engine)) {
 			continue
+		}
+		if t.settings != current {
+			n, err := io.WriteString(e.Rows, t.settings.set()+";\n")
+			if err != nil {
+				return err
+			}
+			current, offset = t.settings, offset+int64(n)
 		}
 		w := newInsertWriter(e, t, &e.contents.Tables[i], meter)
 		w.stored.Offset, w.tuples.data = offset, buffer
@@ -76,27 +83,12 @@ func (w *insertWriter) add(values []sql.RawBytes) error {
 			continue
 		}
 		w.sum.addValue(value)
-		if f.store == "" {
-			if err := w.checkLabel(f.column, value); err != nil {
-				return err
-			}
-		}
 	}
 	w.sum.endRow()
 	if err := w.tuples.add(values); err != nil || len(w.tuples.data) < batchBytes {
 		return err
 	}
 	return w.flush()
-}
-
-// checkLabel refuses an ENUM or SET label that the table's definition shows as a question mark.
-func (w *insertWriter) checkLabel(c column, label []byte) error {
-	if !c.lossyLabels || c.charset != "utf8mb4" ||
-		!bytes.ContainsFunc(label, func(r rune) bool { return r > 0xffff && !strings.ContainsRune(w.table.create, r) }) {
-		return nil
-	}
-	return protocol.Failf(protocol.CauseNotDumpable,
-		"the server does not show the four-byte characters in the labels of column %s; change it to VARCHAR, or use method clone", c.quoted())
 }
 
 func (w *insertWriter) flush() error {

@@ -234,9 +234,8 @@ func TestExportRefusesWhatItCannotCopy(t *testing.T) {
 	if mysqltest.IsMySQL(t) {
 		inexact = "CREATE TABLE odd.t (c int) ENGINE = MyISAM"
 	}
-	source.do(t, "CREATE DATABASE odd", inexact, "CREATE DATABASE other", "CREATE VIEW other.v AS SELECT c FROM odd.t",
-		"CREATE DATABASE labels", "CREATE TABLE labels.t (e enum('😀')) CHARACTER SET utf8mb4", "INSERT INTO labels.t VALUES (1)")
-	for database, named := range map[string]string{"odd": "`odd`.`t`", "it's": "`it's`", "labels": "`e`"} {
+	source.do(t, "CREATE DATABASE odd", inexact, "CREATE DATABASE other", "CREATE VIEW other.v AS SELECT c FROM odd.t")
+	for database, named := range map[string]string{"odd": "`odd`.`t`", "it's": "`it's`"} {
 		if _, err := source.export(t, database); protocol.CauseOf(err) != protocol.CauseNotDumpable || !strings.Contains(err.Error(), named) {
 			t.Errorf("%s: the error does not name %s: %v", database, named, err)
 		}
@@ -247,4 +246,18 @@ func TestExportRefusesWhatItCannotCopy(t *testing.T) {
 	loaded, err := source.load(t, e)
 	check(t, err)
 	NewWithT(t).Expect(loaded.Warnings).To(ConsistOf(ContainSubstring("`other`.`v`")))
+}
+
+func TestScriptsLoadEachTableInItsTimeZone(t *testing.T) {
+	mysqltest.Extended(t)
+	s := startAny(t, mysqltest.Root(t))
+	s.empty(t)
+	s.do(t, "SET GLOBAL time_zone = '+09:00'", "SET time_zone = '+09:00'", "CREATE DATABASE app", "USE app",
+		"CREATE TABLE a (ts timestamp NULL, day date AS (DATE(ts)) STORED)", "CREATE TABLE b (ts timestamp NULL)",
+		"INSERT INTO a (ts) VALUES ('2020-01-02')", "INSERT INTO b VALUES ('2020-01-02')")
+	e, err := s.export(t)
+	check(t, err)
+	s.empty(t)
+	s.source(t, e)
+	NewWithT(t).Expect(s.query(t, "SELECT * FROM app.a, app.b")).To(Equal([][]string{{"2020-01-02 00:00:00", "2020-01-02", "2020-01-02 00:00:00"}}))
 }

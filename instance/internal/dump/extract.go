@@ -43,7 +43,7 @@ func Select(ctx context.Context, db *sql.DB, d *flavor.Dialect, selection Select
 	for _, r := range schemas {
 		x.Collations[r[0]] = r[1]
 	}
-	tables, err := readSomeTables(ctx, s, x.dialect, false, func(n Name) bool {
+	tables, err := readSomeTables(ctx, s, false, func(n Name) bool {
 		return slices.Contains(selection.Databases, n.Schema) || slices.Contains(selection.Tables, n)
 	})
 	if err != nil {
@@ -51,15 +51,18 @@ func Select(ctx context.Context, db *sql.DB, d *flavor.Dialect, selection Select
 	}
 	byName := map[Name]*Table{}
 	for _, t := range tables {
+		if err := t.prepare(ctx, s, x.dialect); err != nil {
+			return nil, err
+		}
 		if byName[t.Name], err = newTable(t); err != nil {
 			return nil, fmt.Errorf("table %s: %w", t, err)
 		}
 		x.Tables = append(x.Tables, byName[t.Name])
 	}
-	if err := readTriggers(ctx, s, byName); err != nil {
+	if err := readTriggers(ctx, s, x.dialect, byName); err != nil {
 		return nil, err
 	}
-	x.Programs, err = readPrograms(ctx, s, selection.Databases)
+	x.Programs, err = readPrograms(ctx, s, x.dialect, selection.Databases)
 	return x, err
 }
 

@@ -81,7 +81,7 @@ func (t Trigger) head(table, follows string) string {
 }
 
 // readTriggers adds their triggers to the tables.
-func readTriggers(ctx context.Context, s *session, tables map[Name]*Table) error {
+func readTriggers(ctx context.Context, s *session, d dialect, tables map[Name]*Table) error {
 	rows, err := s.rows(ctx, "SELECT TRIGGER_SCHEMA, TRIGGER_NAME, EVENT_OBJECT_TABLE, DEFINER, ACTION_TIMING, EVENT_MANIPULATION"+
 		" FROM information_schema.TRIGGERS ORDER BY ACTION_ORDER, 2")
 	if err != nil {
@@ -93,7 +93,7 @@ func readTriggers(ctx context.Context, s *session, tables map[Name]*Table) error
 			continue
 		}
 		o := object{kind: kindTrigger, Name: Name{r[0], r[1]}, timeZone: "+00:00"}
-		if err := o.read(ctx, s); err != nil {
+		if err := o.read(ctx, s, d); err != nil {
 			return fmt.Errorf("reading the definition of %s: %w", o, err)
 		}
 		head := triggerHead(o.create, sqltoken.ParseMode(o.sqlMode))
@@ -126,14 +126,14 @@ func listPrograms(ctx context.Context, s *session, databases []string) ([]object
 	return objects, nil
 }
 
-func readPrograms(ctx context.Context, s *session, databases []string) ([]Program, error) {
+func readPrograms(ctx context.Context, s *session, d dialect, databases []string) ([]Program, error) {
 	objects, err := listPrograms(ctx, s, databases)
 	if err != nil {
 		return nil, err
 	}
 	programs := make([]Program, len(objects))
 	for i, o := range objects {
-		if programs[i], err = readProgram(ctx, s, o); err != nil {
+		if programs[i], err = readProgram(ctx, s, d, o); err != nil {
 			return nil, fmt.Errorf("reading the definition of %s: %w", o, err)
 		}
 	}
@@ -143,12 +143,12 @@ func readPrograms(ctx context.Context, s *session, databases []string) ([]Progra
 // viewName matches the definition of a view up to the end of its name.
 var viewName = sqltoken.MustCompile(`(?s)^(.*? VIEW )` + qualifiedName)
 
-func readProgram(ctx context.Context, s *session, o object) (Program, error) {
+func readProgram(ctx context.Context, s *session, d dialect, o object) (Program, error) {
 	// SHOW CREATE VIEW omits the session's database from the names, unless the view uses another one too.
 	if err := s.exec(ctx, "USE "+flavor.Identifier(o.Schema)); err != nil {
 		return Program{}, err
 	}
-	if err := o.read(ctx, s); err != nil {
+	if err := o.read(ctx, s, d); err != nil {
 		return Program{}, err
 	}
 	p := Program{Kind: string(o.kind), Name: o.Name}
@@ -160,7 +160,7 @@ func readProgram(ctx context.Context, s *session, o object) (Program, error) {
 		if m == nil {
 			return Program{}, errors.New("it has no status")
 		}
-		p.WasEnabled, o.create = m[2] != "DISABLE", m[1]+"DISABLE"+o.create[len(m[0]):]
+		p.WasEnabled, o.create = m[2] != "DISABLE", runnableEvent(m[1]+"DISABLE"+o.create[len(m[0]):], o.sqlMode)
 	default:
 	}
 	p.Definition = o.definition(o.create)

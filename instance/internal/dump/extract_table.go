@@ -22,7 +22,7 @@ type Table struct {
 	ForeignKeys []ForeignKey
 	// Checks are the names of the CHECK constraints.
 	Checks []string
-	// Sequences are the columns whose default is the next value of a sequence.
+	// Sequences are the columns whose default uses a sequence.
 	Sequences []SequenceDefault
 
 	source *table
@@ -47,10 +47,18 @@ func (k ForeignKey) Clause() string {
 		k.Parent.String() + " (" + strings.Join(k.ParentColumns, ", ") + ")" + k.Actions
 }
 
-// SequenceDefault is a column with DEFAULT NEXTVAL(sequence).
+// SequenceDefault is a column whose default uses sequences, such as DEFAULT NEXTVAL(s).
 type SequenceDefault struct {
-	Column   string
-	Sequence Name
+	Column string
+	// schema is that of the table.
+	schema, expression string
+}
+
+// Expression returns the default with a new name for each sequence.
+func (d SequenceDefault) Expression(rename func(Name) Name) string {
+	return sequenceCall.Replace(d.expression, func(m []string) string {
+		return m[1] + rename(Name{cmp.Or(unquote(m[2]), d.schema), unquote(m[3])}).String()
+	})
 }
 
 // SHOW CREATE TABLE begins a line with each column and constraint.
@@ -67,7 +75,8 @@ var (
 	anyForeignKey = sqltoken.MustCompile(constraint + `FOREIGN KEY `)
 	foreignKey    = sqltoken.MustCompile(constraint + `FOREIGN KEY ` + nameList + ` REFERENCES ` + qualifiedName + ` ` + nameList +
 		`((?: ON (?:DELETE|UPDATE) (?:RESTRICT|CASCADE|SET NULL|SET DEFAULT|NO ACTION))*)`)
-	nextValue = sqltoken.MustCompile(`(\n  (` + sqltoken.AnyName + `) .*?) DEFAULT nextval\(` + qualifiedName + `\)`)
+	anyDefault   = sqltoken.MustCompile(`(\n  (` + sqltoken.AnyName + `) .*?) DEFAULT (.*)`)
+	sequenceCall = sqltoken.MustCompile(`\b((?:nextval|lastval|setval)\()` + qualifiedName)
 )
 
 var errUnknownForm = errors.New("its definition has an unknown form")
@@ -75,7 +84,7 @@ var errUnknownForm = errors.New("its definition has an unknown form")
 func unquote(name string) string { return sqltoken.Mode{}.First(name).Value() }
 
 func newTable(source *table) (*Table, error) {
-	t := &Table{Name: source.Name, Bytes: source.bytes, source: source}
+	t := &Table{Name: source.Name, Unsupported: source.inexact, Bytes: source.bytes, source: source}
 	switch {
 	case source.kind == kindSequence:
 	case source.kind != kindTable:
@@ -83,11 +92,11 @@ func newTable(source *table) (*Table, error) {
 	case !source.transactional():
 		t.Unsupported = "has the engine " + source.engine
 	}
-	head := createHead.Find(source.create)
+	head := createHead.Find(source.exact)
 	if head == nil {
 		return nil, errUnknownForm
 	}
-	t.body = source.create[len(head[0]):]
+	t.body = source.exact[len(head[0]):]
 	qualified := func(schema, name string) Name { return Name{cmp.Or(unquote(schema), t.Name.Schema), unquote(name)} }
 	for _, m := range foreignKey.FindAll(t.body) {
 		t.ForeignKeys = append(t.ForeignKeys, ForeignKey{
@@ -95,14 +104,18 @@ func newTable(source *table) (*Table, error) {
 			Parent: qualified(m[3], m[4]), ParentColumns: listItems(oneName, m[5]), Actions: m[6],
 		})
 	}
-	for _, m := range nextValue.FindAll(t.body) {
-		t.Sequences = append(t.Sequences, SequenceDefault{Column: unquote(m[2]), Sequence: qualified(m[3], m[4])})
-	}
 	for _, m := range checkName.FindAll(t.body) {
 		t.Checks = append(t.Checks, unquote(m[1]))
 	}
 	t.body = foreignKey.Replace(t.body, func([]string) string { return "" })
-	t.body = nextValue.Replace(t.body, func(m []string) string { return m[1] })
+	t.body = anyDefault.Replace(t.body, func(m []string) string {
+		value := upTo(m[3], " ,")
+		if !sequenceCall.Matches(value) {
+			return m[0]
+		}
+		t.Sequences = append(t.Sequences, SequenceDefault{Column: unquote(m[2]), schema: t.Name.Schema, expression: value})
+		return m[1] + m[3][len(value):]
+	})
 	if anyForeignKey.Matches(t.body) {
 		return nil, errUnknownForm
 	}

@@ -14,7 +14,7 @@ import (
 func TestForeignKeysAndSequencesAreSplitFromADefinition(t *testing.T) {
 	g := NewWithT(t)
 	const kept = " (\n  `id` int NOT NULL,\n  `p` int COMMENT ',\\n  CONSTRAINT `x` FOREIGN KEY (`p`) DEFAULT nextval(`s`)',\n  PRIMARY KEY (`id`)"
-	got, err := newTable(&table{Name: Name{"app", "t`1"}, kind: kindTable, engine: "InnoDB", create: "CREATE TABLE `t``1`" +
+	got, err := newTable(&table{Name: Name{"app", "t`1"}, kind: kindTable, engine: "InnoDB", exact: "CREATE TABLE `t``1`" +
 		" (\n  `id` int NOT NULL DEFAULT nextval(`app`.`s`),\n  `p` int COMMENT ',\\n  CONSTRAINT `x` FOREIGN KEY (`p`) DEFAULT nextval(`s`)',\n  PRIMARY KEY (`id`)," +
 		"\n  CONSTRAINT `a``b` FOREIGN KEY (`p`, `id`) REFERENCES `o.ther`.`u` (`x`, `y`) ON DELETE SET NULL ON UPDATE CASCADE," +
 		"\n  CONSTRAINT `self` FOREIGN KEY (`p`) REFERENCES `t``1` (`id`),\n  CONSTRAINT `positive` CHECK ((`p` > 0))\n) ENGINE=InnoDB"})
@@ -23,7 +23,7 @@ func TestForeignKeysAndSequencesAreSplitFromADefinition(t *testing.T) {
 		{"a`b", []string{"`p`", "`id`"}, Name{"o.ther", "u"}, []string{"`x`", "`y`"}, " ON DELETE SET NULL ON UPDATE CASCADE"},
 		{"self", []string{"`p`"}, Name{"app", "t`1"}, []string{"`id`"}, ""},
 	}))
-	g.Expect(got.Sequences).To(Equal([]SequenceDefault{{"id", Name{"app", "s"}}}))
+	g.Expect(got.Sequences).To(Equal([]SequenceDefault{{"id", "app", "nextval(`app`.`s`)"}}))
 	g.Expect(got.create(Name{"new", "n"}, map[string]string{"positive": "$1"})).To(Equal(
 		"CREATE TABLE `new`.`n`" + kept + ",\n  CONSTRAINT `$1` CHECK ((`p` > 0))\n) ENGINE=InnoDB"))
 }

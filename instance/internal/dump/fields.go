@@ -1,6 +1,9 @@
 package dump
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // field is one expression that is read for each row.
 type field struct {
@@ -23,14 +26,20 @@ const storeAsIs = "%s"
 // fieldsOf returns the fields that hold all stored values of a table. There is at least one.
 func fieldsOf(t *table, d dialect, loading bool) []field {
 	var fields []field
+	mayWarn := t.mayWarn()
 	for _, c := range t.columns {
 		if c.virtual || c.stored && t.kind != kindTable { // the period of a system-versioned table differs by series
 			continue
 		}
 		f := valueField(c)
 		json := c.dataType == "json" && d.binaryJSON
-		if f.checked = c.stored || json; c.stored {
+		if f.checked = c.stored || json || mayWarn; c.stored {
 			f.store = ""
+		}
+		if c.timestamp() && t.settings.zone != "" && !c.stored {
+			// The local time is loaded. The instant is compared too, because two servers can have different zone rules.
+			fields = append(fields, field{column: c, read: f.read, checked: true})
+			f.read = fmt.Sprintf("COALESCE(CONVERT_TZ(%s, '%s', '%s'), CONCAT(%[1]s))", f.read, utc, t.settings.zone)
 		}
 		fields = append(fields, f)
 		switch {

@@ -73,7 +73,7 @@ func Import(ctx context.Context, o ImportOptions) (Imported, error) {
 	m := &importer{copier: c, options: o, contents: contents, warnings: make([]string, len(contents.Tables))}
 	m.result.Warnings = slices.Clone(contents.Warnings)
 	for _, stage := range []func(context.Context) error{
-		c.checkEmpty, m.translate, c.relax, m.allowLargeRows, m.loadEventZones, m.createStoredTables, m.createStoredObjects,
+		c.checkEmpty, m.translate, c.relax, m.allowLargeRows, m.loadNamedZones, m.createStoredTables, m.createStoredObjects,
 		m.loadRows, m.checkRows, m.createStoredTriggers, c.restoreReadOnlySchemas, c.restore,
 	} {
 		if err := stage(ctx); err != nil {
@@ -118,9 +118,10 @@ func (m *importer) allowLargeRows(ctx context.Context) error {
 	return m.target.exec(ctx, flavor.SetGlobal("max_allowed_packet", strconv.Itoa(1<<30)))
 }
 
-// loadEventZones fills the time zone tables if an event has a named zone.
-func (m *importer) loadEventZones(ctx context.Context) error {
-	if !slices.ContainsFunc(m.contents.Objects, func(o StoredObject) bool { return timezone.Canonical(o.TimeZone) != "" }) {
+// loadNamedZones fills the time zone tables if an event or a table has a named zone.
+func (m *importer) loadNamedZones(ctx context.Context) error {
+	if !slices.ContainsFunc(m.contents.Objects, func(o StoredObject) bool { return timezone.Canonical(o.TimeZone) != "" }) &&
+		!slices.ContainsFunc(m.contents.Tables, func(t StoredTable) bool { return timezone.Canonical(t.TimeZone) != "" }) {
 		return nil
 	}
 	loaded, err := m.target.rows(ctx, timezone.ListLoaded)
@@ -202,7 +203,7 @@ func (m *importer) checkDefinitions(ctx context.Context) error {
 	for _, name := range lost {
 		m.refused.add("table "+name.String(), "replicas and backups of this server would lack its rows", "run ALTER TABLE ... ENGINE = InnoDB")
 	}
-	created, err := readColumns(ctx, m.target, m.dialect)
+	created, err := readColumns(ctx, m.target)
 	if err != nil {
 		return err
 	}

@@ -78,7 +78,10 @@ func (m *importer) loadRows(ctx context.Context) error {
 			}
 		}
 		return nil
-	}, m.run)
+	}, func(ctx context.Context, s *session, next insert) error {
+		t := m.contents.Tables[next.table]
+		return s.with(ctx, rowSettings{t.TimeZone, t.SQLModes}, func() error { return m.run(ctx, s, next) })
+	})
 }
 
 // readInsert reads a statement with its line break. The names in its prefix may have line breaks too.
@@ -145,7 +148,7 @@ func (m *importer) compare(ctx context.Context, s *session, table int) error {
 	defer m.mu.Unlock()
 	m.result.Tables, m.result.Rows = m.result.Tables+1, m.result.Rows+got.Rows
 	if got.Rows != t.Rows || got.String() != t.Checksum {
-		why := cmp.Or(m.warnings[table], "a stored generated column may depend on the time zone or on the server, and MariaDB has no -0")
+		why := cmp.Or(m.warnings[table], "a stored generated column may depend on session settings or on the server, and MariaDB has no -0")
 		m.refused.add("table "+t.String(), fmt.Sprintf("its %d rows differ from the source's %d (%.200s)", got.Rows, t.Rows, why), "change that column or value")
 	}
 	return nil

@@ -14,15 +14,18 @@ import (
 // strings, which the parser turns into doubles and strings, and the parser can change the last digit of a double. The
 // source reports the types in such a document, and the target builds it from SQL values.
 
-// jsonTypes returns an expression that is NULL if the text of the document parses into an equal one with the same text.
-// Otherwise it is an array of the document's type, the types of all object members, and those of all array elements.
+// jsonTypes returns an expression that is NULL if the text of the document parses into an equal one with the same text
+// and size. Otherwise it is an array of the document's type, the types of all object members, and those of all array
+// elements. The size reveals a decimal without a fraction. Only the types would reveal whether an integer is unsigned,
+// and reading those of every document takes several times as long.
 func jsonTypes(column string) string {
 	column = "t." + column
 	parsed := "CAST(CAST(" + column + " AS CHAR) AS JSON)"
 	types := func(path string) string {
 		return "(SELECT JSON_ARRAYAGG(JSON_TYPE(j.v)) FROM JSON_TABLE(" + column + ", '" + path + "' COLUMNS (v JSON PATH '$')) AS j)"
 	}
-	return fmt.Sprintf("IF(%[1]s IS NULL OR %[1]s = %[2]s AND CAST(%[1]s AS BINARY) = CAST(%[2]s AS BINARY), NULL, JSON_ARRAY(JSON_ARRAY(JSON_TYPE(%[1]s)), %[3]s, %[4]s))",
+	return fmt.Sprintf("IF(%[1]s IS NULL OR %[1]s = %[2]s AND CAST(%[1]s AS BINARY) = CAST(%[2]s AS BINARY)"+
+		" AND JSON_STORAGE_SIZE(%[1]s) - JSON_STORAGE_FREE(%[1]s) = JSON_STORAGE_SIZE(%[2]s), NULL, JSON_ARRAY(JSON_ARRAY(JSON_TYPE(%[1]s)), %[3]s, %[4]s))",
 		column, parsed, types("$**.*"), types("$**[*]"))
 }
 

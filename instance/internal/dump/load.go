@@ -122,10 +122,10 @@ func (l *loader) addLine(values []sql.RawBytes) {
 
 func (l *loader) flush(ctx context.Context) error {
 	rows := l.lines.rows + l.tuples.rows
-	if err := l.session.send(ctx, l.loadStatement(), &l.lines); err != nil {
+	if err := l.session.send(ctx, l.table, l.loadStatement(), &l.lines); err != nil {
 		return err
 	}
-	if err := l.session.send(ctx, string(l.tuples.data), &l.tuples.batch); err != nil {
+	if err := l.session.send(ctx, l.table, string(l.tuples.data), &l.tuples.batch); err != nil {
 		return err
 	}
 	l.meter.add(l.table, rows)

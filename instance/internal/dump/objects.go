@@ -16,9 +16,10 @@ import (
 type objectKind string
 
 const (
-	kindView    objectKind = "VIEW"
-	kindTrigger objectKind = "TRIGGER"
-	kindEvent   objectKind = "EVENT"
+	kindView     objectKind = "VIEW"
+	kindFunction objectKind = "FUNCTION"
+	kindTrigger  objectKind = "TRIGGER"
+	kindEvent    objectKind = "EVENT"
 )
 
 // object is a view or a stored program, with the session that it was created in.
@@ -43,7 +44,7 @@ var objectLists = []string{
 	"SELECT 'EVENT', EVENT_SCHEMA, EVENT_NAME, DEFINER FROM information_schema.EVENTS WHERE EVENT_SCHEMA NOT IN " + systemSchemas + " ORDER BY 2, 3",
 }
 
-func readObjects(ctx context.Context, s *session) ([]object, error) {
+func readObjects(ctx context.Context, s *session, d dialect) ([]object, error) {
 	var objects []object
 	for _, query := range objectLists {
 		rows, err := s.rows(ctx, query)
@@ -52,7 +53,7 @@ func readObjects(ctx context.Context, s *session) ([]object, error) {
 		}
 		for _, r := range rows {
 			o := object{kind: objectKind(r[0]), Name: Name{r[1], r[2]}, definer: r[3], timeZone: "+00:00"}
-			if err := o.read(ctx, s); err != nil {
+			if err := o.read(ctx, s, d); err != nil {
 				return nil, fmt.Errorf("reading the definition of %s: %w", o, asSchemaChange(err))
 			}
 			objects = append(objects, o)
@@ -61,7 +62,7 @@ func readObjects(ctx context.Context, s *session) ([]object, error) {
 	return objects, nil
 }
 
-func (o *object) read(ctx context.Context, s *session) error {
+func (o *object) read(ctx context.Context, s *session, d dialect) error {
 	r, err := s.row(ctx, "SHOW CREATE "+string(o.kind)+" "+o.Name.String())
 	if err != nil {
 		return err
@@ -80,7 +81,10 @@ func (o *object) read(ctx context.Context, s *session) error {
 	if o.create == "" {
 		return errors.New("the account may not see it; grant SELECT ON *.* to the account")
 	}
-	return nil
+	if o.kind == kindEvent {
+		o.create = repairDefiner(o.create)
+	}
+	return o.convertHead(ctx, s, d)
 }
 
 // createObject creates an object as its original session did.
@@ -114,7 +118,7 @@ func (c *copier) createObject(ctx context.Context, o object) (err error) {
 		if !ok {
 			return errors.New("its definition has no status")
 		}
-		if err = s.exec(ctx, create); !sqlconn.HasErrno(err, flavor.ErrnoSyntax) {
+		if err = s.exec(ctx, runnableEvent(create, o.sqlMode)); !sqlconn.HasErrno(err, flavor.ErrnoSyntax) {
 			break
 		}
 	}

@@ -18,11 +18,14 @@ const (
 	errnoColumnDenied       = 1143
 	errnoIllegalGrant       = 1144
 	errnoGrantSyntax        = 1149
+	errnoNoSuchIndex        = 1176
 	errnoUserConnections    = 1203
 	errnoLockWaitTimeout    = 1205
 	errnoDeadlock           = 1213
 	errnoUserLimit          = 1226
 	errnoPrivilegeNeeded    = 1227
+	errnoNotSupported       = 1235
+	errnoCollationMix       = 1267
 	errnoNoSuchRoutine      = 1305
 	errnoInterrupted        = 1317
 	errnoInvalidView        = 1356

@@ -45,6 +45,13 @@ type table struct {
 	columns     []column
 	// key has the columns of the primary key if the table can be read in chunks by it.
 	key []column
+
+	// prepare sets the following. exact is the statement that creates a copy.
+	exact string
+	// settings reproduce its generated values.
+	settings rowSettings
+	// inexact is why no copy would be exact, as a predicate, or empty.
+	inexact string
 }
 
 type column struct {
@@ -52,8 +59,6 @@ type column struct {
 	virtual, stored, autoIncrement     bool
 	// lossyLabels: an ENUM or SET has a label that SHOW CREATE TABLE may have replaced with a question mark.
 	lossyLabels bool
-	// lossyDefault is the same for a CHAR or VARCHAR whose default is a literal.
-	lossyDefault bool
 }
 
 func (c column) quoted() string { return flavor.Identifier(c.name) }
@@ -64,17 +69,26 @@ func (c column) integer() bool {
 
 func (c column) text() bool { return c.dataType == "char" || c.dataType == "varchar" }
 
+func (c column) timestamp() bool { return c.dataType == "timestamp" }
+
+func (t *table) column(name string) (column, bool) {
+	if i := slices.IndexFunc(t.columns, func(c column) bool { return c.name == name }); i >= 0 {
+		return t.columns[i], true
+	}
+	return column{}, false
+}
+
 // transactional reports whether a snapshot covers the table's rows.
 func (t *table) transactional() bool { return t.engine == "InnoDB" && t.kind != kindSequence }
 
 // readTables returns all tables and sequences, sorted by name. With providers, that includes a hosted service's InnoDB
 // tables. No snapshot covers its other ones, and the user cannot convert them.
-func readTables(ctx context.Context, s *session, d dialect, providers bool) ([]*table, error) {
-	return readSomeTables(ctx, s, d, providers, func(Name) bool { return true })
+func readTables(ctx context.Context, s *session, providers bool) ([]*table, error) {
+	return readSomeTables(ctx, s, providers, func(Name) bool { return true })
 }
 
 // readSomeTables is readTables for the tables that want accepts.
-func readSomeTables(ctx context.Context, s *session, d dialect, providers bool, want func(Name) bool) ([]*table, error) {
+func readSomeTables(ctx context.Context, s *session, providers bool, want func(Name) bool) ([]*table, error) {
 	which := userTables
 	if providers {
 		which += " OR ENGINE = 'InnoDB' AND " + systemschema.ProviderTables
@@ -85,7 +99,7 @@ func readSomeTables(ctx context.Context, s *session, d dialect, providers bool, 
 		return nil, fmt.Errorf("listing the tables: %w", err)
 	}
 	rows = slices.DeleteFunc(rows, func(r []string) bool { return !want(Name{r[0], r[1]}) })
-	columns, err := readColumns(ctx, s, d)
+	columns, err := readColumns(ctx, s)
 	if err != nil {
 		return nil, err
 	}
@@ -134,20 +148,9 @@ func withoutCounter(create string) string {
 	return autoIncrement.Replace(create, func(m []string) string { return m[1] })
 }
 
-// literalDefault reports whether a column with this COLUMN_DEFAULT and EXTRA has a string as its default, and not an
-// expression.
-func literalDefault(value, extra string, d dialect) bool {
-	if d.quotesDefaults {
-		return onlyString.Matches(value)
-	}
-	return !strings.Contains(extra, "DEFAULT_GENERATED")
-}
-
-var onlyString = sqltoken.MustCompile(`^` + sqltoken.AnyString + `$`)
-
-func readColumns(ctx context.Context, s *session, d dialect) (map[Name][]column, error) {
+func readColumns(ctx context.Context, s *session) (map[Name][]column, error) {
 	rows, err := s.rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME, COLLATION_NAME, EXTRA,"+
-		" LOCATE('?', COLUMN_TYPE) > 0, IF(DATA_TYPE IN ('char', 'varchar'), COLUMN_DEFAULT, '')"+
+		" LOCATE('?', COLUMN_TYPE) > 0"+
 		" FROM information_schema.COLUMNS WHERE "+anyTables+" ORDER BY ORDINAL_POSITION")
 	if err != nil {
 		return nil, fmt.Errorf("listing the columns: %w", err)
@@ -158,7 +161,7 @@ func readColumns(ctx context.Context, s *session, d dialect) (map[Name][]column,
 		columns[name] = append(columns[name], column{
 			name: r[2], dataType: strings.ToLower(r[3]), charset: r[4], collation: strings.Replace(r[5], "utf8_", "utf8mb3_", 1),
 			virtual: strings.Contains(r[6], "VIRTUAL GENERATED"), stored: strings.Contains(r[6], "STORED GENERATED"), lossyLabels: r[7] == "1",
-			autoIncrement: strings.Contains(r[6], "auto_increment"), lossyDefault: strings.Contains(r[8], "?") && literalDefault(r[8], r[6], d),
+			autoIncrement: strings.Contains(r[6], "auto_increment"),
 		})
 	}
 	return columns, nil

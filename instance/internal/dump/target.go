@@ -121,7 +121,7 @@ func (c *copier) createTables(ctx context.Context) error {
 		}
 	}
 	// Row events are applied by column position and without conversion, so a different default would corrupt them.
-	created, err := readColumns(ctx, c.target, c.dialect)
+	created, err := readColumns(ctx, c.target)
 	if err != nil {
 		return err
 	}
@@ -136,15 +136,12 @@ func (c *copier) createTables(ctx context.Context) error {
 var tablespaceOption = sqltoken.MustCompile(`(?m)^(?:\) /\*!50100|[ (]\(?(?:SUB)?PARTITION .*?) TABLESPACE (?:= )?(` + sqltoken.AnyName + `)`)
 
 func (c *copier) createTable(ctx context.Context, t *table) error {
-	err := c.target.exec(ctx, "USE "+flavor.Identifier(t.Schema), t.create)
+	err := c.target.exec(ctx, "USE "+flavor.Identifier(t.Schema), t.exact)
 	if m := tablespaceOption.Find(t.create); m != nil && sqlconn.HasErrno(err, errnoNoSuchTablespace) {
-		err = c.target.exec(ctx, "CREATE TABLESPACE "+m[1], t.create)
+		err = c.target.exec(ctx, "CREATE TABLESPACE "+m[1], t.exact)
 	}
-	if err != nil {
+	if err != nil || t.kind != kindSequence {
 		return err
-	}
-	if t.kind != kindSequence {
-		return c.repairDefaults(ctx, t)
 	}
 	// A sequence is not transactional, so this state may be newer than the snapshot. Its row events overwrite it.
 	state, err := c.snapshot.control.row(ctx, "SELECT * FROM "+t.String())

@@ -49,11 +49,8 @@ func (w *Writer) Load(ctx context.Context, x *Extract, t *Table, o LoadOptions) 
 		}
 		return 0, w.Exec(ctx, "INSERT INTO "+o.To.String()+" VALUES ("+strings.Join(state, ", ")+")")
 	}
-	if err := copyDefaults(ctx, source, w.session, t.source, o.To); err != nil {
-		return 0, err
-	}
 	fields := fieldsOf(t.source, x.dialect, true)
-	in := &inserter{LoadOptions: o, Writer: w, expected: max(t.source.rows, 1)}
+	in := &inserter{LoadOptions: o, Writer: w, table: t.source, expected: max(t.source.rows, 1)}
 	in.tuples.begin(o.To, fields, &in.syntax, skipJSONType(t.source, o.Skipped))
 	err = source.each(ctx, selectFrom(t.source, fields), func(values []sql.RawBytes) error { return in.insert(ctx, values) })
 	if err == nil {
@@ -83,6 +80,7 @@ func (w *Writer) compare(ctx context.Context, source *session, t *table, to Name
 type inserter struct {
 	LoadOptions
 	*Writer
+	table  *table
 	tuples insertBatch
 	syntax variableSyntax
 	// done and expected are numbers of rows.
@@ -122,7 +120,7 @@ func (in *inserter) commit(ctx context.Context) error {
 	size := in.size()
 	in.done += in.tuples.rows
 	in.syntax = variableSyntax{}
-	if err := in.session.send(ctx, string(in.tuples.data), &in.tuples.batch); err != nil {
+	if err := in.session.send(ctx, in.table, string(in.tuples.data), &in.tuples.batch); err != nil {
 		return err
 	}
 	return in.Committed(ctx, size, min(float64(in.done)/float64(in.expected), 1))

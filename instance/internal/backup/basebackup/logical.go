@@ -69,6 +69,9 @@ func (b *taker) dumpCopy(ctx context.Context, space scratch.Scratch) (m logical.
 	if err := recovery.CheckKeys(ctx, s, b.work.Dialect.Replay()); err != nil {
 		return m, nil, err
 	}
+	if err := b.work.SetTimeZone(ctx, s); err != nil {
+		return m, nil, err
+	}
 	m = logical.Manifest{ID: b.job.ID, Name: b.job.Name, Instance: b.job.Donor.Instance, Server: b.work.Server, ConsistentAt: b.manifest.ConsistentAt}
 	// A stream has its position, and a clone has it in its data.
 	if m.GTIDs = b.manifest.GTIDs; b.work.Dialect.DataTools() == nil {

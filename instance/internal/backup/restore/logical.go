@@ -42,6 +42,9 @@ func importLogical(ctx context.Context, w scratch.Workspace, job protocol.Restor
 		Target: s.DB, Dialect: w.Dialect, Databases: slices.Compact(databases), Progress: progress, Log: w.Log,
 		Loaded: func(l dump.Imported) { o.point.Warning = warn(l.Warnings, "Of the logical backup: %s.") },
 	})
+	if err == nil {
+		err = w.SetTimeZone(ctx, s)
+	}
 	if err != nil {
 		s.Kill()
 		return nil, err

@@ -65,6 +65,9 @@ func obtain(ctx context.Context, space scratch.Scratch, job protocol.RestoreJob,
 		BackupID: r.Plan.Base.ID, End: branch.Plain(r.Plan.End).String(), EndTime: r.Plan.EndTime,
 	}}
 	if err = r.Replay(ctx, s, r.Plan.End); err == nil {
+		err = w.SetTimeZone(ctx, s.Server)
+	}
+	if err == nil {
 		o.incomplete, err = s.Incomplete(ctx)
 	}
 	if err != nil {

@@ -237,13 +237,16 @@ func (s *preparation) createInterim(ctx context.Context, m move, own dump.Trigge
 // planSequences leaves these defaults until the sequences have their final names, because they do not follow a RENAME.
 func (s *preparation) planSequences(m move) {
 	for _, d := range m.table.Sequences {
-		if sequence, restored := s.bySource[d.Sequence]; restored {
-			d.Sequence = sequence.final
-		} else if m.final != m.table.Name {
-			s.qualified = append(s.qualified, "the default of "+m.final.String()+"."+flavor.Identifier(d.Column))
-		}
-		s.plan.Statements = append(s.plan.Statements,
-			fmt.Sprintf("ALTER TABLE %s ALTER COLUMN %s SET DEFAULT nextval(%s)", m.final, flavor.Identifier(d.Column), d.Sequence))
+		value := d.Expression(func(name dump.Name) dump.Name {
+			if sequence, restored := s.bySource[name]; restored {
+				return sequence.final
+			}
+			if m.final != m.table.Name {
+				s.qualified = append(s.qualified, "the default of "+m.final.String()+"."+flavor.Identifier(d.Column))
+			}
+			return name
+		})
+		s.plan.Statements = append(s.plan.Statements, fmt.Sprintf("ALTER TABLE %s ALTER COLUMN %s SET DEFAULT %s", m.final, flavor.Identifier(d.Column), value))
 	}
 }
 

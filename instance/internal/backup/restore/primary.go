@@ -75,8 +75,8 @@ func (p *primary) classify(ctx context.Context, err error) error {
 	case p.interrupted(ctx, err):
 		return fmt.Errorf("%w: %w", errPrimaryLost, err)
 	case errors.Is(err, dump.ErrRowsDiffer):
-		return protocol.Failf(protocol.CauseChecksumMismatch, "%v. SQL cannot reproduce a stored generated column that depends on the time zone, "+
-			"or an ENUM or SET label with a four-byte character; %s", err, useRecovery)
+		return protocol.Failf(protocol.CauseChecksumMismatch, "%v. SQL cannot reproduce a stored generated column that depends on session settings; %s",
+			err, useRecovery)
 	case number == errnoTableExists:
 		return protocol.Failf(protocol.CauseTableExists, "%v; it was created during the restore: set into or replace", err)
 	case slices.Contains(needsKey, number):

@@ -16,6 +16,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/tempserver"
+	"cnmsql.co/operator/instance/internal/timezone"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -47,6 +48,9 @@ type Workspace struct {
 	Server format.Server
 	// DataDir is the server's data directory, LogDir takes relay logs. Both are in Dir.
 	Dir, DataDir, LogDir string
+
+	// namedZone is the Cluster's default time zone if that is a name. A server starts without it.
+	namedZone string
 }
 
 // Prepare removes what an earlier attempt left and writes an option file with the Cluster's settings. A clone requires
@@ -84,8 +88,17 @@ func (s Scratch) Prepare(ctx context.Context, settings protocol.ServerSettings) 
 	}
 	w.Host = Host{Dialect: server.Dialect(), Reaper: s.Reaper, Command: s.Mysqld("--defaults-file=" + cnf), RunDir: s.RunDir, Volume: s.Dir, Log: s.Log}
 	w.Command.Args = slices.Concat(w.Command.Args, mycnf.StartArgs(text), small, w.Dialect.Recovery().Small)
-	w.Server = Describe(in)
+	w.Server, w.namedZone = Describe(in), mycnf.NamedTimeZoneIn(text)
 	return w, nil
+}
+
+// SetTimeZone gives a server the Cluster's named time zone, if its data has that zone. A dump needs it to reproduce
+// generated columns.
+func (w Workspace) SetTimeZone(ctx context.Context, s *Server) error {
+	if w.namedZone == "" {
+		return nil
+	}
+	return s.Exec(ctx, timezone.SetDefault(w.namedZone))
 }
 
 // StartEmpty initializes DataDir and starts a server on it. The password of root is random, and is not kept.

@@ -108,6 +108,7 @@ func (w *world) restore(t *testing.T, c generate.Case) (copied, error) {
 			return imported, err
 		}
 		from = imported.target
+		from.do(t, c.Settings.Set("GLOBAL")) // A Job's server has the settings of its Cluster.
 	}
 	w.live.reset(t, c.Settings)
 	w.live.build(t, c, generate.Access)

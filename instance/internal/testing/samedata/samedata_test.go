@@ -48,7 +48,11 @@ func (v verdict) String() string {
 	case len(v.differences) == 0:
 		return "equal"
 	}
-	return fmt.Sprintf("%d differences, first in the %s\n  warnings: %.300q", len(v.differences), v.differences[0], v.warnings)
+	text := fmt.Sprintf("%d differences, with the warnings %.300q", len(v.differences), v.warnings)
+	for _, d := range v.differences[:min(len(v.differences), 2)] {
+		text += "\n" + d.String()
+	}
+	return text
 }
 
 // run sends a case through some paths. It also returns what the source accepted of the case.

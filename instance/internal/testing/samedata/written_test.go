@@ -47,14 +47,16 @@ var regressions = []struct {
 	name, zone, mode, data, probes string
 	only                           flavor.Flavor
 	refused                        bool
+	// olderMayRefuse applies to a source before MySQL 9.
+	olderMayRefuse bool
 }{
 	{
 		name: "labels that the server does not show",
 		data: `CREATE TABLE t (e enum('why?', '😀', 'it''s,)') NOT NULL DEFAULT '😀', s set('😀', '😁', '?') COLLATE utf8mb4_bin DEFAULT '😁,?',
-			w enum('a', '😀') CHARACTER SET utf16, b enum('a', x'ff') CHARACTER SET binary, j enum('a', x'ed40') CHARACTER SET cp932)`,
-		probes: "INSERT INTO d.t VALUES (2, 7, 2, 2, 2), (3, 1, 1, 1, 1)",
+			w enum('a', '😀') CHARACTER SET utf16, b enum('a', x'ff') CHARACTER SET binary, j enum('a', x'ed40') CHARACTER SET cp932);
+			INSERT INTO t VALUES (2, 7, 2, 2, 2), (1, 1, 1, 1, 1)`,
 	},
-	{name: "an unused four-byte label", data: "CREATE TABLE t (e enum('a', '😀'))", probes: "INSERT INTO d.t VALUES (2)"},
+	{name: "an unused four-byte label", data: "CREATE TABLE t (e enum('a', '😀'))", probes: "INSERT INTO d.t VALUES (2)", olderMayRefuse: true},
 	{name: "float defaults", data: "CREATE TABLE t (a float DEFAULT 139.6917, b float NOT NULL DEFAULT -3.4028234e38, c float unsigned DEFAULT 16777215)"},
 	{name: "string defaults", data: `CREATE TABLE t (a char(3) CHARACTER SET cp932 DEFAULT x'ed40', b char(3) CHARACTER SET sjis DEFAULT x'815f',
 		c char(3) CHARACTER SET utf16 NOT NULL DEFAULT '😀', d binary(3) DEFAULT x'ff3f', e char(4) NOT NULL DEFAULT 'why?' COMMENT ' DEFAULT 1')`},
@@ -76,6 +78,36 @@ var regressions = []struct {
 		name: "the hour that occurs twice, where the zone does not matter", zone: generate.NamedZone,
 		data: "CREATE TABLE t (ts timestamp NULL, live int AS (ts IS NULL), KEY (live));\n" + inUTC + "INSERT INTO t (ts) VALUES ('2021-10-31 00:30'), ('2021-10-31 01:30')",
 	},
+	{name: "a compressed column's default", data: "CREATE TABLE t (c varchar(99) COMPRESSED DEFAULT '😀?')", only: flavor.MariaDB},
+	{name: "an unreadable default", data: "CREATE TABLE t (c varchar(99) COMPRESSED NOT NULL DEFAULT '😀')", only: flavor.MariaDB, refused: true},
+	{
+		name: "a whole decimal in JSON", data: "CREATE TABLE t (j json);\nINSERT INTO t VALUES (JSON_ARRAY(CAST(5 AS DECIMAL)))",
+		probes: "SELECT JSON_TYPE(JSON_EXTRACT(j, '$[0]')) FROM d.t",
+	},
+	{name: "quotes in a certificate's subject", data: `CREATE USER u REQUIRE SUBJECT '/CN=O''Neil' AND ISSUER '/O=a\\, b'`},
+	{
+		name: "an index of padded strings", mode: "PAD_CHAR_TO_FULL_LENGTH", only: flavor.MySQL,
+		data: "CREATE TABLE t (c char(5), g int AS (CHAR_LENGTH(c)), KEY (g));\nINSERT INTO t (c) VALUES ('a')",
+	},
+	{name: "an index of a zero date", mode: "NO_ZERO_DATE", data: virtualDay + nights},
+	{
+		name: "stored columns that convert their values", mode: "TRADITIONAL", only: flavor.MySQL,
+		data: `CREATE TABLE t (ts timestamp(6) NULL, a datetime AS (ts) STORED, b float AS (DAY(ts) / 7) STORED, c json AS (JSON_ARRAY(DAY(ts))) STORED,
+e enum('x', 'y') AS (IF(ts IS NULL, 'x', 'y')) STORED, s varchar(9) COLLATE utf8mb4_unicode_ci AS (CONCAT('é', DAY(ts))) STORED);
+INSERT INTO t (ts) VALUES ('2020-01-02 00:00:00.7'), (NULL)`,
+	},
+	{name: "the limit of a float with a scale", data: "CREATE TABLE t (f float(14,4));\nINSERT INTO t VALUES (1e30)"},
+	{name: "an event with a high NOT", mode: "HIGH_NOT_PRECEDENCE", data: "CREATE EVENT e ON SCHEDULE AT '2037-01-01' DO DO 1"},
+	{name: "an event's definer with an at sign", data: "CREATE USER 'a@b';\nCREATE DEFINER = 'a@b' EVENT e ON SCHEDULE AT '2037-01-01' DO DO 1"},
+	{
+		name: "a view on a function of another definer",
+		data: "CREATE DEFINER = app@localhost FUNCTION f() RETURNS int DETERMINISTIC RETURN 1;\nCREATE VIEW v AS SELECT f() AS f",
+	},
+	{name: "programs of a latin1 client", mode: "ANSI_QUOTES", data: `SET NAMES latin1;
+CREATE TABLE t (id int);
+CREATE FUNCTION "fé"("aé" enum('é')) RETURNS enum('é') DETERMINISTIC COMMENT 'é' RETURN 'é';
+CREATE EVENT "eé" ON SCHEDULE AT '2037-01-01' COMMENT 'é' DO SET @a = 'é';
+CREATE TRIGGER "ré" BEFORE INSERT ON t FOR EACH ROW SET @a = 'é'`},
 	{name: "an expression that warns", data: "CREATE TABLE t (d date, g date AS (d - INTERVAL 1 DAY) STORED);\nINSERT INTO t (d) VALUES (0)"},
 	{
 		name: "sequences in an expression", only: flavor.MariaDB,
@@ -86,6 +118,7 @@ var regressions = []struct {
 func TestFixedFaultsStayFixed(t *testing.T) {
 	mysqltest.Extended(t)
 	w := newWorld(t)
+	older := w.source.rows(t, "SELECT SUBSTRING_INDEX(VERSION(), '.', 1) < 9")[0][0] == "1"
 	for _, r := range regressions {
 		if r.only != "" && (r.only == flavor.MySQL) != mysqltest.IsMySQL(t) {
 			continue
@@ -96,7 +129,7 @@ func TestFixedFaultsStayFixed(t *testing.T) {
 			accepted, verdicts := w.run(t, c, paths...)
 			requireAccepted(t, c, accepted)
 			for i, v := range verdicts {
-				if v.symptom() != "" || v.refused() != r.refused {
+				if v.symptom() != "" || v.refused() != r.refused && !(older && r.olderMayRefuse) {
 					t.Errorf("%s: %s", paths[i].name, v)
 				}
 			}

@@ -7,12 +7,15 @@ import (
 )
 
 var dumpOptions = []string{
-	"--compact", "--skip-extended-insert", "--hex-blob", "--routines", "--events", "--triggers", "--skip-lock-tables", "--no-tablespaces",
+	"--skip-comments", "--skip-extended-insert", "--hex-blob", "--routines", "--events", "--triggers", "--skip-lock-tables", "--no-tablespaces",
 	"--default-character-set=utf8mb4", "--force", "--databases",
 }
 
 // impliedCharacterSet is printed by MySQL only if the definition stated the collation, as every dump does.
 var impliedCharacterSet = regexp.MustCompile(` CHARACTER SET \w+( COLLATE )`)
+
+// oldServer is the remark of mysqldump on a feature that an older series lacks.
+var oldServer = regexp.MustCompile(`--\n-- WARNING: .* old server .*\n--\n`)
 
 const name = "(?:`(?:[^`]|``)*`|\"(?:[^\"]|\"\")*\"|\\w+)"
 
@@ -26,8 +29,8 @@ func plainTriggerHead(head string) string {
 // dumpLines sorts the rows of each table, which have no order without a primary key.
 func dumpLines(text string) (lines []string) {
 	var rows []string
-	for statement := range strings.SplitSeq(text, ";\n") {
-		if strings.HasPrefix(statement, "INSERT INTO ") {
+	for statement := range strings.SplitSeq(oldServer.ReplaceAllString(text, ""), ";\n") {
+		if statement = strings.TrimSpace(statement); strings.HasPrefix(statement, "INSERT INTO ") {
 			rows = append(rows, statement)
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"database/sql"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -68,6 +69,7 @@ func Observe(ctx context.Context, s Server, w Workload) (Observation, error) {
 			o[Question{Account, query}] = admin.answer(ctx, query)
 		}
 	}
+	o = o.Rewrite(Account, sortColumns)
 	tables := inventory(ctx, admin, w.Databases)
 	if admin.err != nil {
 		return nil, fmt.Errorf("listing the objects: %w", admin.err)
@@ -84,6 +86,18 @@ func Observe(ctx context.Context, s Server, w Workload) (Observation, error) {
 		return nil, fmt.Errorf("as the application: %w", app.err)
 	}
 	return o, nil
+}
+
+var (
+	oneName    = regexp.MustCompile(name)
+	columnList = regexp.MustCompile(`\(` + name + `(?:, ` + name + `)+\)`)
+)
+
+// sortColumns sorts those of a grant, which MariaDB shows in any order.
+func sortColumns(grant string) string {
+	return columnList.ReplaceAllStringFunc(grant, func(list string) string {
+		return "(" + strings.Join(slices.Sorted(slices.Values(oneName.FindAllString(list, -1))), ", ") + ")"
+	})
 }
 
 // Rewrite returns a copy in which each line of an aspect is changed, for a difference that is intended.

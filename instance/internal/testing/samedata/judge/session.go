@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -62,6 +63,9 @@ func (s *session) query(ctx context.Context, query string, args []any) (all []ro
 	return all, errors.Join(err, result.Err())
 }
 
+// sameError has the two numbers of a foreign key violation. MySQL 8.0 uses the first for an account with few privileges.
+var sameError = map[uint16]uint16{1216: 1452, 1217: 1451}
+
 // try runs a statement that the server may reject, and returns the error number then.
 func (s *session) try(ctx context.Context, query string, args ...any) ([]row, uint16) {
 	if s.err != nil {
@@ -70,7 +74,7 @@ func (s *session) try(ctx context.Context, query string, args ...any) ([]row, ui
 	rows := s.rows(ctx, query, args...)
 	if rejected, ok := errors.AsType[*mysql.MySQLError](s.err); ok {
 		s.err = nil
-		return nil, rejected.Number
+		return nil, cmp.Or(sameError[rejected.Number], rejected.Number)
 	}
 	return rows, 0
 }

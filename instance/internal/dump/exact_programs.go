@@ -1,0 +1,84 @@
+package dump
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sqltoken"
+)
+
+// The server shows the parameters and the body of a stored program as its client sent them, but writes the rest in
+// UTF-8. In these patterns, the first and the third group are UTF-8.
+var (
+	routineParts      = sqltoken.MustCompile(`^([^(]*)(` + parameters + `)` + characteristics)
+	typedRoutineParts = sqltoken.MustCompile(`^()([^(]*` + parameters + `)` + characteristics)
+	triggerParts      = sqltoken.MustCompile(`^(.*? FOR EACH ROW)()()`)
+	typedTriggerParts = sqltoken.MustCompile(`^(CREATE DEFINER=\S+)()()`)
+	eventParts        = sqltoken.MustCompile(`^(.*? DO )()()`)
+)
+
+const (
+	parameters      = `\((?:[^()]|\([^()]*\))*\)`
+	characteristics = `((?: RETURNS .*)?(?:\n    (?:NO SQL|READS|MODIFIES|DETERMINISTIC|SQL SECURITY|COMMENT).*)*)`
+)
+
+// convertHead makes all of a definition be in the character set of its client.
+func (o *object) convertHead(ctx context.Context, s *session, d dialect) error {
+	parts := routineParts
+	switch {
+	case strings.HasPrefix(o.client, "utf8"), o.kind == kindView:
+		return nil
+	case o.kind == kindEvent:
+		parts = eventParts
+	case o.kind == kindTrigger && d.typedNames:
+		parts = typedTriggerParts
+	case o.kind == kindTrigger:
+		parts = triggerParts
+	case d.typedNames:
+		parts = typedRoutineParts
+	}
+	m := parts.In(sqltoken.ParseMode(o.sqlMode)).Find(o.create)
+	for i := 1; i < len(m); i += 2 {
+		if utf8.RuneCountInString(m[i]) == len(m[i]) {
+			continue
+		}
+		converted, err := s.value(ctx, flavor.InCharacterSet(m[i], o.client))
+		if err != nil {
+			return err
+		}
+		if strings.Count(converted, "?") != strings.Count(m[i], "?") {
+			return fmt.Errorf("its character set %s lacks a character of its names or comment; create it again after SET NAMES utf8mb4", o.client)
+		}
+		m[i] = converted
+	}
+	if m != nil {
+		o.create = m[1] + m[2] + m[3] + o.create[len(m[0]):]
+	}
+	return nil
+}
+
+var definerClause = sqltoken.MustCompile(`^CREATE DEFINER=([^@ ]+)@([^@ ]+)`).In(sqltoken.Mode{ANSIQuotes: true})
+
+// repairDefiner corrects the definer of an event, which MariaDB splits at the first @ of the user's name.
+func repairDefiner(create string) string {
+	return definerClause.Replace(create, func(m []string) string {
+		if !strings.Contains(m[2], "@") {
+			return m[0]
+		}
+		mode := sqltoken.Mode{ANSIQuotes: true}
+		user, host := splitDefiner(mode.First(m[1]).Value() + "@" + mode.First(m[2]).Value())
+		return "CREATE DEFINER=" + account{user: user, host: host}.String()
+	})
+}
+
+// runnableEvent removes the default ON COMPLETION NOT PRESERVE, which is a syntax error with HIGH_NOT_PRECEDENCE.
+// eventStatus does not match the result.
+func runnableEvent(create, sqlMode string) string {
+	if !strings.Contains(sqlMode, "HIGH_NOT_PRECEDENCE") {
+		return create
+	}
+	return eventStatus.Replace(create, func(m []string) string { return strings.TrimSuffix(m[1], "ON COMPLETION NOT PRESERVE ") + m[2] })
+}
