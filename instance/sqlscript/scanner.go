@@ -68,6 +68,9 @@ func (s *Scanner) Next() (Statement, error) {
 	}
 }
 
+// byteOrderMark is what some editors put before a script. The clients skip it.
+const byteOrderMark = "\ufeff"
+
 func (s *Scanner) readLine() {
 	before := len(s.buf)
 	for {
@@ -78,6 +81,9 @@ func (s *Scanner) readLine() {
 		}
 		if s.err = err; err != nil && !errors.Is(err, io.EOF) {
 			s.buf = s.buf[:before]
+		}
+		if s.line == 1 && before == 0 && bytes.HasPrefix(s.buf, []byte(byteOrderMark)) {
+			s.pos = len(byteOrderMark)
 		}
 		return
 	}

@@ -37,6 +37,7 @@ func TestAScriptIsSplitAsByTheMySQLClient(t *testing.T) {
 		"global sql_mode":                 {`SET GLOBAL sql_mode = NO_BACKSLASH_ESCAPES; '\';'`, []string{"1:SET GLOBAL sql_mode = NO_BACKSLASH_ESCAPES", `1:'\';'`}},
 		"an alias with dollars":           {"language; a AS $a$; b", []string{"1:language", "1:a AS $a$", "1:b"}},
 		"a statement's sql_mode":          {`SET STATEMENT sql_mode=NO_BACKSLASH_ESCAPES FOR a; '\';'`, []string{"1:SET STATEMENT sql_mode=NO_BACKSLASH_ESCAPES FOR a", `1:'\';'`}},
+		"byte order mark":                 {"\ufeffDELIMITER $$\na;b$$", []string{"2:a;b"}},
 		"go commands":                     {`a\G b\g`, []string{"1:a", "1:b"}},
 		"unclosed quote":                  {`a; b '\`, []string{"1:a", `1:b '\`}},
 		"long line":                       {"a '" + long + "';b", []string{"1:a '" + long + "'", "1:b"}},

@@ -61,7 +61,7 @@ func (s Statement) assignments(variable string) (all []assignment) {
 	}
 	for i := 1; i+2 < len(tokens); i++ {
 		userVariable := tokens[i-1].Is("@") && !tokens[i-2].Is("@")
-		if userVariable || !tokens[i].Is(variable) {
+		if userVariable || !strings.EqualFold(tokens[i].Text, variable) {
 			continue
 		}
 		scope := tokens[i-1]

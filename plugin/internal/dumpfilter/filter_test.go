@@ -81,6 +81,7 @@ func TestARefusedStatementEndsTheScript(t *testing.T) {
 		"REVOKE ALL ON *.* FROM `cnmsql_control`@`localhost`",
 		"RENAME USER cnmsql_replication TO x",
 		"SET PASSWORD FOR cnmsql_replication = 'hunter2'",
+		"SET @@SESSION.`sql_log_bin` := OFF",
 		"/*!80000 SET autocommit = 1, @@sql_log_bin = OFF */",
 		"SET @@GLOBAL.GTID_PURGED=/*!80000 '+'*/ 'x:1'",
 	} {
