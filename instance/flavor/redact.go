@@ -2,8 +2,13 @@ package flavor
 
 import "regexp"
 
+// gap is white space or comments between two words. The text may be a message that quotes part of a statement, so it
+// cannot be read as tokens.
+const gap = `(?:\s|/\*M?!\d*|\*/|/\*(?:[^*]|\*+[^*/])*\*+/|(?:--|#).*\n)`
+
 // credentials matches the words after which a statement can have a password.
-var credentials = regexp.MustCompile(`(?i)\bIDENTIFIED\s+(BY|VIA|WITH)\b|\bSET\s+PASSWORD\b|\bPASSWORD\s*\(|\bPASSWORD\s+['"]|\b(MASTER|SOURCE)_PASSWORD\b`)
+var credentials = regexp.MustCompile(`(?i)\bIDENTIFIED` + gap + `+(BY|VIA|WITH)\b|\bSET` + gap + `+PASSWORD\b|` +
+	`\bPASSWORD` + gap + `*\(|\bPASSWORD` + gap + `+['"]|\b(MASTER|SOURCE)_PASSWORD\b`)
 
 // WithoutPasswords cuts a statement, or a message that quotes one, where its credentials begin. MariaDB writes account
 // statements to the binary log verbatim, and the applier quotes them in its errors.
