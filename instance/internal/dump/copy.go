@@ -51,6 +51,7 @@ const (
 	SkippedGrant    SkippedKind = "grant"
 	SkippedView     SkippedKind = "view"
 	SkippedDefiner  SkippedKind = "definer"
+	SkippedLabel    SkippedKind = "label"
 	SkippedJSONType SkippedKind = "JSON type"
 )
 
@@ -128,6 +129,11 @@ func (c *copier) run(ctx context.Context) (gtid.Set, error) {
 
 func (c *copier) prepareTables(ctx context.Context) error {
 	inexact, err := prepareAll(ctx, c.snapshot.control, c.dialect, c.catalog.tables)
+	for _, t := range c.catalog.tables {
+		if t.doubt != "" {
+			c.skip(Skipped{SkippedLabel, t.String(), "the table " + t.doubt})
+		}
+	}
 	if len(inexact) > 0 {
 		err = fmt.Errorf("%w: %s; change the table on the source, or seed by clone or from a backup", ErrUnsupported, someOf(inexact))
 	}

@@ -102,7 +102,7 @@ func (t *table) typedRow() string {
 	return " FROM (SELECT 1) AS one LEFT JOIN " + t.String() + " AS t ON FALSE"
 }
 
-// exactLabels corrects the shown labels. If it cannot find out what a question mark stands for, it sets t.inexact.
+// exactLabels corrects the shown labels. If it cannot find out what a question mark stands for, it sets t.doubt.
 func (t *table) exactLabels(ctx context.Context, s *session, c column, labels []string) ([]string, error) {
 	defined, err := t.definedLabels(ctx, s, c, len(labels))
 	if err != nil {
@@ -120,7 +120,7 @@ func (t *table) exactLabels(ctx context.Context, s *session, c column, labels []
 		if defined[i] != "" {
 			labels[i] = c.exactString(shown, defined[i])
 		} else if strings.Contains(shown, "?") {
-			t.inexact = "has the label " + shown + " in column " + c.quoted() + ", whose question mark this server can confirm only if a row has that label"
+			t.doubt = "has the unused label " + shown + " in column " + c.quoted() + ", whose question mark may stand for a four-byte character"
 		}
 	}
 	return labels, nil

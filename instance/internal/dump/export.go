@@ -180,6 +180,9 @@ func (e *exporter) refuseInexact(ctx context.Context, tables []*table) error {
 
 func (e *exporter) define(ctx context.Context, t *table) (stored StoredTable, err error) {
 	stored = StoredTable{Database: t.Schema, Name: t.Name.Name, Create: []byte(t.exact), TimeZone: t.settings.zone, SQLModes: t.settings.modes}
+	if t.doubt != "" {
+		e.warn("table %s %s", t, t.doubt)
+	}
 	if t.kind == kindSequence {
 		state, err := e.source.row(ctx, "SELECT * FROM "+t.String())
 		for i := range state {

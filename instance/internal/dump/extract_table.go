@@ -15,6 +15,8 @@ type Table struct {
 	Name Name
 	// Unsupported is why SQL cannot copy the table exactly, as a predicate; empty if it can.
 	Unsupported string
+	// Doubt is why the copy may not be exact, in the same form.
+	Doubt string
 	// Bytes is the server's estimate.
 	Bytes int64
 	// Triggers are in the order in which they fire.
@@ -84,7 +86,7 @@ var errUnknownForm = errors.New("its definition has an unknown form")
 func unquote(name string) string { return sqltoken.Mode{}.First(name).Value() }
 
 func newTable(source *table) (*Table, error) {
-	t := &Table{Name: source.Name, Unsupported: source.inexact, Bytes: source.bytes, source: source}
+	t := &Table{Name: source.Name, Unsupported: source.inexact, Doubt: source.doubt, Bytes: source.bytes, source: source}
 	switch {
 	case source.kind == kindSequence:
 	case source.kind != kindTable:

@@ -52,6 +52,8 @@ type table struct {
 	settings rowSettings
 	// inexact is why no copy would be exact, as a predicate, or empty.
 	inexact string
+	// doubt is why a copy may not be exact. It is only a warning, because the copy may well be.
+	doubt string
 }
 
 type column struct {

@@ -123,7 +123,7 @@ func (o *origin) read(ctx context.Context, job *protocol.RestoreJob) (*selected,
 	}
 	s := &selected{Extract: x}
 	var usable []*dump.Table
-	var leftOut []string
+	var leftOut, doubts []string
 	for _, t := range x.Tables {
 		why := t.Unsupported
 		if slices.Contains(o.incomplete, recovery.Table{t.Name.Schema, t.Name.Name}) {
@@ -132,6 +132,9 @@ func (o *origin) read(ctx context.Context, job *protocol.RestoreJob) (*selected,
 		switch {
 		case why == "":
 			usable = append(usable, t)
+			if t.Doubt != "" {
+				doubts = append(doubts, t.Name.String()+" "+t.Doubt)
+			}
 		case slices.Contains(selection.Tables, t.Name):
 			return nil, protocol.Failf(protocol.CauseTableUnsupported, "table %s %s, so a Restore cannot copy it exactly; %s", t.Name, why, useRecovery)
 		default:
@@ -139,7 +142,8 @@ func (o *origin) read(ctx context.Context, job *protocol.RestoreJob) (*selected,
 		}
 	}
 	x.Tables = usable
-	s.warning = warn(leftOut, "Tables that a Restore cannot copy exactly were left out: %s. To get them, "+useRecovery+".")
+	s.warning = sentences(warn(leftOut, "Tables that a Restore cannot copy exactly were left out: %s. To get them, "+useRecovery+"."),
+		warn(doubts, "Check these definitions: %s."))
 	return s, nil
 }
 

@@ -47,8 +47,8 @@ var regressions = []struct {
 	name, zone, mode, data, probes string
 	only                           flavor.Flavor
 	refused                        bool
-	// olderMayRefuse applies to a source before MySQL 9.
-	olderMayRefuse bool
+	// olderMayWarn allows a difference with a warning, for a source before MySQL 9.
+	olderMayWarn bool
 }{
 	{
 		name: "labels that the server does not show",
@@ -56,7 +56,8 @@ var regressions = []struct {
 			w enum('a', '😀') CHARACTER SET utf16, b enum('a', x'ff') CHARACTER SET binary, j enum('a', x'ed40') CHARACTER SET cp932);
 			INSERT INTO t VALUES (2, 7, 2, 2, 2), (1, 1, 1, 1, 1)`,
 	},
-	{name: "an unused four-byte label", data: "CREATE TABLE t (e enum('a', '😀'))", probes: "INSERT INTO d.t VALUES (2)", olderMayRefuse: true},
+	{name: "an unused four-byte label", data: "CREATE TABLE t (e enum('a', '😀'))", probes: "INSERT INTO d.t VALUES (2)", olderMayWarn: true},
+	{name: "an unused question mark", data: "CREATE TABLE t (e enum('y', 'n', '?'))", probes: "INSERT INTO d.t VALUES (3)"},
 	{name: "float defaults", data: "CREATE TABLE t (a float DEFAULT 139.6917, b float NOT NULL DEFAULT -3.4028234e38, c float unsigned DEFAULT 16777215)"},
 	{name: "string defaults", data: `CREATE TABLE t (a char(3) CHARACTER SET cp932 DEFAULT x'ed40', b char(3) CHARACTER SET sjis DEFAULT x'815f',
 		c char(3) CHARACTER SET utf16 NOT NULL DEFAULT '😀', d binary(3) DEFAULT x'ff3f', e char(4) NOT NULL DEFAULT 'why?' COMMENT ' DEFAULT 1')`},
@@ -129,7 +130,8 @@ func TestFixedFaultsStayFixed(t *testing.T) {
 			accepted, verdicts := w.run(t, c, paths...)
 			requireAccepted(t, c, accepted)
 			for i, v := range verdicts {
-				if v.symptom() != "" || v.refused() != r.refused && !(older && r.olderMayRefuse) {
+				warned := older && r.olderMayWarn && strings.Contains(strings.Join(v.warnings, " "), "`d`.`t`")
+				if v.symptom() != "" && !warned || v.refused() != r.refused {
 					t.Errorf("%s: %s", paths[i].name, v)
 				}
 			}
