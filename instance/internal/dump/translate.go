@@ -34,10 +34,12 @@ type abilities struct {
 	accepts func(query string) bool
 	// roleDefiners: a role can be a definer.
 	roleDefiners bool
+	// losesEscapes: in a table or view, the server stores a string such as _utf8mb4'\\' without its escapes.
+	losesEscapes bool
 }
 
 func readAbilities(ctx context.Context, s *session, d dialect) (abilities, error) {
-	a := abilities{collations: map[string]bool{"default": true}, roleDefiners: d.namedRoles}
+	a := abilities{collations: map[string]bool{"default": true}, roleDefiners: d.namedRoles, losesEscapes: d.IsMariaDB()}
 	for _, query := range []string{
 		"SELECT COLLATION_NAME FROM information_schema.COLLATIONS",
 		"SELECT FULL_COLLATION_NAME FROM information_schema.COLLATION_CHARACTER_SET_APPLICABILITY",
@@ -136,6 +138,7 @@ func translate(c Contents, target abilities) (Contents, error) {
 
 func (t *translator) table(table *StoredTable) {
 	user := "table " + table.String()
+	t.checkEscapes(user, table.Create)
 	table.Create, table.Columns = t.definition(user, table.Create, sqltoken.Mode{}), slices.Clone(table.Columns)
 	for i := range table.Columns {
 		c := &table.Columns[i]
@@ -150,6 +153,9 @@ func (t *translator) object(o *StoredObject) {
 	user := o.String()
 	o.Collation, o.DatabaseCollation = t.collation(user, o.Collation), t.collation(user, o.DatabaseCollation)
 	o.Create = t.definition(user, o.Create, sqltoken.ParseMode(o.SQLMode))
+	if objectKind(o.Kind) == kindView {
+		t.checkEscapes(user, o.Create)
+	}
 	var modes []string
 	for mode := range strings.FieldsFuncSeq(o.SQLMode, func(r rune) bool { return r == ',' }) {
 		switch {
@@ -162,6 +168,17 @@ func (t *translator) object(o *StoredObject) {
 	o.SQLMode = strings.Join(modes, ",")
 	if _, host := splitDefiner(o.Definer); host == "" && !t.roleDefiners {
 		t.add(user, "the definer "+o.Definer+" is a role, which the server does not allow", "create it again with a user as its definer")
+	}
+}
+
+// introduced matches a string with a character set, which is how MySQL shows each string of a table's expressions.
+var introduced = sqltoken.MustCompile(`\b_\w+(` + sqltoken.AnyString + `)`)
+
+func (t *translator) checkEscapes(user string, create []byte) {
+	for _, m := range introduced.FindAll(string(create)) {
+		if t.losesEscapes && strings.ContainsFunc(m[1], func(r rune) bool { return r == '\\' || r < ' ' }) {
+			t.add(user, "the server would change the string "+m[1], "write its special characters with CHAR(... USING utf8mb4)")
+		}
 	}
 }
 

@@ -13,8 +13,9 @@ import (
 // olderMariaDB reads no version comment of MySQL 8, and has one SQL mode.
 func olderMariaDB() abilities {
 	return abilities{
-		collations: map[string]bool{"utf8mb4_nopad_bin": true, "utf8mb3_bin": true},
-		accepts:    func(q string) bool { return strings.Contains(q, "'ANSI_QUOTES'") || strings.Contains(q, "/*!5") },
+		collations:   map[string]bool{"utf8mb4_nopad_bin": true, "utf8mb3_bin": true},
+		losesEscapes: true,
+		accepts:      func(q string) bool { return strings.Contains(q, "'ANSI_QUOTES'") || strings.Contains(q, "/*!5") },
 	}
 }
 
@@ -29,6 +30,8 @@ func TestDefinitionsAreTranslatedOnlyWhereThatIsExact(t *testing.T) {
 		"/**/ COLLATE utf8mb4_0900_bin /* a */":                        "/**/ COLLATE utf8mb4_nopad_bin /* a */",
 		"(c int) /*!80021 ENGINE_ATTRIBUTE '*' */":                     refused,
 		"(c text COLLATE utf8mb4_0900_ai_ci)":                          refused,
+		`(c text DEFAULT (_utf8mb4'C:\\temp'))`:                        refused,
+		`(c text DEFAULT (_utf8mb4'C:') COMMENT '\\')`:                 `(c text DEFAULT (_utf8mb4'C:') COMMENT '\\')`,
 		"(CHECK (c > 0) /*!80016 NOT ENFORCED */)":                     refused,
 	} {
 		got, err := translate(Contents{Tables: []StoredTable{{Create: []byte(create)}}}, olderMariaDB())
