@@ -43,6 +43,16 @@ type Program struct {
 	Definition
 }
 
+var anyString = sqltoken.MustCompile(sqltoken.AnyString)
+
+// Mentions is Definition.Mentions without the strings of a view, which cannot run them as a routine can.
+func (p Program) Mentions(database string) bool {
+	if objectKind(p.Kind) == kindView {
+		p.Text = []byte(anyString.Replace(string(p.Text), func([]string) string { return "''" }))
+	}
+	return p.Definition.Mentions(database)
+}
+
 func (p Program) String() string { return strings.ToLower(p.Kind) + " " + p.Name.String() }
 
 // Trigger is a trigger that can be created under any name and on any table. Its Text is the body.

@@ -69,3 +69,10 @@ func TestWriterReproducesValues(t *testing.T) {
 	}})
 	g.Expect(err).To(MatchError(ErrRowsDiffer))
 }
+
+func TestOnlyARoutineMentionsADatabaseInAString(t *testing.T) {
+	g, inString := NewWithT(t), Definition{Text: []byte("SELECT 'app.t' FROM other.t")}
+	g.Expect(Program{Kind: "PROCEDURE", Definition: inString}.Mentions("app")).To(BeTrue())
+	g.Expect(Program{Kind: "VIEW", Definition: inString}.Mentions("app")).To(BeFalse())
+	g.Expect(Program{Kind: "VIEW", Definition: inString}.Mentions("other")).To(BeTrue())
+}
