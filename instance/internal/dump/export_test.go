@@ -179,7 +179,7 @@ func importsPortable(t *testing.T, source, target plain) {
 	t.Helper()
 	g, bytewise := NewWithT(t), map[flavor.Flavor]string{flavor.MySQL: "utf8mb4_0900_bin", flavor.MariaDB: "utf8mb4_nopad_bin"}
 	source.do(t, "CREATE TABLE shop.word (w varchar(9) COLLATE "+bytewise[source.dialect.Flavor]+" PRIMARY KEY)", "INSERT INTO shop.word VALUES ('a'), ('a '), ('A')")
-	source.do(t, "ALTER TABLE shop.word ADD g varchar(19) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin AS (CONCAT(w, 'é', CHAR(92 USING utf8mb4))) VIRTUAL")
+	source.do(t, "ALTER TABLE shop.word ADD g varchar(19) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin AS (CONCAT(w, 'e', CHAR(92, 195, 169 USING utf8mb4))) VIRTUAL")
 	e, err := source.export(t)
 	check(t, err)
 	loaded, err := target.load(t, e)
@@ -211,6 +211,7 @@ func refusesByName(t *testing.T, source, target plain) {
 			{"CREATE TABLE t (c varchar(9) COLLATE utf8mb4_ja_0900_as_cs_ks)", "table `odd`.`t`: the server has no collation utf8mb4_ja_0900_as_cs_ks"},
 			{"CREATE TABLE t (c int, CHECK (c > 0) NOT ENFORCED)", "NOT ENFORCED"},
 			{`CREATE TABLE t (c text DEFAULT ('C:\\temp'))`, "table `odd`.`t`"},
+			{"CREATE TABLE t (c text DEFAULT ('é'))", "table `odd`.`t`"},
 			{"CREATE TABLE t (c point NOT NULL SRID 4326)", "SRID 4326"},
 			{"CREATE TABLE t (c int, KEY ((c + 1)))", "table `odd`.`t`"},
 			{"CREATE TABLE t (c int, d varchar(99) AS (JSON_OBJECT('bb', c, 'a', c)) STORED); INSERT INTO t (c) VALUES (1)", "its 1 rows differ"},

@@ -34,7 +34,8 @@ type abilities struct {
 	accepts func(query string) bool
 	// roleDefiners: a role can be a definer.
 	roleDefiners bool
-	// losesEscapes: in a table or view, the server stores a string such as _utf8mb4'\\' without its escapes.
+	// losesEscapes: in a table or view, the server stores a string such as _utf8mb4'\\' without its escapes, and
+	// _utf8mb4'é' as xC3xA9.
 	losesEscapes bool
 }
 
@@ -176,8 +177,8 @@ var introduced = sqltoken.MustCompile(`\b_\w+(` + sqltoken.AnyString + `)`)
 
 func (t *translator) checkEscapes(user string, create []byte) {
 	for _, m := range introduced.FindAll(string(create)) {
-		if t.losesEscapes && strings.ContainsFunc(m[1], func(r rune) bool { return r == '\\' || r < ' ' }) {
-			t.add(user, "the server would change the string "+m[1], "write its special characters with CHAR(... USING utf8mb4)")
+		if t.losesEscapes && strings.ContainsFunc(m[1], func(r rune) bool { return r == '\\' || r < ' ' || r > '~' }) {
+			t.add(user, "the server would change the string "+m[1], "write each backslash, quote, control or non-ASCII character as its bytes, as in CHAR(195, 169 USING utf8mb4)")
 		}
 	}
 }
