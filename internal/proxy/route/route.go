@@ -1,0 +1,49 @@
+// Package route describes where the proxy sends sessions. It is all that the proxy knows of the instance managers.
+package route
+
+import "context"
+
+// Phase is what sessions may do.
+type Phase uint8
+
+const (
+	// NoPrimary holds new connections. Sessions that have a server keep it.
+	NoPrimary Phase = iota
+	// Serving sends all sessions to Route.Server, and closes those on any other server.
+	Serving
+	// Draining holds new connections, and moves each session off Route.Server when its transaction ends.
+	Draining
+	// ManagerOutdated refuses new connections, because the primary's manager has no role stream.
+	ManagerOutdated
+)
+
+// Server is an instance's database server.
+type Server struct {
+	// Host is the name in its certificate.
+	Host string
+	// Address is its IP address and port, so that a failover does not wait for DNS.
+	Address string
+}
+
+// Route is the current state of a Cluster.
+type Route struct {
+	Phase Phase
+	// Server is set while Serving or Draining.
+	Server Server
+	// Cause is for the client's error message in the other phases. It includes the remedy.
+	Cause string
+	// Drain is set while Draining.
+	Drain Drain
+}
+
+// Drain is an outgoing primary's manager, while it waits for this proxy.
+type Drain interface {
+	// HasUserVariables reports whether the session that has set the user variable marker has any other. MySQL does not
+	// show that to the session itself. It is an error if no session has the marker.
+	HasUserVariables(ctx context.Context, marker string) (bool, error)
+	// Done reports that no session is left on the server. It does not block, and may be called more than once.
+	Done()
+}
+
+// MarkerPrefix begins a marker. 32 random hexadecimal digits in lower case follow.
+const MarkerPrefix = "cnmsql_proxy_"
