@@ -103,6 +103,7 @@ func demo(t *testing.T, line []string) (string, error) {
 		pod := aPod(name, name)
 		pod.Labels = map[string]string{api.LabelCluster: "demo", api.LabelInstance: name}
 		pod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(c, api.GroupVersion.WithKind("Cluster"))}
+		pod.Spec.InitContainers = []corev1.Container{{Name: "bootstrap-controller", Image: "operator"}}
 		pod.Status.Phase, pod.Status.PodIP = corev1.PodRunning, "10.0.0.1"
 		if err := w.client.Create(t.Context(), pod); err != nil {
 			t.Fatal(err)

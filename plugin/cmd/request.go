@@ -32,6 +32,10 @@ type request struct {
 
 func (r *request) say(format string, args ...any) { _, _ = fmt.Fprintf(r.o.Out, format+"\n", args...) }
 
+func (r *request) warn(format string, args ...any) {
+	_, _ = fmt.Fprintf(r.o.Err, "Warning: "+format+"\n", args...)
+}
+
 // read reads the Cluster.
 func (r *request) read(ctx context.Context) (*api.Cluster, error) {
 	c, err := find(ctx, r.c, r.cluster.Namespace, r.cluster.Name)

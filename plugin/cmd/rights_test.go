@@ -212,7 +212,7 @@ func everyVerb(t *testing.T, r rights) {
 		"upgrade c1 --image mysql:9.8 --yes", "resize c1 2Gi --wait --timeout 1ms", "maintenance set c1", "password rotate c1 app --yes",
 		"database create c1 shop", "database list c1", "database drop c1 scratch --yes", "user create c1 report", "user drop c1 legacy --yes",
 		"databaseuser create c1 ann", "databaseuser list c1", "databaseuser drop c1 bob --yes",
-		"replica check c1 --source west", "replica verify c1", "verify c1", "replica demote c1 --source west --yes", "replica promote c1 --wait --timeout 1ms",
+		"proxy patch c1 --image operator", "replica check c1 --source west", "replica verify c1", "verify c1", "replica demote c1 --source west --yes", "replica promote c1 --wait --timeout 1ms",
 		"group status g1", "group recover g1 --yes --timeout 1ms", "upgrade g1 --series 9.8 --check",
 	} {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Second)

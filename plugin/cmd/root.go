@@ -122,7 +122,7 @@ func New(o Options) *cobra.Command {
 	root.SetHelpFunc(o.help(root.HelpFunc()))
 	addGroup(root, "Read-only commands:",
 		statusCommand(o), explainCommand(o), logsCommand(o), certificatesCommand(o), metricsCommand(o), verifyCommand(o),
-		debugCommand(o), clusterCommand(o), versionCommand(o))
+		debugCommand(o), clusterCommand(o), proxyCommand(o), versionCommand(o))
 	addGroup(root, "Commands that change a Cluster:",
 		promoteCommand(o), restartCommand(o), fenceCommand(o), reinitCommand(o), acceptLossCommand(o), destroyCommand(o), mysqlCommand(o), groupCommand(o),
 		replicaCommand(o))

@@ -1,0 +1,171 @@
+package cmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/plugin/internal/proxypatch"
+	"cnmsql.co/operator/webhooks/validate/accountspec"
+)
+
+// httpPortOffset gives two sidecars with different MySQL ports different HTTP ports.
+const httpPortOffset = 6000
+
+// proxyPatch holds the flags of proxy patch.
+type proxyPatch struct {
+	proxypatch.Sidecar
+	kind    string
+	secrets []string
+}
+
+func proxyCommand(o Options) *cobra.Command {
+	p := &proxyPatch{}
+	patch := &cobra.Command{
+		Use:   "patch [CLUSTER]",
+		Short: "Print a patch that adds the proxy to a workload",
+		Long: "Print a patch for kubectl patch --patch-file that adds the proxy to a workload as a sidecar. The application then connects " +
+			"to 127.0.0.1, and keeps its connections in a switchover. --namespace is the Cluster's; a workload in another namespace needs " +
+			"copies of the Secrets that the patch lists. " + namesCluster,
+		Example:           "  kubectl cnmsql proxy patch demo > proxy.yaml",
+		Args:              arguments(0, 1),
+		ValidArgsFunction: complete(o),
+		RunE:              onCluster(o, p.print),
+	}
+	f := patch.Flags()
+	f.StringVar(&p.kind, "kind", "Deployment", "the workload's `kind`, such as CronJob or Pod")
+	f.StringArrayVar(&p.secrets, "secret", nil, "an `account` as [USER=]SECRET[/KEY], instead of the application's; repeatable")
+	f.StringVar(&p.ClientCertSecret, "client-cert", "", "TLS `secret` to present to the server")
+	f.StringVar(&p.ListenCertSecret, "listen-cert", "", "TLS `secret` to present to the application")
+	f.Int32Var(&p.Port, "port", api.PortMySQL, "MySQL `port`; use another for a second Cluster")
+	f.Int32Var(&p.HTTPPort, "http-port", 0, "`port` for probes and metrics; 0 is --port plus 6000")
+	f.StringVar(&p.Image, "image", "", "the operator's `image`, instead of the newest instance's")
+	f.StringArrayVar(&p.PullSecrets, "pull-secret", nil, "image pull `secret`, instead of the Cluster's; repeatable")
+	f.Int64Var(&p.RunAsUser, "run-as-user", 0, "the sidecar's `uid`, if the Pod sets runAsUser: 0")
+	return group(&cobra.Command{Use: "proxy", Short: "Print a sidecar that hides switchovers"}, patch)
+}
+
+func (p *proxyPatch) print(ctx context.Context, r *request, c *api.Cluster) error {
+	p.Cluster, p.HTTPPort = c, cmp.Or(p.HTTPPort, p.Port+httpPortOffset)
+	if err := cmp.Or(p.checkFlags(), p.chooseAccounts()); err != nil {
+		return err
+	}
+	if err := p.chooseImage(ctx, r); err != nil {
+		return err
+	}
+	text, err := p.Patch(p.kind)
+	if err != nil {
+		return err
+	}
+	for _, m := range p.Mounts() {
+		if err := checkProxyMount(ctx, r, m); err != nil {
+			return err
+		}
+	}
+	_, err = fmt.Fprint(r.o.Out, text)
+	return err
+}
+
+func (p *proxyPatch) checkFlags() error {
+	unprivileged := func(port int32) bool { return port >= 1024 && port <= math.MaxUint16 }
+	switch {
+	case !unprivileged(p.Port):
+		return fmt.Errorf("--port %d: expected 1024 to 65535", p.Port)
+	case !unprivileged(p.HTTPPort) || p.HTTPPort == p.Port:
+		return fmt.Errorf("--http-port %d: expected 1024 to 65535, other than --port", p.HTTPPort)
+	case len(validation.IsValidUserID(p.RunAsUser)) > 0:
+		return fmt.Errorf("--run-as-user %d: expected a UID, such as 65532", p.RunAsUser)
+	}
+	for flag, names := range map[string][]string{"client-cert": {p.ClientCertSecret}, "listen-cert": {p.ListenCertSecret}, "pull-secret": p.PullSecrets} {
+		for _, name := range names {
+			if name != "" && len(validation.IsDNS1123Subdomain(name)) > 0 {
+				return fmt.Errorf("--%s %q: expected the name of a Secret", flag, name)
+			}
+		}
+	}
+	return nil
+}
+
+func (p *proxyPatch) chooseAccounts() error {
+	for _, text := range p.secrets {
+		a, err := proxypatch.ParseAccount(text)
+		if err != nil {
+			return fmt.Errorf("--secret %q: %w", text, err)
+		}
+		p.Accounts = append(p.Accounts, a)
+	}
+	if len(p.Accounts) > 0 {
+		return nil
+	}
+	user, secret := accountspec.Application(p.Cluster)
+	if user == "" && secret == "" {
+		return fmt.Errorf("the Cluster %s has no application Secret: name your account's with --secret", p.Cluster.Name)
+	}
+	p.Accounts = []proxypatch.Account{{User: user, Password: api.SecretKeySelector{Name: p.Cluster.AppSecretName(), Key: api.SecretKeyPassword}}}
+	return nil
+}
+
+// chooseImage reads the operator's image from the instances, because the user may have no rights in the operator's
+// namespace.
+func (p *proxyPatch) chooseImage(ctx context.Context, r *request) error {
+	c := p.Cluster
+	if p.PullSecrets == nil {
+		for _, s := range c.Spec.ImagePullSecrets {
+			p.PullSecrets = append(p.PullSecrets, s.Name)
+		}
+	}
+	p.PullSecrets = slices.DeleteFunc(p.PullSecrets, func(name string) bool { return name == "" })
+	upToDate := meta.FindStatusCondition(c.Status.Conditions, api.ConditionUpToDate)
+	outdated := upToDate != nil && upToDate.Reason == api.ReasonPodsOutdated
+	if outdated && !meta.IsStatusConditionTrue(c.Status.Conditions, api.ConditionManagersUpToDate) {
+		r.warn("the Pods of %[1]s are outdated, and their instance managers may predate the proxy: run kubectl cnmsql restart %[1]s first", c.Name)
+	}
+	if p.Image != "" {
+		return nil
+	}
+	pods, err := instancePods(ctx, r.c, c)
+	if err != nil {
+		return fmt.Errorf("finding the operator's image, which --image also sets: %w", permitted(err, "read Pods"))
+	}
+	if p.Image = newestPodOptions(pods).OperatorImage; p.Image == "" {
+		return fmt.Errorf("the Cluster %s has no Pod that names the operator's image: wait for one, or set --image", c.Name)
+	}
+	if outdated {
+		r.warn("the image %s is from an outdated Pod, and may predate the proxy: set --image to the operator's", p.Image)
+	}
+	return nil
+}
+
+// checkProxyMount reports a Secret that would keep the workload's Pods from starting, if the user may read it.
+func checkProxyMount(ctx context.Context, r *request, m proxypatch.Mount) error {
+	secret := &corev1.Secret{}
+	switch err := r.c.Get(ctx, client.ObjectKey{Namespace: r.cluster.Namespace, Name: m.Secret}, secret); {
+	case apierrors.IsForbidden(err):
+		return nil
+	case apierrors.IsNotFound(err):
+		r.warn("there is no Secret %s in namespace %s: the workload's Pods start only once their namespace has it", m.Secret, r.cluster.Namespace)
+		return nil
+	case err != nil:
+		return fmt.Errorf("reading the Secret %s: %w", m.Secret, err)
+	}
+	for _, item := range m.Items {
+		if _, has := secret.Data[item.Key]; has {
+			continue
+		}
+		if item.Key == api.SecretKeyUsername || item.Key == api.SecretKeyPassword {
+			return fmt.Errorf("the Secret %[1]s has no key %[2]s: name the account and its password's key with --secret USER=%[1]s/KEY", m.Secret, item.Key)
+		}
+		return fmt.Errorf("the Secret %s has no key %s: add it, or name another Secret", m.Secret, item.Key)
+	}
+	return nil
+}
