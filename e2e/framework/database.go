@@ -42,6 +42,7 @@ type Database struct {
 	user     string
 	password string
 	name     string
+	proxy    *Proxy
 	// verify verifies a server's certificate. Nil skips verification.
 	verify func(tls.ConnectionState) error
 }
@@ -174,6 +175,9 @@ func (d *Database) OpenSeeing(host string) (db *sql.DB, shown func() tls.Connect
 			node = d.From(host)
 		}
 		return d.dial(ctx, node, address)
+	}
+	if d.proxy != nil && host == d.cluster.Name+"-rw" {
+		c.TLS, c.DialFunc = nil, func(ctx context.Context, _, _ string) (net.Conn, error) { return d.proxy.Dial(ctx) }
 	}
 	connector, err := mysql.NewConnector(c)
 	if err != nil {

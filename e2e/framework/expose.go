@@ -14,6 +14,12 @@ import (
 // Expose forwards a port on loopback to a Service's MySQL port until ctx is done, for programs on this computer. It
 // returns the port's address.
 func (e *Environment) Expose(ctx context.Context, service client.ObjectKey) (string, error) {
+	return expose(ctx, func(ctx context.Context) (net.Conn, error) {
+		return e.Dial(ctx, "tcp", fmt.Sprintf("%s.%s.svc:%d", service.Name, service.Namespace, api.PortMySQL))
+	})
+}
+
+func expose(ctx context.Context, dial func(context.Context) (net.Conn, error)) (string, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return "", err
@@ -25,15 +31,15 @@ func (e *Environment) Expose(ctx context.Context, service client.ObjectKey) (str
 			if err != nil {
 				return
 			}
-			go e.relay(ctx, conn, fmt.Sprintf("%s.%s.svc:%d", service.Name, service.Namespace, api.PortMySQL))
+			go relay(ctx, conn, dial)
 		}
 	}()
 	return listener.Addr().String(), nil
 }
 
-func (e *Environment) relay(ctx context.Context, from net.Conn, address string) {
+func relay(ctx context.Context, from net.Conn, dial func(context.Context) (net.Conn, error)) {
 	defer func() { _ = from.Close() }()
-	to, err := e.Dial(ctx, "tcp", address)
+	to, err := dial(ctx)
 	if err != nil {
 		return
 	}
