@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"cnmsql.co/operator/e2e/bench/internal/report"
+	"cnmsql.co/operator/e2e/internal/steal"
 )
 
 // checkRealDisk rejects a line of /proc/mounts whose file system does not wait for flushes.
@@ -25,22 +26,14 @@ func checkRealDisk(mount string) error {
 
 // withSteal adds the host's CPU steal to a measurement.
 func withSteal(measure func() (report.Run, error)) (report.Run, error) {
-	before, err := cpuTime()
+	before, err := steal.Read()
 	if err != nil {
 		return report.Run{}, err
 	}
 	r, err := measure()
-	after, statErr := cpuTime()
+	after, statErr := steal.Read()
 	r.Steal = after.StealSince(before)
 	return r, errors.Join(err, statErr)
-}
-
-func cpuTime() (report.CPUTime, error) {
-	stat, err := os.ReadFile("/proc/stat")
-	if err != nil {
-		return report.CPUTime{}, err
-	}
-	return report.ParseCPUTime(string(stat))
 }
 
 // slowFlushDir is where a container has the library and its switch.

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"cnmsql.co/operator/e2e/framework"
+	"cnmsql.co/operator/e2e/internal/steal"
 )
 
 const (
@@ -94,14 +95,14 @@ func (b *bench) measure(ctx context.Context, s *side, name string) (r result, er
 // timeFault disturbs the primary, waits until the side is whole and writes are calm, and returns the pauses. They are
 // also returned with an error, for the trace.
 func timeFault(ctx context.Context, s *side, name, primary string, t *timeline, w *writers) (result, error) {
-	before, err := cpuTime()
+	before, err := steal.Read()
 	if err != nil {
 		return result{}, err
 	}
 	begin := time.Now()
 	err = disturb(ctx, s, name, primary, t, w)
 	repaired := time.Now()
-	after, statErr := cpuTime()
+	after, statErr := steal.Read()
 	if err = errors.Join(err, statErr); err == nil {
 		err = errors.Join(s.settle(ctx), w.awaitCalmSince(ctx, repaired))
 	}

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"cnmsql.co/operator/e2e/framework"
+	"cnmsql.co/operator/e2e/internal/steal"
 )
 
 // stallWriteEvery leaves CPU for the servers of four Clusters.
@@ -119,7 +120,7 @@ func (t *trial) disturb(ctx context.Context) error {
 	if prepared := t.err == nil; !prepared {
 		return nil
 	}
-	before, err := cpuTime()
+	before, err := steal.Read()
 	if err != nil {
 		return err
 	}
@@ -135,7 +136,7 @@ func (t *trial) disturb(ctx context.Context) error {
 	if err == nil {
 		err = t.w.awaitWrites(ctx, time.Now().Add(time.Second)) // an earlier answer may be from before the fault
 	}
-	after, statErr := cpuTime()
+	after, statErr := steal.Read()
 	t.result.steal = after.StealSince(before)
 	return errors.Join(err, statErr)
 }

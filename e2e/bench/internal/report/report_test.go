@@ -66,25 +66,6 @@ func TestSlopeFollowsGrowthAndIgnoresAStall(t *testing.T) {
 	}
 }
 
-func TestStealIsAShareOfAllCPUTime(t *testing.T) {
-	before, err := ParseCPUTime("cpu  100 0 100 700 0 0 0 100 50 0\ncpu0 1 2 3\n")
-	if err != nil {
-		t.Fatal(err)
-	}
-	after, err := ParseCPUTime("cpu  140 0 110 710 0 0 0 140 90 0\n")
-	if got := after.StealSince(before); err != nil || got != 0.4 {
-		t.Errorf("got %v, %v; want 0.4", got, err)
-	}
-	if got := before.StealSince(before); got != 0 {
-		t.Errorf("without elapsed time: %v", got)
-	}
-	for _, bad := range []string{"", "cpu 1 2 3", "cpu 1 2 3 4 5 6 7 x"} {
-		if _, err := ParseCPUTime(bad); err == nil {
-			t.Errorf("%q was accepted", bad)
-		}
-	}
-}
-
 func TestMarkdownHasTheMediansAndEveryTarget(t *testing.T) {
 	got := Runs{commits(Ours, 950), commits(Plain, 1000), failed(stopped(Kill, 0))}.Markdown()
 	for _, row := range []string{
