@@ -80,14 +80,14 @@ func (r *runner) judgeRecords() (f findings, err error) {
 	return f, err
 }
 
-// stored looks on an instance for every acknowledged write, and for rows that no client wrote.
+// stored looks on an instance for every acknowledged write, and for duplicates and rows that no client wrote.
 func (r *runner) stored(ctx context.Context, instance string) (missing, invented int, err error) {
 	db, err := r.db.Open(instance)
 	if err != nil {
 		return 0, 0, err
 	}
 	defer db.Close()
-	for table, ledger := range map[string]*framework.Ledger{serviceTable: r.clients.service, directTable: r.clients.direct} {
+	for table, ledger := range r.clients.ledgers {
 		var lost, strange []int64
 		read := false
 		began := time.Now()
@@ -108,7 +108,7 @@ func (r *runner) stored(ctx context.Context, instance string) (missing, invented
 				len(lost), table, instance, lost[0], ledger.When(lost[0]).UTC().Format("15:04:05.000")))
 		}
 		if len(strange) > 0 {
-			err = errors.Join(err, fmt.Errorf("%d rows in %s on %s were never written by a client, the first of them key %d", len(strange), table, instance, strange[0]))
+			err = errors.Join(err, fmt.Errorf("%d rows in %s on %s are duplicates or were never written by a client, the first of them key %d", len(strange), table, instance, strange[0]))
 		}
 		missing, invented = missing+len(lost), invented+len(strange)
 	}

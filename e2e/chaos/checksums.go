@@ -23,7 +23,7 @@ func (r *runner) identical(ctx context.Context, c *api.Cluster) (err error) {
 	for _, instance := range c.Status.InstanceNames {
 		servers = append(servers, server{r.db, instance})
 	}
-	for table, ledger := range map[string]*framework.Ledger{serviceTable: r.clients.service, directTable: r.clients.direct} {
+	for table, ledger := range r.clients.ledgers {
 		query := fmt.Sprintf("%s WHERE id < %d", checksumQuery(table, "id, server, written"), ledger.Next())
 		err = errors.Join(err, awaitEqual(ctx, servers, table, query))
 	}

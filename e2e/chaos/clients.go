@@ -32,6 +32,9 @@ const (
 // their acknowledged writes; probes also record which instance acknowledged.
 type clients struct {
 	service, direct *framework.Ledger
+	// ledgers has the ledger of every table.
+	ledgers  map[string]*framework.Ledger
+	sidecars []*sidecar
 
 	mu     sync.Mutex
 	writes []judge.Write
@@ -44,9 +47,10 @@ type clients struct {
 // startClients creates the tables and starts writing. Clients use the Pod IPs from the history and the Service's IP, so
 // that DNS faults do not affect them. A probe connects from its instance's node, so that it also reaches a partitioned
 // instance.
-func startClients(ctx context.Context, db *framework.Database, service string, instances []string, where func(instance string) (node string)) (*clients, error) {
+func startClients(ctx context.Context, db *framework.Database, service string, instances []string, where func(instance string) (node string), sidecars []*sidecar) (*clients, error) {
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	c := &clients{service: framework.NewLedger(), direct: framework.NewLedger(), cancel: cancel}
+	c := &clients{service: framework.NewLedger(), direct: framework.NewLedger(), sidecars: sidecars, cancel: cancel}
+	c.ledgers = map[string]*framework.Ledger{serviceTable: c.service, directTable: c.direct}
 	pool, err := db.Open(service)
 	if err != nil {
 		cancel()
@@ -83,6 +87,9 @@ func startClients(ctx context.Context, db *framework.Database, service string, i
 				}, c.direct, func(sent, acked time.Time) { c.wrote(judge.Write{Instance: instance, Sent: sent, Acked: acked}) })
 			}
 		}
+	}
+	if err == nil && len(sidecars) > 0 {
+		err = c.startProxied(running, db, service, pool)
 	}
 	if err != nil {
 		c.stop()

@@ -40,6 +40,7 @@ type options struct {
 	// autoReinit leaves every repair to the operator.
 	autoReinit bool
 	stalls     bool
+	proxy      bool
 }
 
 func main() {
@@ -59,6 +60,7 @@ func main() {
 	flag.StringVar((*string)(&o.fencing), "fencing", string(api.FencingLease), "failoverPolicy.fencing: lease or acknowledgements")
 	flag.BoolVar(&o.autoReinit, "auto-reinit", false, "set failoverPolicy.autoReinit, repair nothing by hand, and fail if that would be needed")
 	flag.BoolVar(&o.stalls, "stalls", true, "begin with single faults that last until writes resume; not with -kinds, -async or a group")
+	flag.BoolVar(&o.proxy, "proxy", false, "also write a ledger through a proxy sidecar on every instance's node")
 	flavor := flag.String("flavor", "mysql", "the kind of server: mysql or mariadb")
 	series := flag.String("mariadb-version", framework.NewestMariaDB, "the `series` of MariaDB")
 	mysqlSeries := flag.String("mysql-version", "", "an older `series` of MySQL: 8.0 or 8.4")

@@ -57,10 +57,11 @@ func (r *runner) recoverAndCompare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(
-		r.identicalLoad(ctx, []server{{r.db, clusterName + "-rw"}, {db, c.ServiceName("rw")}}),
-		r.compareTable(ctx, db, c.ServiceName("rw"), serviceTable, r.clients.service),
-		r.compareTable(ctx, db, c.ServiceName("rw"), directTable, r.clients.direct))
+	err = r.identicalLoad(ctx, []server{{r.db, clusterName + "-rw"}, {db, c.ServiceName("rw")}})
+	for table, ledger := range r.clients.ledgers {
+		err = errors.Join(err, r.compareTable(ctx, db, c.ServiceName("rw"), table, ledger))
+	}
+	return err
 }
 
 func (r *runner) compareTable(ctx context.Context, recovered *framework.Database, host, table string, ledger *framework.Ledger) error {

@@ -120,8 +120,11 @@ func (s *summary) print(out io.Writer, r *runner) {
 	}
 	_, _ = fmt.Fprintf(out, "\n%d rounds, %d faults, %d promotions, %d diverged instances re-cloned by hand\n", s.rounds, s.faults, s.promotions, s.recloned)
 	_, _ = fmt.Fprintln(out, describeRepairs(r.history.repaired()))
-	_, _ = fmt.Fprintf(out, "%d writes acknowledged through the Service, %d directly; missing %d, invented %d, two-writer time %s\n",
+	_, _ = fmt.Fprintf(out, "%d writes acknowledged through the Service, %d directly; missing %d, duplicated or invented %d, two-writer time %s\n",
 		r.clients.service.Count(), r.clients.direct.Count(), s.last.missing, s.last.invented, seconds(s.last.overlap))
+	if r.proxy {
+		_, _ = fmt.Fprintln(out, r.clients.describeSidecars())
+	}
 	if r.sysbench {
 		_, _ = fmt.Fprintln(out, describeLoad(r.load.totals))
 	}

@@ -269,6 +269,9 @@ func (r *runner) settle(ctx context.Context, res *result, repaired time.Time) er
 		}
 	}
 	res.ready = time.Since(repaired)
+	if err := r.clients.awaitSidecars(ctx); err != nil {
+		return err
+	}
 	res.writable = max(0, r.clients.service.First(repaired).Sub(repaired))
 	if res.writable > writableWithin {
 		return fmt.Errorf("clients waited %s after the last repair for an acknowledgement; %s are allowed", res.writable, writableWithin)

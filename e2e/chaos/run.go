@@ -201,7 +201,11 @@ func (r *runner) startClients(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.clients, err = startClients(ctx, r.db, service.Name, c.Status.InstanceNames, func(instance string) string { return r.history.latest(instance).Spec.NodeName })
+	sidecars, err := r.startSidecars(ctx)
+	if err != nil {
+		return err
+	}
+	r.clients, err = startClients(ctx, r.db, service.Name, c.Status.InstanceNames, func(instance string) string { return r.history.latest(instance).Spec.NodeName }, sidecars)
 	return err
 }
 
@@ -264,6 +268,9 @@ func (r *runner) only() string {
 	}
 	if r.autoReinit {
 		text += " with -auto-reinit"
+	}
+	if r.proxy {
+		text += " with -proxy"
 	}
 	if !r.stalls {
 		text += " with -stalls=false"
