@@ -268,9 +268,9 @@ test-e2e: build image bin/kubectl ## Run one end-to-end test for each feature
 	  CNMSQL_LAB=$(CURDIR)/$(LAB) CNMSQL_OPERATOR_ARCHIVE=$(CURDIR)/bin/operator.tar CNMSQL_BIN=$(CURDIR)/bin \
 	  $(TELL) "running the end-to-end tests" ../.ci/with-lab go test -count=1 -timeout 3h $(if $(CNMSQL_TEST_ALL)$(E2E),-v) ./suite $(E2E)
 
-chaos: build image bin/kubectl ## Inject random faults while clients write (SEED= DURATION=)
+chaos: build image bin/kubectl ## Inject random faults while clients write (SEED= DURATION= PROXY=1)
 	@cd e2e && $(TELL) "compiling the chaos runner" go build -o ../bin/chaos ./chaos
-	@bin/chaos -flavor $(FLAVOR) -mode $(MODE) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(if $(SYSBENCH),-sysbench) $(if $(FENCING),-fencing $(FENCING)) $(if $(AUTO_REINIT),-auto-reinit) $(CHAOS)
+	@bin/chaos -flavor $(FLAVOR) -mode $(MODE) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(if $(SYSBENCH),-sysbench) $(if $(filter 1,$(PROXY)),-proxy) $(if $(FENCING),-fencing $(FENCING)) $(if $(AUTO_REINIT),-auto-reinit) $(CHAOS)
 
 comma := ,
 group-bench := -sides ours-gr,gr -ways switchover,delete,kill,node
@@ -284,10 +284,10 @@ bench-load: build image bin/kubectl ## Measure throughput and lag; needs sysbenc
 	@bin/bench load -archive bin/operator.tar $(BENCH)
 
 .PHONY: bench-clients
-bench-clients: build image bin/kubectl ## Measure the downtime that five drivers see; installs them
+bench-clients: build image bin/kubectl ## Measure five drivers and the proxy sidecar; installs them
 	@$(TELL) "installing the clients" e2e/clients/install.sh bin/client-programs
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench-clients ./clients
-	@bin/bench-clients $(BENCH)
+	@bin/bench-clients -flavor $(FLAVOR) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' $(BENCH)
 
 .PHONY: bench-backup
 bench-backup: ## Measure backup and restore (SIZE=2GiB LARGE=); needs zstd

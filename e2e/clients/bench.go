@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -34,6 +35,7 @@ var cluster = client.ObjectKey{Namespace: "bench-clients", Name: "clients"}
 
 // bench is one run of the command.
 type bench struct {
+	flags
 	e     *framework.Environment
 	root  string
 	begin time.Time
@@ -62,7 +64,11 @@ func (b *bench) setUp(ctx context.Context) error {
 	if err := b.e.FreshNamespace(ctx, cluster.Namespace, nil); err != nil {
 		return err
 	}
-	c := framework.SmallCluster(cluster, instances)
+	if err := b.e.LoadServer(ctx, b.flavor); err != nil {
+		return err
+	}
+	c := b.flavor.SmallCluster(cluster, instances)
+	c.Spec.MySQL.Parameters["max_connections"] = strconv.Itoa(b.idle + 100)
 	c.Spec.Affinity.PodAntiAffinityType = "required"
 	c.Spec.FailoverPolicy = &api.FailoverPolicy{Fencing: api.FencingAcknowledgements}
 	if err := b.e.Client.Create(ctx, c); err != nil {
@@ -110,57 +116,10 @@ func named(name string) client.ObjectKey {
 	return client.ObjectKey{Namespace: cluster.Namespace, Name: name}
 }
 
-// measure loses the primary's node once, under new clients, and restores the Cluster.
-func (b *bench) measure(ctx context.Context, run int) error {
-	p, err := b.place(ctx)
-	if err != nil {
-		return err
-	}
-	b.say("run %d: clients on %s, primary %s on %s", run, p.survivor, p.primary, p.lost)
-	o := b.options
-	o.Run, o.Enter = run, []string{b.e.Lab.Script, "exec", p.survivor}
-	clients, err := fleet.Start(ctx, o)
-	if err != nil {
-		return err
-	}
-	fault, err := b.loseNode(ctx, clients, p.lost)
-	// Stop the clients first: a node that is back resets their connections, and so would rescue them.
-	if err := errors.Join(err, clients.Stop(), b.e.Lab.Node(context.WithoutCancel(ctx), "heal", p.lost)); err != nil {
-		return err
-	}
-	b.table.Add(clients, fault)
-	for _, c := range clients {
-		if d := c.Downtime(fault); d.Resumed {
-			b.say("    %s resumed after %.1f s", c.Name, d.Gap.Seconds())
-		}
-	}
-	if err := b.e.AwaitHealed(ctx, cluster, readyWithin, b.progress); err != nil {
-		return err
-	}
-	return b.verify(ctx, clients)
-}
-
-// loseNode waits for the clients to write, takes the node's link down, and watches them. It returns the fault's time.
-// Killing the node would not do: all nodes share a kernel, which closes a killed server's connections.
-func (b *bench) loseNode(ctx context.Context, clients fleet.Fleet, node string) (time.Time, error) {
-	err := framework.Await(ctx, "all clients to write", writeWithin, func(context.Context) (bool, string, error) {
-		stalled := clients.Stalled(time.Time{}, fleet.Tuned, fleet.Defaults)
-		return len(stalled) == 0, strings.Join(stalled, ", "), nil
-	})
-	if err != nil {
-		return time.Time{}, err
-	}
-	if err := b.e.Lab.Node(ctx, "cut", node); err != nil {
-		return time.Time{}, err
-	}
-	fault := time.Now()
-	select {
-	case <-ctx.Done():
-		return fault, ctx.Err()
-	case <-time.After(b.table.Limit):
-	}
-	return fault, framework.Await(ctx, "the tuned clients to resume", writeWithin, func(context.Context) (bool, string, error) {
-		stalled := clients.Stalled(fault, fleet.Tuned)
+// awaitWriting waits until all clients have written steadily after since.
+func awaitWriting(ctx context.Context, clients fleet.Fleet, since time.Time) error {
+	return framework.Await(ctx, "all clients to write", writeWithin, func(context.Context) (bool, string, error) {
+		stalled := clients.Stalled(since, fleet.Tuned, fleet.Defaults)
 		return len(stalled) == 0, strings.Join(stalled, ", "), nil
 	})
 }
@@ -188,6 +147,6 @@ func (b *bench) verify(ctx context.Context, clients fleet.Fleet) error {
 	if err != nil {
 		return err
 	}
-	b.say("    %s has all %d acknowledged writes", c.Status.CurrentPrimary, writes)
+	b.say("    %s has all %d acknowledged writes, each once", c.Status.CurrentPrimary, writes)
 	return nil
 }

@@ -1,12 +1,10 @@
-// Command clients measures the write downtime that applications see when the primary's node is lost. It runs five
-// drivers on the lab, with the settings of docs/applications.md and with their defaults, and prints that page's table. It
-// fails if an acknowledged write is lost or a client with the page's settings does not resume.
+// Command clients measures what applications see, with five drivers on the lab: behind the proxy sidecar, and through -rw
+// with the timeouts of docs/applications.md. It also measures the sidecar's CPU and memory. It fails if a write is lost or
+// duplicated, or if a client that should resume does not. A missed target is marked, and is not an error.
 package main
 
 import (
 	"context"
-	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/signal"
@@ -32,11 +30,9 @@ func main() {
 
 // start finds or creates the lab. It stops a lab that it created.
 func start(ctx context.Context) error {
-	runs := flag.Int("runs", 3, "how often the primary's node is lost")
-	limit := flag.Duration("limit", 15*time.Second, "how long to wait for the clients with default settings")
-	flag.Parse()
-	if *runs < 1 || *limit <= 0 {
-		return errors.New("-runs and -limit must be positive")
+	f, err := parseFlags(os.Args[1:])
+	if err != nil {
+		return err
 	}
 	root, err := os.Getwd()
 	if err != nil {
@@ -48,17 +44,12 @@ func start(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		b := &bench{e: e, root: root, begin: time.Now(), table: fleet.Table{Limit: *limit}}
+		b := &bench{flags: f, e: e, root: root, begin: time.Now(), table: fleet.Table{Limit: f.limit}}
 		if err := b.setUp(ctx); err != nil {
 			return fmt.Errorf("setting up: %w", err)
 		}
-		for run := 1; run <= *runs; run++ {
-			if err := b.measure(ctx, run); err != nil {
-				return fmt.Errorf("run %d (the clients' logs are in %s): %w", run, logs, err)
-			}
-		}
-		if _, err := fmt.Fprint(os.Stdout, b.table.Markdown()); err != nil {
-			return fmt.Errorf("printing the table: %w", err)
+		if err := b.runParts(ctx, os.Stdout); err != nil {
+			return fmt.Errorf("%w\nThe clients' logs are in %s", err, logs)
 		}
 		return e.DeleteNamespace(ctx, cluster.Namespace)
 	}, "--restart-delay", "10s")

@@ -18,8 +18,10 @@ public class Client {
         config.setJdbcUrl("jdbc:mariadb://" + System.getenv("DB_HOST") + "/app");
         config.setUsername(System.getenv("DB_USER"));
         config.setPassword(System.getenv("DB_PASSWORD"));
-        config.addDataSourceProperty("useSsl", "true");
-        config.addDataSourceProperty("serverSslCert", System.getenv("DB_CA"));
+        if (!System.getenv("DB_CA").isEmpty()) {
+            config.addDataSourceProperty("useSsl", "true");
+            config.addDataSourceProperty("serverSslCert", System.getenv("DB_CA"));
+        }
         if (args[0].equals("tuned")) {
             tune(config);
         }
@@ -31,9 +33,10 @@ public class Client {
         while (pool.getHikariPoolMXBean().getIdleConnections() < pool.getMaximumPoolSize()) {
             Thread.sleep(50);
         }
+        System.out.println("connections " + pool.getMaximumPoolSize());
         for (long id = 1; ; id++) {
             try (var connection = pool.getConnection();
-                 var insert = connection.prepareStatement("INSERT INTO writes VALUES (?, ?)")) {
+                 var insert = connection.prepareStatement("INSERT INTO writes (client, id) VALUES (?, ?)")) {
                 insert.setString(1, args[1]);
                 insert.setLong(2, id);
                 insert.executeUpdate();

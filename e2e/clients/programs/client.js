@@ -25,8 +25,10 @@ async function main() {
     user: process.env.DB_USER,
     password: process.env.DB_PASSWORD,
     database: 'app',
-    ssl: { ca: fs.readFileSync(process.env.DB_CA), verifyIdentity: true },
   };
+  if (process.env.DB_CA) {
+    config.ssl = { ca: fs.readFileSync(process.env.DB_CA), verifyIdentity: true };
+  }
   if (settings === 'tuned') {
     tune(config);
   }
@@ -37,9 +39,10 @@ async function main() {
     idle.push(await pool.getConnection());
   }
   idle.forEach((connection) => connection.release());
+  console.log(`connections ${poolSize}`);
   for (let id = 1; ; id++) {
     try {
-      await pool.query('INSERT INTO writes VALUES (?, ?)', [name, id]);
+      await pool.query('INSERT INTO writes (client, id) VALUES (?, ?)', [name, id]);
       console.log(`ack ${id}`);
     } catch (error) {
       console.log(`error ${error.message}`);

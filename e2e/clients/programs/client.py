@@ -16,8 +16,9 @@ config = {
     "user": os.environ["DB_USER"],
     "password": os.environ["DB_PASSWORD"],
     "database": "app",
-    "ssl": {"ca": os.environ["DB_CA"]},
 }
+if os.environ["DB_CA"]:
+    config["ssl"] = {"ca": os.environ["DB_CA"]}
 
 
 def tuned_engine():
@@ -43,7 +44,8 @@ def main():
     print(f"driver PyMySQL {version}, SQLAlchemy {sqlalchemy.__version__}, Python {platform.python_version()}")
     for idle in [engine.connect() for _ in range(engine.pool.size())]:
         idle.close()
-    insert = sqlalchemy.text("INSERT INTO writes VALUES (:name, :id)")
+    print("connections", engine.pool.size())
+    insert = sqlalchemy.text("INSERT INTO writes (client, id) VALUES (:name, :id)")
     for write in itertools.count(1):
         try:
             with engine.begin() as connection:

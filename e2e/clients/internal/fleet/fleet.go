@@ -2,10 +2,12 @@
 // their write downtime.
 //
 // A client takes two arguments: "tuned" or "defaults", and a name. Its environment has DB_HOST, DB_USER, DB_PASSWORD and
-// DB_CA, the file that verifies the server. It fills its pool with idle connections, and then inserts (name, id) into
-// the table writes, one row at a time with a pause of 50 ms. It never repeats an id. It prints these lines:
+// DB_CA, the file that verifies the server; if that is empty, the client does not configure TLS. It fills its pool with
+// idle connections, and then inserts (name, id) into the table writes, one row at a time with a pause of 50 ms. It never
+// repeats an id. It prints these lines:
 //
 //	driver TEXT    the versions in use, once
+//	connections N  how many connections it holds, once
 //	ack ID         the server acknowledged this write
 //	error TEXT     a write failed, or its outcome is unknown
 package fleet
@@ -24,8 +26,9 @@ import (
 	"time"
 )
 
-// Schema creates the table that the clients write to.
-const Schema = "CREATE TABLE IF NOT EXISTS writes (client VARCHAR(40) NOT NULL, id BIGINT NOT NULL, PRIMARY KEY (client, id))"
+// Schema creates the table that the clients write to. Their ids are not a unique key, which would hide a statement that
+// ran twice.
+const Schema = "CREATE TABLE IF NOT EXISTS writes (n BIGINT AUTO_INCREMENT PRIMARY KEY, client VARCHAR(40) NOT NULL, id BIGINT NOT NULL)"
 
 // programs are the launchers that install.sh writes.
 var programs = []string{"java", "go", "node", "python", "php"}
@@ -48,11 +51,16 @@ type Options struct {
 	// Enter is the command prefix that enters the clients' network namespace.
 	Enter []string
 	// Run makes the clients' names unique in the table.
-	Run int
+	Run string
+	// Settings has an entry for each client of a program.
+	Settings []Settings
+	// Only names a single program. Empty means all.
+	Only string
 	// Host is a name in the server's certificate. The clients resolve it to Address, without DNS.
 	Host, Address  string
 	User, Password string
-	CA             []byte
+	// CA is nil for connections without TLS.
+	CA []byte
 }
 
 // supervise runs a client with its own /etc/hosts until standard input closes. A signal would reach only the outermost
@@ -77,7 +85,7 @@ type Fleet []*Client
 
 // Start starts all clients. The caller must call Stop.
 func Start(ctx context.Context, o Options) (Fleet, error) {
-	hosts, ca := filepath.Join(o.Dir, "hosts"), filepath.Join(o.Dir, "servers.crt")
+	hosts, ca := filepath.Join(o.Dir, o.Run+".hosts"), filepath.Join(o.Dir, o.Run+".crt")
 	err := errors.Join(
 		os.MkdirAll(o.Dir, 0o755),
 		os.WriteFile(hosts, fmt.Appendf(nil, "127.0.0.1 localhost\n%s %s\n", o.Address, o.Host), 0o644),
@@ -85,11 +93,17 @@ func Start(ctx context.Context, o Options) (Fleet, error) {
 	if err != nil {
 		return nil, fmt.Errorf("writing the clients' files: %w", err)
 	}
+	if o.CA == nil {
+		ca = ""
+	}
 	env := append(os.Environ(), "DB_HOST="+o.Host, "DB_USER="+o.User, "DB_PASSWORD="+o.Password, "DB_CA="+ca)
 	var f Fleet
 	for _, program := range programs {
-		for _, settings := range []Settings{Tuned, Defaults} {
-			c := &Client{Program: program, Settings: settings, Name: fmt.Sprintf("%d-%s-%s", o.Run, program, settings)}
+		if o.Only != "" && o.Only != program {
+			continue
+		}
+		for _, settings := range o.Settings {
+			c := &Client{Program: program, Settings: settings, Name: fmt.Sprintf("%s-%s-%s", o.Run, program, settings)}
 			argv := slices.Concat(o.Enter, []string{
 				"unshare", "--mount", "sh", "-c", supervise, "sh", hosts, filepath.Join(o.Programs, program), string(settings), c.Name,
 			})
@@ -144,7 +158,7 @@ func (f Fleet) Stalled(since time.Time, settings ...Settings) []string {
 	return stalled
 }
 
-// Verify checks that the table has every acknowledged write, and returns their number.
+// Verify checks that the table has every acknowledged write and no write twice. It returns how many were acknowledged.
 func (f Fleet) Verify(ctx context.Context, db *sql.DB) (int, error) {
 	total := 0
 	for _, c := range f {
@@ -172,6 +186,9 @@ func storedIDs(ctx context.Context, db *sql.DB, name string) (map[int64]bool, er
 		var id int64
 		if err := rows.Scan(&id); err != nil {
 			return nil, err
+		}
+		if ids[id] {
+			return nil, fmt.Errorf("write %d is stored twice", id)
 		}
 		ids[id] = true
 	}

@@ -44,6 +44,26 @@ func TestLateAcknowledgementIsNoResumption(t *testing.T) {
 	}
 }
 
+func TestRecoveryEndsAfterTheLastError(t *testing.T) {
+	now := fault
+	l := &Log{now: func() time.Time { return now }, copy: io.Discard}
+	for _, line := range []string{"error before", "ack 1", "error lost", "ack 3", "error stale"} {
+		fmt.Fprintln(l, line)
+		now = now.Add(time.Second)
+	}
+	promotion := fault.Add(2 * time.Second)
+	if d, ok := l.Recovery(promotion); ok {
+		t.Errorf("recovered after %s, although the last write failed", d)
+	}
+	fmt.Fprintln(l, "ack 5")
+	if d, ok := l.Recovery(promotion); !ok || d != 3*time.Second {
+		t.Errorf("got %s, %v; want 3s", d, ok)
+	}
+	if got := l.Downtime(fault).Errors; got != 2 {
+		t.Errorf("%d errors after the fault, want 2", got)
+	}
+}
+
 func TestTableShowsEveryRun(t *testing.T) {
 	table := Table{Limit: 15 * time.Second}
 	table.Add(Fleet{replay(t, Tuned, 4200*time.Millisecond, steady), replay(t, Defaults, 0, 0)}, fault)

@@ -19,11 +19,13 @@ type Log struct {
 	// copy receives every line with its time.
 	copy io.Writer
 
-	mu      sync.Mutex
-	partial string
-	last    string
-	driver  string
-	acks    []ack
+	mu          sync.Mutex
+	partial     string
+	last        string
+	driver      string
+	acks        []ack
+	errors      []time.Time
+	connections int
 }
 
 type ack struct {
@@ -43,6 +45,14 @@ func (l *Log) Write(p []byte) (int, error) {
 		switch word, rest, _ := strings.Cut(line, " "); word {
 		case "driver":
 			l.driver = rest
+		case "connections":
+			n, err := strconv.Atoi(rest)
+			if err != nil {
+				return 0, fmt.Errorf("reading the number of connections: %w", err)
+			}
+			l.connections = n
+		case "error":
+			l.errors = append(l.errors, at)
 		case "ack":
 			id, err := strconv.ParseInt(rest, 10, 64)
 			if err != nil {
@@ -62,6 +72,13 @@ func (l *Log) Driver() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.driver
+}
+
+// Connections returns how many connections the client holds.
+func (l *Log) Connections() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.connections
 }
 
 // LastLine returns the latest complete line.
@@ -88,6 +105,8 @@ type Downtime struct {
 	Resumed bool
 	// Gap is the longest time between two acknowledgements. It is meaningful only if Resumed is true.
 	Gap time.Duration
+	// Errors is how many writes failed.
+	Errors int
 }
 
 // Downtime measures the gaps that ended after a fault.
@@ -105,5 +124,24 @@ func (l *Log) Downtime(fault time.Time) Downtime {
 			gap = max(gap, a.at.Sub(l.acks[n-1].at))
 		}
 	}
-	return Downtime{Resumed: after >= steady, Gap: gap}
+	d := Downtime{Resumed: after >= steady, Gap: gap}
+	for _, at := range l.errors {
+		if at.After(fault) {
+			d.Errors++
+		}
+	}
+	return d
+}
+
+// Recovery returns the time from a promotion to the first acknowledgement that follows both it and the last error. ok is
+// false if there is none yet.
+func (l *Log) Recovery(promotion time.Time) (d time.Duration, ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, a := range l.acks {
+		if a.at.After(promotion) && (len(l.errors) == 0 || !a.at.Before(l.errors[len(l.errors)-1])) {
+			return a.at.Sub(promotion), true
+		}
+	}
+	return 0, false
 }

@@ -54,8 +54,9 @@ func run(ctx context.Context) error {
 	if err := fill(ctx, db); err != nil {
 		return err
 	}
+	log.Println("connections", poolSize)
 	for id := 1; ; id++ {
-		if _, err := db.ExecContext(ctx, "INSERT INTO writes VALUES (?, ?)", os.Args[2], id); err != nil {
+		if _, err := db.ExecContext(ctx, "INSERT INTO writes (client, id) VALUES (?, ?)", os.Args[2], id); err != nil {
 			log.Println("error", err)
 		} else {
 			log.Println("ack", id)
@@ -66,15 +67,17 @@ func run(ctx context.Context) error {
 
 //nolint:forbidigo // an application gets its account from the environment
 func open(tuned bool) (*sql.DB, error) {
-	ca, err := os.ReadFile(os.Getenv("DB_CA"))
-	if err != nil {
-		return nil, fmt.Errorf("reading the CA: %w", err)
-	}
 	config := mysql.NewConfig()
 	config.Net, config.Addr, config.DBName = "tcp", os.Getenv("DB_HOST"), "app"
 	config.User, config.Passwd = os.Getenv("DB_USER"), os.Getenv("DB_PASSWORD")
-	config.TLS = &tls.Config{RootCAs: x509.NewCertPool(), ServerName: config.Addr}
-	config.TLS.RootCAs.AppendCertsFromPEM(ca)
+	if file := os.Getenv("DB_CA"); file != "" {
+		ca, err := os.ReadFile(file)
+		if err != nil {
+			return nil, fmt.Errorf("reading the CA: %w", err)
+		}
+		config.TLS = &tls.Config{RootCAs: x509.NewCertPool(), ServerName: config.Addr}
+		config.TLS.RootCAs.AppendCertsFromPEM(ca)
+	}
 	if tuned {
 		tune(config)
 	}
