@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -114,6 +115,9 @@ func (c *clients) start(ctx context.Context, db *framework.Database, host string
 			if err != nil {
 				l.Failed(key, err)
 				wait = retryAfter
+				if errors.Is(err, framework.ErrProxyDown) {
+					wait = time.Second // each attempt searches all processes
+				}
 			} else {
 				l.Acknowledged(key, acked)
 				if told != nil {

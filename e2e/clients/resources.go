@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -28,7 +29,7 @@ const mysqlPort = 3306
 func (b *bench) subject(s sidecar, pid, port int) cost.Subject {
 	return cost.Subject{
 		PID: pid, User: b.options.User, Password: b.options.Password,
-		Dial: func(ctx context.Context) (net.Conn, error) { return s.DialPort(ctx, port) },
+		Dial: func(ctx context.Context) (net.Conn, error) { return s.DialPort(ctx, strconv.Itoa(port)) },
 	}
 }
 

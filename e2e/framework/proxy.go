@@ -129,9 +129,10 @@ func (d *Database) Through(p *Proxy) *Database {
 }
 
 // Dial connects to the sidecar's MySQL port. On the lab, that needs neither a relay nor the API server.
-func (p *Proxy) Dial(ctx context.Context) (net.Conn, error) { return p.dial(ctx, "3306") }
+func (p *Proxy) Dial(ctx context.Context) (net.Conn, error) { return p.DialPort(ctx, "3306") }
 
-func (p *Proxy) dial(ctx context.Context, port string) (net.Conn, error) {
+// DialPort connects to a loopback port in the Pod.
+func (p *Proxy) DialPort(ctx context.Context, port string) (net.Conn, error) {
 	if p.e.existing != nil {
 		return p.e.forwardToPod(ctx, p.Pod, port)
 	}
@@ -169,7 +170,7 @@ func (p *Proxy) get(ctx context.Context, path string) (string, error) {
 		return "", err
 	}
 	c := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
-		DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return p.dial(ctx, "9306") },
+		DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return p.DialPort(ctx, "9306") },
 	}}
 	response, err := c.Do(request)
 	if err != nil {

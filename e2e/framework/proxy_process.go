@@ -2,10 +2,14 @@ package framework
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
 )
+
+// ErrProxyDown is returned while a sidecar has no process.
+var ErrProxyDown = errors.New("the sidecar is not running")
 
 // PID returns the sidecar's current process on the lab's machine. It follows restarts of the container and the node.
 func (p *Proxy) PID() (int, error) {
@@ -22,7 +26,7 @@ func (p *Proxy) PID() (int, error) {
 			return pid, nil
 		}
 	}
-	return 0, fmt.Errorf("the sidecar in %s is not running", p.Pod)
+	return 0, fmt.Errorf("%w in %s", ErrProxyDown, p.Pod)
 }
 
 func (p *Proxy) runsAs(pid int) bool {
