@@ -13,6 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 // pod is one end of a connection.
@@ -102,17 +103,17 @@ func TestInstanceNetworkPolicyAdmitsItsClients(t *testing.T) {
 		from pod
 		may  []int32
 	}{
-		{"a client", client, []int32{api.PortMySQL}},
+		{"a client", client, []int32{api.PortMySQL, rolestream.Port}},
 		{"a Pod of another namespace", foreign, nil},
-		{"another instance", peer, []int32{api.PortMySQL, api.PortControl}},
-		{"another Cluster's instance, which is a client like any other", instance("other", "other-1"), []int32{api.PortMySQL}},
+		{"another instance", peer, []int32{api.PortMySQL, api.PortControl, rolestream.Port}},
+		{"another Cluster's instance, which is a client like any other", instance("other", "other-1"), []int32{api.PortMySQL, rolestream.Port}},
 		{"the operator", operator, []int32{api.PortControl}},
-		{"a Pod with the operator's labels", impostor, []int32{api.PortMySQL}},
+		{"a Pod with the operator's labels", impostor, []int32{api.PortMySQL, rolestream.Port}},
 		{"something else of the operator's namespace", pod{namespace: operator.namespace}, nil},
 		{"Prometheus", pod{namespace: "monitoring"}, []int32{api.PortMetrics}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			for _, port := range []int32{api.PortMySQL, api.PortControl, api.PortProbes, api.PortMetrics} {
+			for _, port := range []int32{api.PortMySQL, api.PortControl, api.PortProbes, api.PortMetrics, rolestream.Port} {
 				if got := takes(t, p, tc.from, to, port); got != slices.Contains(tc.may, port) {
 					t.Errorf("to port %d: %t", port, got)
 				}

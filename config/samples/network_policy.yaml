@@ -12,6 +12,7 @@ spec:
   # Clients: every Pod in this namespace. For other namespaces, add a namespaceSelector.
   - ports:
     - {protocol: TCP, port: mysql}
+    - {protocol: TCP, port: 13366} # the role stream, for proxy sidecars only
     from:
     - podSelector: {}
   # Between instances: replication, cloning and peer lease confirmation.

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 // RoleServices returns the Services that applications connect to: the enabled default ones, then the additional ones.
@@ -100,6 +101,12 @@ func InstanceService(c *api.Cluster, instance string) *corev1.Service {
 	s.Spec.Selector = c.Selector()
 	s.Spec.Selector[api.LabelInstance] = instance
 	s.Spec.Ports = []corev1.ServicePort{servicePort("mysql", api.PortMySQL), servicePort("control", api.PortControl)}
+	if !c.HeadlessInstanceServices() {
+		// The target is a number because the Pod does not declare the port: adding it would restart every instance.
+		s.Spec.Ports = append(s.Spec.Ports, corev1.ServicePort{
+			Name: "role", Port: rolestream.Port, TargetPort: intstr.FromInt32(rolestream.Port), Protocol: corev1.ProtocolTCP,
+		})
+	}
 	return s
 }
 

@@ -45,6 +45,8 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 			Elected: t.ElectedGTIDSet, Revocation: ptr.Deref(t.Revocation, api.Revocation{}),
 		}
 	}
+	pending := s.PendingTransition()
+	i.PrimaryFailing = failoverWaits(c) || pending != nil && pending.Cause == api.CauseUnreachable
 	if c.Spec.FencesByAcknowledgements() {
 		i.SpecGeneration = c.Generation
 	}

@@ -23,6 +23,7 @@ import (
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 const (
@@ -55,6 +56,8 @@ type LoopOptions struct {
 	Publish func(m *protocol.MySQL, readAt time.Duration, d role.Decision)
 	// NoRoom reports whether a volume takes no writes, in which case a commit may block the demotion; nil for never.
 	NoRoom func() bool
+	// Proxies returns the progress of a drain; nil for no proxies.
+	Proxies func() rolestream.Progress
 	// Follower follows the source of a replica cluster. Without it, the primary of one only stays read-only.
 	Follower *follower.Follower
 	// BeforeStep is called before each step; it may be nil.
@@ -98,6 +101,9 @@ type Loop struct {
 
 // NewLoop returns a Loop that is not running yet.
 func NewLoop(o LoopOptions) *Loop {
+	if o.Proxies == nil {
+		o.Proxies = func() rolestream.Progress { return rolestream.Progress{} }
+	}
 	l := &Loop{o: o}
 	l.runner = newRunner(l.steps, o.Clock, o.Log)
 	return l

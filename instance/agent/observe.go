@@ -62,6 +62,7 @@ func (l *Loop) observe(ctx context.Context) moment {
 	if l.refusal != nil && l.refusal.Attempt == "" && now-l.refusedAt > pace.RefusalLasts {
 		l.refusal = nil
 	}
+	f.Proxies = l.o.Proxies()
 	f.Refusal = l.refusal
 	f.Peers = l.answers(now)
 	m.facts = f

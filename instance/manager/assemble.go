@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/instance/manager/internal/dbserver"
 	"cnmsql.co/operator/instance/manager/internal/monitoring"
 	"cnmsql.co/operator/instance/manager/internal/provisioning"
+	"cnmsql.co/operator/instance/manager/internal/proxies"
 	"cnmsql.co/operator/instance/manager/internal/replicacluster"
 	"cnmsql.co/operator/instance/manager/internal/replication"
 	"cnmsql.co/operator/instance/manager/internal/selfupgrade"
@@ -39,6 +40,7 @@ type manager struct {
 	accounts       *accounts.Subsystem
 	replicaCluster *replicacluster.Subsystem
 	backup         *backup.Subsystem
+	proxies        *proxies.Subsystem
 	replication    *replication.Subsystem
 	monitoring     *monitoring.Subsystem
 	provisioning   *provisioning.Subsystem
@@ -76,9 +78,10 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		Env: env, Server: m.dbServer, Credentials: logins, Configurer: m.configuration.Configurer, API: client, Peers: m.control.Peers,
 		AppliedUntil: m.replicaCluster.AppliedUntil, ArchiverCommand: c.Archiver, Program: c.Program,
 	})
+	m.proxies = proxies.New(proxies.Options{Env: env, Server: m.dbServer, Control: m.control, Reporter: &back.reports, Grace: c.Grace})
 	m.replication = replication.New(replication.Options{
 		Env: env, Server: m.dbServer, Credentials: logins, Control: m.control, ReplicaCluster: m.replicaCluster, Backup: m.backup,
-		API: client, Watcher: m.watcher, Watchdog: guard, Grace: c.Grace, Abandon: abandon,
+		Proxies: m.proxies, API: client, Watcher: m.watcher, Watchdog: guard, Grace: c.Grace, Abandon: abandon,
 	})
 	m.monitoring = monitoring.New(monitoring.Options{
 		Env: env, Server: m.dbServer, Credentials: logins, Control: m.control, Declared: m.accounts.Declared, Paused: m.backup.Pauser.Active,
@@ -99,6 +102,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		m.replication.Hooks(),
 		m.replicaCluster.Hooks(),
 		m.backup.Hooks(),
+		m.proxies.Hooks(),
 		m.monitoring.Hooks(),
 	}
 	m.selfUpgrade = selfupgrade.New(selfupgrade.Options{

@@ -139,7 +139,7 @@ func (m *manager) provision(ctx context.Context) {
 func (m *manager) controlAPI(ctx context.Context) *server.Listener {
 	c := &server.Control{Cluster: m.Cluster, Reporter: m.reporter, Done: ctx.Done()}
 	m.subsystems.Routes(c)
-	l := m.control.Listener(api.PortControl, m.selfUpgrade.GuardRequests(c.Handler()))
+	l := m.control.Listener(api.PortControl, m.selfUpgrade.GuardRequests(m.proxies.NotePeers(c.Handler())))
 	l.TLS = m.control.Certificates.ServerTLS()
 	return l
 }

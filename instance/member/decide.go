@@ -6,6 +6,7 @@ import (
 
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 // Decide returns the steps that are due and what to report. It updates m, which counts the steps as running.
@@ -21,6 +22,9 @@ func Decide(m *Memory, f Facts, i Intent) Decision {
 	}
 	if t := i.Switchover; t != nil && m.handover.refusal != "" {
 		p.d.Membership.FailedHandover, p.d.Membership.HandoverError = t.Attempt, m.handover.refusal
+	}
+	if p.givingUpRole() {
+		p.d.Hold = rolestream.Withdraw
 	}
 	p.d.Role, p.d.Again, p.d.Membership.History = p.role(), p.pause(), f.History
 	return p.d
@@ -133,7 +137,7 @@ func (p *pass) pause() time.Duration {
 	moving := p.g.HasMajority() && (p.i.Switchover != nil || p.m.departing.on)
 	p.m.moving.track(moving, p.f.Now)
 	switch {
-	case moving && !p.m.moving.reached(handoverBound, p.f.Now):
+	case moving && !p.m.moving.reached(handoverBound, p.f.Now), p.d.Hold == rolestream.Drain:
 		return closePause
 	case p.g.Serves() && !p.f.MySQL.Offline && !p.m.server.promoted.on, p.f.Held:
 		return restPause

@@ -6,6 +6,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 // Facts is what an instance observes of itself at one moment.
@@ -27,6 +28,8 @@ type Facts struct {
 	Stopping bool
 	// NoRoom reports whether a volume accepts no writes.
 	NoRoom bool
+	// Proxies is the progress of the proxy sidecars in leaving this server.
+	Proxies rolestream.Progress `json:",omitzero"`
 	// StaleLogin reports whether the recovery channel should be given another password.
 	StaleLogin bool
 	// ApplierLocked reports whether the applier waits for a lock. It need only be read when Memory.WatchesApplier.

@@ -28,7 +28,7 @@ func (p *pass) depart(why string) bool {
 			return false
 		}
 	}
-	if !p.leave(why) {
+	if p.drain() || !p.leave(why) {
 		return false
 	}
 	p.d.Why = why
@@ -54,6 +54,7 @@ func (p *pass) handOver() bool {
 		return false
 	case routed && p.f.Now-h.seenAt < pace.ServeOn:
 		p.d.Why = "serving connected clients until new ones are no longer routed here"
+	case p.drain():
 	default:
 		p.do(Step{Kind: HandOver, Attempt: t.Attempt, Target: *target, Why: "handing the primary role over to " + t.To})
 	}

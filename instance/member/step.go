@@ -6,6 +6,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 // StepKind names one thing to do.
@@ -136,6 +137,8 @@ type Decision struct {
 	Steps []Step
 	// Exit reports whether a Pod that is being stopped may now stop mysqld for good.
 	Exit bool
+	// Hold is what to announce to the proxy sidecars.
+	Hold rolestream.Hold `json:",omitzero"`
 	// Again is the longest pause before the next decision.
 	Again time.Duration
 

@@ -6,6 +6,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 // Facts is what this instance knows about itself and its peers at one moment.
@@ -57,6 +58,8 @@ type Facts struct {
 	NoRoom bool
 	// TransitionKnown is how long this manager has known of the current transition attempt.
 	TransitionKnown time.Duration
+	// Proxies is the progress of the proxy sidecars in leaving this server.
+	Proxies rolestream.Progress `json:",omitzero"`
 	// AcksOverdue is true if commits have waited for acknowledgements for longer than Intent.AckTimeoutMillis.
 	AcksOverdue bool
 	// Closed is set if this manager made the running server writable and something else then made it read-only.
@@ -226,6 +229,8 @@ type Intent struct {
 	// PromotionUnreadable is true if the recorded set does not parse.
 	PromotionExecuted   *gtid.Set
 	PromotionUnreadable bool
+	// PrimaryFailing is true if the operator replaces the primary because it has failed or clients cannot reach it.
+	PrimaryFailing bool `json:",omitzero"`
 	// Diverged is true if the operator found errant transactions on this instance.
 	Diverged bool
 	// Rewound is true if this instance was rewound as a former primary, which gave it a new server UUID.

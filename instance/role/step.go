@@ -6,6 +6,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 // StepKind names an action.
@@ -112,6 +113,8 @@ type Decision struct {
 	Why string
 	// Again is the delay after which to decide again without an event. 0 leaves that to the loop.
 	Again time.Duration
+	// Hold is what to announce to the proxy sidecars.
+	Hold rolestream.Hold `json:",omitzero"`
 	// ResumeRefused is why a former primary may not make itself writable.
 	ResumeRefused string
 	// PromotionRefused is why the target of a transition refuses its promotion.

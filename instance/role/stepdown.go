@@ -36,8 +36,7 @@ func servingTimeLeft(f Facts, i Intent, t *Transition) time.Duration {
 		return 0
 	case f.ShuttingDown || i.FenceAsked || f.LetGo:
 		return 0
-	case !f.MySQL.Writable() || f.MySQL.Offline || f.NoRoom || !f.MySQL.SemiSync.CanAcknowledge():
-		// The server cannot commit anyway.
+	case !canCommit(f):
 		return 0
 	case f.Lease.Left < left+pace.StepDownDrain:
 		// Without a renewal, self-fencing would start before the handoff.

@@ -306,6 +306,19 @@ func (c *Reloader) ServerTLS() *tls.Config {
 	}
 }
 
+// AnonymousTLS returns the role stream's TLS configuration: the control API's certificate, and none from the client.
+func (c *Reloader) AnonymousTLS() *tls.Config {
+	return &tls.Config{
+		MinVersion: tls.VersionTLS13,
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+			if p := c.control.Load(); p != nil {
+				return &p.tls, nil
+			}
+			return nil, errNoCertificate
+		},
+	}
+}
+
 // Dial connects to another instance with the current certificates.
 func (c *Reloader) Dial(ctx context.Context, dialer *net.Dialer, network, address string) (net.Conn, error) {
 	if c.control.Load() == nil {

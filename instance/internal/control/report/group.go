@@ -10,6 +10,7 @@ import (
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 // A group changes its primary by itself, and clients are routed only after the members have reported that. So a member
@@ -27,6 +28,8 @@ type Decision struct {
 	Doing      string
 	Errant     gtid.Set
 	Membership *protocol.Membership
+	// Hold is for the role stream, and not part of the report.
+	Hold rolestream.Hold
 }
 
 // PublishGroup records a decision of a group member's loop and the server state it was based on.

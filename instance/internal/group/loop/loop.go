@@ -87,7 +87,7 @@ func (l *Loop) decide(ctx context.Context) time.Duration {
 	}
 	d := member.Decide(&l.memory, facts, intent)
 	// An answer to a bootstrap is withdrawn before the step that invalidates it starts.
-	l.o.Publish(facts.MySQL, readAt, report.Decision{Role: d.Role, Doing: d.Why, Errant: d.Errant, Membership: &d.Membership})
+	l.o.Publish(facts.MySQL, readAt, report.Decision{Role: d.Role, Doing: d.Why, Errant: d.Errant, Membership: &d.Membership, Hold: d.Hold})
 	l.journal.decided(d)
 	for _, s := range d.Steps {
 		go l.run(ctx, s, facts)
@@ -132,6 +132,9 @@ func (l *Loop) observe(ctx context.Context) (member.Facts, member.Intent) {
 	if f.MySQL != nil {
 		f.History = l.history.read()
 		f.NoHistory = f.History == nil
+	}
+	if l.o.Proxies != nil {
+		f.Proxies = l.o.Proxies()
 	}
 	f.Now = l.o.Clock.Now()
 	return f, i

@@ -12,9 +12,10 @@ import (
 	"cnmsql.co/operator/instance/internal/control/report"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
-// Options configure a Loop. All are required.
+// Options configure a Loop. All but Proxies are required.
 type Options struct {
 	// Name is the instance's name.
 	Name     string
@@ -32,6 +33,8 @@ type Options struct {
 	StaleLogin func() bool
 	// NoRoom reports whether a volume takes no writes.
 	NoRoom func() bool
+	// Proxies returns the progress of a drain; nil for no proxies.
+	Proxies func() rolestream.Progress
 	// PrepareStop closes all connections to mysqld, which a shutdown would wait for. It is called before a fence.
 	PrepareStop func(context.Context) error
 	// Publish receives each decision, the server state it was based on, and when that was read.

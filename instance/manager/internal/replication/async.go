@@ -64,7 +64,8 @@ func newAsync(o *Options, events *scheduler.Scheduler, eventSwitch *scheduler.Sw
 		Name: o.Instance, Instance: o.Server.Process, Server: channelRecorder{a.tracked, keyring}, Watcher: o.Watcher,
 		Keeper: a.Holder, Peers: o.Control.Peers, API: o.API, Clock: clock.Boot{}, Stopping: &o.Server.Stopping,
 		Source: o.Credentials.Source, StaleLogin: keyring.StaleLogin, Publish: a.publish, Dialect: o.Dialect,
-		NoRoom: o.Reports.NoRoom, Follower: a.follower, BeforeStep: o.Backup.Pauser.Interrupt, Log: o.Log.WithName("role"),
+		NoRoom: o.Reports.NoRoom, Follower: a.follower, BeforeStep: o.Backup.Pauser.Interrupt, Proxies: o.Proxies.Progress,
+		Log: o.Log.WithName("role"),
 	})
 	acks := o.ackOptions(a.Loop)
 	a.acks, a.reconnect = ackrequest.New(acks), ackrequest.NewReconnector(acks)
@@ -154,6 +155,7 @@ func (a *Async) Donor(ctx context.Context) (string, error) {
 // publish passes a decision of the role loop to the parts that depend on the role.
 func (a *Async) publish(facts *protocol.MySQL, readAt time.Duration, d role.Decision) {
 	a.Reports.Publish(facts, readAt, d)
+	a.Proxies.Decided(facts, d.Hold)
 	a.heartbeat.Wake()
 	a.events.Wake()
 	a.eventSwitch.Wake()

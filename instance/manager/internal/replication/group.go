@@ -56,7 +56,7 @@ func newGroup(o *Options, events *scheduler.Scheduler) *group {
 			return net.JoinHostPort(api.InstanceHost(o.Namespace, instance), strconv.Itoa(int(o.Port(instance))))
 		},
 		PrepareStop: o.Server.SQL.PrepareStop, Publish: g.publish, Ordered: o.podStopping, Grace: o.Grace,
-		Abandon: o.Abandon, Disconnect: o.disconnect, Log: o.Log.WithName("member"),
+		Abandon: o.Abandon, Disconnect: o.disconnect, Proxies: o.Proxies.Progress, Log: o.Log.WithName("member"),
 	})
 	return g
 }
@@ -107,6 +107,7 @@ func (g *group) Donor(ctx context.Context) (string, error) {
 // publish passes a decision of the loop to the parts that depend on the role.
 func (g *group) publish(facts *protocol.MySQL, readAt time.Duration, d report.Decision) {
 	g.Reports.PublishGroup(facts, readAt, d)
+	g.Proxies.Decided(facts, d.Hold)
 	now := primaryState{facts.Writable(), subsystem.PrimaryChanging(g.Cluster())}
 	if now != g.eventsFor || readAt-g.eventsAt >= pace.RestPause {
 		g.eventsAt, g.eventsFor = readAt, now

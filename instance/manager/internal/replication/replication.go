@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/instance/manager/internal/control"
 	"cnmsql.co/operator/instance/manager/internal/credentials"
 	"cnmsql.co/operator/instance/manager/internal/dbserver"
+	"cnmsql.co/operator/instance/manager/internal/proxies"
 	"cnmsql.co/operator/instance/manager/internal/replicacluster"
 	"cnmsql.co/operator/instance/manager/internal/subsystem"
 	"cnmsql.co/operator/instance/server"
@@ -32,6 +33,7 @@ type Options struct {
 	Control        *control.Subsystem
 	ReplicaCluster *replicacluster.Subsystem
 	Backup         *backup.Subsystem
+	Proxies        *proxies.Subsystem
 	API            kube.API
 	Watcher        *kube.Watcher
 	// Watchdog is nil if it is disabled.

@@ -1,0 +1,153 @@
+package watch
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/proxy/rolestream"
+)
+
+const (
+	// The pause between two attempts to connect doubles from firstRetry to lastRetry.
+	firstRetry = 50 * time.Millisecond
+	lastRetry  = 500 * time.Millisecond
+	// resolvePause follows each lookup of a disconnected instance.
+	resolvePause = time.Second
+	// A manager is outdated once its control port has answered outdatedAfter probes in a row, probePause apart, while the
+	// stream's port refused. A current manager opens and closes both at about the same time.
+	probePause    = 2 * time.Second
+	outdatedAfter = 4
+)
+
+// follower keeps the stream of one instance open.
+type follower struct {
+	w      *watcher
+	host   string
+	stop   context.CancelFunc
+	update func(change func())
+	// moved signals a new address.
+	moved     chan struct{}
+	resolving atomic.Bool
+
+	// watcher.mu guards these. resolved is from DNS, and hinted from other managers.
+	peer             *peer
+	resolved, hinted []netip.Addr
+	lookupErr        error
+
+	// These belong to run.
+	probedAt time.Time
+	answered int
+}
+
+func (f *follower) run(ctx context.Context) {
+	for pause := firstRetry; ctx.Err() == nil; pause = min(2*pause, lastRetry) {
+		f.resolve(ctx)
+		a := f.connect(ctx)
+		if f.provesOutdated(ctx, a) {
+			a.problem = outdated
+		}
+		if a.stream == nil {
+			f.update(func() { f.peer.problem = f.explain(a.problem) })
+		} else if f.read(ctx, a) > rolestream.Heartbeat {
+			pause = firstRetry
+		}
+		sleep(ctx, pause, f.moved)
+	}
+}
+
+// read follows a stream, and returns how long it lasted.
+func (f *follower) read(ctx context.Context, a attempt) time.Duration {
+	p, began := f.peer, time.Now()
+	err := a.stream.run(ctx, func(s rolestream.State) {
+		f.update(func() {
+			if !p.claims() {
+				p.claimedAt = time.Now()
+			}
+			p.connected, p.problem, p.address, p.state, p.drain = true, connecting, a.address, s, drain{a.stream, s.Drain}
+			f.lookupErr = nil
+		})
+	})
+	f.w.Log.V(1).Info("a role stream has ended", "instance", p.name, "reason", err)
+	f.update(func() {
+		if p.connected {
+			p.lostAt = time.Now()
+		}
+		p.connected, p.problem = false, dropped
+	})
+	return time.Since(began)
+}
+
+// resolve looks the instance up in the background, so that known addresses are tried while DNS is down.
+func (f *follower) resolve(ctx context.Context) {
+	if f.resolving.Swap(true) {
+		return
+	}
+	f.w.running.Go(func() {
+		defer f.resolving.Store(false)
+		addresses, err := f.w.lookup(ctx, f.host)
+		f.update(func() {
+			if f.lookupErr = err; err == nil || notFound(err) {
+				f.learn(&f.resolved, addresses)
+			}
+		})
+		sleep(ctx, resolvePause, nil)
+	})
+}
+
+// learn replaces f.resolved or f.hinted.
+func (f *follower) learn(list *[]netip.Addr, addresses []netip.Addr) {
+	if addresses = distinct(addresses); !slices.Equal(*list, addresses) {
+		*list = addresses
+		select {
+		case f.moved <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// candidates returns the addresses to try. It keeps to one IP family, because the proxy would take a dual-stack Pod's
+// other address for another server.
+func (f *follower) candidates() []netip.Addr {
+	f.w.mu.Lock()
+	defer f.w.mu.Unlock()
+	last := f.peer.address
+	return slices.DeleteFunc(distinct(slices.Concat(f.resolved, f.hinted, []netip.Addr{last})), func(a netip.Addr) bool {
+		return f.peer.claims() && a.Is4() != last.Is4()
+	})
+}
+
+// explain combines a failure to connect with the last lookup.
+func (f *follower) explain(p problem) problem {
+	switch {
+	case notFound(f.lookupErr):
+		return noPod
+	case p == connecting && f.lookupErr != nil:
+		return noDNS
+	}
+	return p
+}
+
+func (f *follower) provesOutdated(ctx context.Context, a attempt) bool {
+	if a.problem != refused {
+		f.answered = 0
+		return false
+	}
+	if time.Since(f.probedAt) >= probePause {
+		f.probedAt = time.Now()
+		// A NetworkPolicy may drop the probe, which must not delay the next attempt by much.
+		ctx, cancel := context.WithTimeout(ctx, lastRetry)
+		defer cancel()
+		conn, _ := f.handshake(ctx, netip.AddrPortFrom(a.address, api.PortControl))
+		if conn == nil {
+			f.answered = 0
+			return false
+		}
+		_ = conn.NetConn().Close()
+		f.answered++
+	}
+	return f.answered >= outdatedAfter
+}

@@ -1,0 +1,151 @@
+package watch
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cnmsql.co/operator/internal/jsonstream"
+	"cnmsql.co/operator/internal/proxy/rolestream"
+)
+
+var (
+	errStreamEnded = errors.New("the connection to the instance manager has ended")
+	errUnanswered  = errors.New("the instance manager did not find the session, or its drain has ended")
+)
+
+// stream is one connection to a manager.
+type stream struct {
+	conn     *tls.Conn
+	requests chan rolestream.Request
+	// slots has an element for each unanswered question.
+	slots chan struct{}
+	// finished signals a change of done. ended is closed with the connection.
+	finished, ended chan struct{}
+
+	mu       sync.Mutex
+	done     uint64
+	question uint64
+	pending  map[uint64]chan<- rolestream.Answer
+}
+
+func newStream(conn *tls.Conn) *stream {
+	return &stream{
+		conn: conn, requests: make(chan rolestream.Request, rolestream.MaxQuestions), slots: make(chan struct{}, rolestream.MaxQuestions),
+		finished: make(chan struct{}, 1), ended: make(chan struct{}), pending: map[uint64]chan<- rolestream.Answer{},
+	}
+}
+
+// run passes on each state, and returns why the stream ended.
+func (s *stream) run(ctx context.Context, changed func(rolestream.State)) error {
+	defer close(s.ended)
+	both, ctx := errgroup.WithContext(ctx)
+	context.AfterFunc(ctx, func() { _ = s.conn.NetConn().Close() })
+	both.Go(func() error { return s.send(ctx) })
+	both.Go(func() error { return s.receive(changed) })
+	return both.Wait()
+}
+
+func (s *stream) send(ctx context.Context) error {
+	heartbeat := time.NewTicker(rolestream.Heartbeat)
+	defer heartbeat.Stop()
+	requests := json.NewEncoder(s.conn)
+	for next := (rolestream.Request{}); ; {
+		_ = s.conn.SetWriteDeadline(time.Now().Add(rolestream.Timeout))
+		if err := requests.Encode(next); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case next = <-s.requests:
+		case <-s.finished:
+			s.mu.Lock()
+			next = rolestream.Request{Done: s.done}
+			s.mu.Unlock()
+		case <-heartbeat.C:
+			next = rolestream.Request{}
+		}
+	}
+}
+
+func (s *stream) receive(changed func(rolestream.State)) error {
+	updates := jsonstream.NewDecoder(s.conn, rolestream.MaxUpdate)
+	for {
+		var u rolestream.Update
+		_ = s.conn.SetReadDeadline(time.Now().Add(rolestream.Timeout))
+		if err := updates.Decode(&u); err != nil {
+			return err
+		}
+		if u.State != nil {
+			changed(*u.State)
+		}
+		if u.Answer != nil {
+			s.deliver(*u.Answer)
+		}
+	}
+}
+
+// ask needs a slot, which guarantees room in requests.
+func (s *stream) ask(marker string) <-chan rolestream.Answer {
+	answer := make(chan rolestream.Answer, 1)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.question++
+	s.pending[s.question] = answer
+	s.requests <- rolestream.Request{Question: s.question, Marker: marker}
+	return answer
+}
+
+func (s *stream) deliver(a rolestream.Answer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if answer := s.pending[a.Question]; answer != nil {
+		delete(s.pending, a.Question)
+		answer <- a
+		<-s.slots
+	}
+}
+
+// drain implements route.Drain. Values for the same drain are equal.
+type drain struct {
+	stream *stream
+	id     uint64
+}
+
+func (d drain) HasUserVariables(ctx context.Context, marker string) (bool, error) {
+	var answer <-chan rolestream.Answer
+	for slots := d.stream.slots; ; {
+		select {
+		case slots <- struct{}{}:
+			slots, answer = nil, d.stream.ask(marker)
+		case a := <-answer:
+			if a.HasUserVariables == nil {
+				return false, errUnanswered
+			}
+			return *a.HasUserVariables, nil
+		case <-d.stream.ended:
+			return false, errStreamEnded
+		case <-ctx.Done():
+			return false, ctx.Err()
+		}
+	}
+}
+
+func (d drain) Done() {
+	s := d.stream
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if d.id > s.done {
+		s.done = d.id
+		select {
+		case s.finished <- struct{}{}:
+		default:
+		}
+	}
+}
