@@ -1,4 +1,4 @@
-// Command operator runs the controllers of Clusters.
+// Command operator runs the controllers of Clusters. As "operator proxy", it is an application's sidecar instead.
 //
 // All configuration is by flags. Some default to an environment variable; see -help.
 package main
@@ -53,6 +53,9 @@ func command(args []string, getenv func(string) string, out io.Writer) error {
 	if len(args) == 1 && args[0] == "version" {
 		_, err := fmt.Fprintln(out, program.Version())
 		return err
+	}
+	if len(args) > 0 && args[0] == "proxy" {
+		return proxyCommand(args[1:])
 	}
 	c, err := parse(args, getenv)
 	if errors.Is(err, flag.ErrHelp) {

@@ -1,0 +1,22 @@
+// Package proxy is the sidecar that keeps an application's sessions through a switchover.
+//
+// Each client has one goroutine and at most one server connection. During a drain, a session leaves its server at the
+// first boundary between transactions, and takes its state along. It logs in to the primary at its next command.
+//
+// What must stay true:
+//
+//   - A session behaves as a direct one would, or is closed. Package closing has the reasons.
+//   - A client's command is read once, while it is sent to one server. Nothing keeps it, so nothing can repeat it.
+//   - An error of the proxy's own means that the command did not run. If it may have, the connection only closes.
+//   - Memory does not grow with the size of a statement or result, except for the limited text of prepared statements.
+//
+// What a client can still notice:
+//
+//   - CONNECTION_ID(), the session's status counters and the server's own variables change in a move. The ID in the
+//     greeting is the proxy's, and KILL accepts it only through the same proxy.
+//   - A moved session keeps its variables, as after SET GLOBAL. Those that it may not set follow the new server.
+//   - The text of routines, triggers and views is not scanned. One that reads LASTVAL, ROW_COUNT or FOUND_ROWS from
+//     before a move gets a new session's value. A routine's pending SET TRANSACTION is missed if neither its isolation
+//     level nor the session's is REPEATABLE READ, and so are the variables of a MariaDB package in another schema.
+//   - Compression, query attributes, multifactor authentication and MariaDB's bulk execution are not offered.
+package proxy

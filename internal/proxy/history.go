@@ -1,0 +1,159 @@
+package proxy
+
+import (
+	"strings"
+	"time"
+
+	"cnmsql.co/operator/internal/proxy/closing"
+	"cnmsql.co/operator/internal/proxy/sqlscan"
+	"cnmsql.co/operator/internal/proxy/state"
+	"cnmsql.co/operator/internal/proxy/wire"
+	"cnmsql.co/operator/internal/sqltoken"
+)
+
+// longLinger multiplies Options.Linger after a statement that is useless without the next.
+const longLinger = 10
+
+// history is what a session's commands and responses have revealed. It does no input or output.
+type history struct {
+	mariaDB bool
+	// status is the last that the server reported. An error may have begun or ended a transaction since.
+	status        wire.Status
+	statusUnknown bool
+	lastCommand   time.Time
+	// lingerUntil is how long a drain waits for the statement that belongs with the last one.
+	lingerUntil time.Time
+	// readsResults is whether the client has ever asked for ROW_COUNT() or the like.
+	readsResults bool
+	// lost are the results that the server would report differently from a direct session's.
+	lost                  sqlscan.Results
+	backslashInCharacters bool
+
+	scope scope
+	// lastSetting is the statement that last changed scope.settings, if repeating it changes nothing.
+	lastSetting                          string
+	tablesCreated                        int
+	transactionSet, flushed, hiddenIsSet bool
+}
+
+// scope is what a prepared statement keeps from the time of its preparation.
+type scope struct {
+	schema string
+	// settings counts the changes of sql_mode and the like.
+	settings int
+}
+
+func (h *history) dialect() *state.Dialect {
+	if h.mariaDB {
+		return state.MariaDB
+	}
+	return state.MySQL
+}
+
+func (h *history) mode() sqltoken.Mode {
+	return sqltoken.Mode{NoBackslashEscapes: h.status.Has(wire.NoBackslashEscapes), MariaDBComments: h.mariaDB}
+}
+
+// responded notes the response to any command.
+func (h *history) responded(r *wire.Response, now time.Time) {
+	h.lastCommand = now
+	if r.HasStatus {
+		h.status, h.statusUnknown = r.Status, false
+	}
+	h.statusUnknown = h.statusUnknown || r.Err != nil
+}
+
+// ran notes a statement, after its response. text is empty if it is long or was prepared.
+func (h *history) ran(f sqlscan.Facts, text string, r *wire.Response, linger time.Duration) {
+	if f.CreatesTable && (r.Err == nil || r.Err.Code == wire.CodeTableExists) {
+		h.tablesCreated++
+	}
+	h.transactionSet = (h.transactionSet || f.SetsTransaction) && (r.Err != nil || !r.Status.Has(wire.InTransaction))
+	h.flushed, h.hiddenIsSet = h.flushed || f.Flushes, h.hiddenIsSet || f.SetsHidden
+	if f.Uses || f.SetsParsing {
+		h.changeScope(f, text, r.Err == nil)
+	}
+	h.replaceResults(f, r)
+
+	switch {
+	case f.CountsRows, f.SetsTransaction:
+		linger *= longLinger
+	case f.Reads != 0:
+		h.readsResults, linger = h.readsResults || f.Reads != sqlscan.Warnings, 0
+	case r.Err == nil && r.Warnings == 0 && !h.readsResults:
+		linger = 0
+	}
+	h.lingerUntil = h.lastCommand.Add(linger)
+}
+
+func (h *history) replaceResults(f sqlscan.Facts, r *wire.Response) {
+	h.lost &^= sqlscan.RowCount
+	if f.Selects && r.Err == nil && !r.OpenedCursor() {
+		h.lost &^= sqlscan.FoundRows
+	}
+	// MariaDB keeps warnings through statements that use no table.
+	if !h.mariaDB || r.Err != nil || r.Warnings > 0 {
+		h.lost &^= sqlscan.Warnings
+	}
+}
+
+func (h *history) changeScope(f sqlscan.Facts, text string, succeeded bool) {
+	schema, isUse := sqlscan.ParseUse(h.mode(), text)
+	switch {
+	case isUse && succeeded:
+		h.scope.schema = schema
+	case isUse, text != "" && text == h.lastSetting:
+	default:
+		h.scope.settings++
+		if h.lastSetting = ""; f.Uses {
+			h.scope.schema = ""
+		} else if succeeded && !strings.ContainsAny(text, "@(") {
+			h.lastSetting = text
+		}
+	}
+}
+
+// pinged notes a COM_PING of the proxy's own.
+func (h *history) pinged(status wire.Status) {
+	h.status, h.statusUnknown = status, false
+	h.lost |= sqlscan.RowCount | sqlscan.Warnings
+}
+
+// left notes that the session has left its server.
+func (h *history) left(s *state.State) {
+	h.tablesCreated, h.backslashInCharacters, h.lingerUntil = 0, s.BackslashInCharacters, time.Time{}
+	h.lost |= sqlscan.RowCount | sqlscan.FoundRows
+	if s.HadWarnings {
+		h.lost |= sqlscan.Warnings
+	}
+	if h.mariaDB {
+		h.lost |= sqlscan.LastValue
+	}
+}
+
+// reset notes a COM_RESET_CONNECTION.
+func (h *history) reset() {
+	*h = history{
+		mariaDB: h.mariaDB, status: h.status, lastCommand: h.lastCommand, scope: h.scope,
+		readsResults: h.readsResults, lost: h.lost & sqlscan.FoundRows,
+	}
+}
+
+func (h *history) checkMovable() error {
+	switch {
+	case h.transactionSet:
+		return closing.Because(closing.Transaction, "a SET TRANSACTION may be pending")
+	case h.flushed:
+		return closing.Because(closing.Lock, "the session has run FLUSH")
+	case h.hiddenIsSet:
+		return closing.Because(closing.Setting, "the session has set a random seed or a replication variable")
+	}
+	return nil
+}
+
+func (h *history) checkReads(reads sqlscan.Results) error {
+	if reads&h.lost == 0 {
+		return nil
+	}
+	return closing.Because(closing.Diagnostics, "the statement may read warnings, ROW_COUNT, FOUND_ROWS or LASTVAL from before a switchover; reconnect")
+}

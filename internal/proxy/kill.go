@@ -1,0 +1,51 @@
+package proxy
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"cnmsql.co/operator/internal/proxy/sqlscan"
+	"cnmsql.co/operator/internal/proxy/wire"
+)
+
+// doNothing gets the client the server's own OK for a KILL that the proxy has carried out.
+const doNothing = "DO 0"
+
+const computedKill = "connection IDs have changed in a switchover; send KILL by itself, unprepared and with a number"
+
+func killDenied(why string) *wire.Error {
+	return &wire.Error{Code: wire.CodeKillDenied, State: "HY000", Message: "cnmsql proxy: " + why}
+}
+
+// translateKill returns what to send for a text with a KILL statement, or a refusal.
+func (s *session) translateKill(text string) (string, *wire.Error) {
+	k, understood := sqlscan.ParseKill(s.history.mode(), text)
+	if !understood && s.proxy.directory.anyMoved() {
+		return "", killDenied(computedKill)
+	}
+	if !understood || k.ID == 0 {
+		return text, nil
+	}
+	id, done, refusal := s.proxy.directory.kill(k, s.login.User)
+	if done {
+		return doNothing, nil
+	}
+	return fmt.Sprintf("%s %d %s", k.Before, id, k.After), refusal
+}
+
+// killProcess relays a COM_PROCESS_KILL.
+func (s *session) killProcess(h wire.Head) error {
+	if h.Length != idEnd {
+		return fmt.Errorf("%w: COM_PROCESS_KILL needs a connection ID", wire.ErrMalformed)
+	}
+	id, done, refusal := s.proxy.directory.kill(sqlscan.Kill{ID: binary.LittleEndian.Uint32(h.Data[1:])}, s.login.User)
+	if refusal != nil {
+		return s.refuse(refusal)
+	}
+	payload := binary.LittleEndian.AppendUint32(wire.ProcessKill.With(""), id)
+	if done {
+		payload = wire.Query.With(doNothing)
+	}
+	_, err := s.exchange(h, replaceWith(h, payload))
+	return err
+}

@@ -1,0 +1,110 @@
+package proxy
+
+import (
+	"context"
+	"errors"
+
+	"cnmsql.co/operator/internal/proxy/closing"
+	"cnmsql.co/operator/internal/proxy/state"
+	"cnmsql.co/operator/internal/proxy/wire"
+)
+
+// mayLeave reports whether the server drains, and the session is not known to be in the middle of something.
+func (s *session) mayLeave() bool {
+	return s.proxy.router.drain() != nil && !s.statements.busy() &&
+		(s.history.statusUnknown || !s.history.status.Has(wire.InTransaction))
+}
+
+// leave takes the session off its server, unless it turns out to be in a transaction or the drain has ended.
+func (s *session) leave(ctx context.Context) error {
+	if s.history.statusUnknown {
+		r, err := s.server.Do(wire.Ping.With(""))
+		if err != nil {
+			return err
+		}
+		s.history.pinged(r.Status)
+	}
+	if err := s.proxy.leaving.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer s.proxy.leaving.Release(1)
+	drain := s.proxy.router.drain()
+	if drain == nil || !s.mayLeave() {
+		return nil
+	}
+	if err := s.checkMovable(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
+	defer cancel()
+	s.server.Timeout = serverTimeout
+	s.proxy.directory.depart(s.id)
+	captured, err := state.Capture(state.Source{
+		Conn: s.server.Conn, Dialect: s.history.dialect(), TablesCreated: s.history.tablesCreated,
+		HasUserVariables: func(marker string) (bool, error) { return drain.HasUserVariables(ctx, marker) },
+	})
+	if failedOn(s.server.Conn, err) {
+		return err
+	}
+	s.server.inUse.Store(false)
+	_, _ = s.server.Do(wire.Quit.With(""))
+	if err != nil {
+		return moveFailure("reading the session's state", err)
+	}
+	s.disconnect()
+	s.state, s.moved = captured, true
+	s.history.left(captured)
+	return nil
+}
+
+func (s *session) checkMovable() error {
+	if len(s.proxy.authenticator.Passwords(s.login.User)) == 0 {
+		return closing.Because(closing.NoSecret, "no Secret has the password of %q; add it with kubectl cnmsql proxy patch --secret", s.login.User)
+	}
+	if err := s.history.checkMovable(); err != nil {
+		return err
+	}
+	return s.statements.checkMovable(s.history.scope)
+}
+
+// arrive waits for a primary, and restores the session there.
+func (s *session) arrive(ctx context.Context) (err error) {
+	s.proxy.directory.hold(s.id)
+	for _, password := range s.proxy.authenticator.Passwords(s.login.User) {
+		err = s.connect(ctx, func(ctx context.Context, b *backend) error { return s.restore(ctx, b, password) })
+		if wire.CodeOf(err) != wire.CodeAccessDenied {
+			break
+		}
+	}
+	switch {
+	case wire.CodeOf(err) == wire.CodeAccessDenied:
+		return closing.Because(closing.Password, "the new primary refuses the Secret's password for %q; after a rotation, the Pod gets the new one within about a minute", s.login.User)
+	case err != nil:
+		return moveFailure("restoring the session on the new primary", err)
+	case s.clientGone.Load(): // it has given up on its command
+		return errClientLeft
+	}
+	s.state = nil
+	s.pair()
+	s.proxy.metrics.moved.Inc()
+	return ctx.Err()
+}
+
+func (s *session) restore(ctx context.Context, b *backend, password string) error {
+	if err := s.proxy.authenticator.Again(ctx, b.Server, s.login, password); err != nil {
+		return err
+	}
+	if s.option != nil {
+		if _, err := b.Do(s.option); err != nil {
+			return err
+		}
+	}
+	return s.proxy.restorer.Restore(b.Conn, s.state, func() error { return s.statements.prepareAgain(b.Conn) })
+}
+
+func moveFailure(doing string, err error) error {
+	if why, is := errors.AsType[*closing.Error](err); is {
+		return why
+	}
+	return closing.Because(closing.MoveFailed, "%s: %v", doing, err)
+}

@@ -1,0 +1,172 @@
+// Package sqlscan finds what a statement's text means for moving its session. It covers only what the session cannot
+// be asked later. When in doubt, it reports the fact that closes the session.
+//
+// The package is pure.
+package sqlscan
+
+import (
+	"bytes"
+
+	"cnmsql.co/operator/internal/sqltoken"
+)
+
+// Results is a set of the results of earlier statements, which stay behind when a session moves.
+type Results uint8
+
+// The results that a statement can read.
+const (
+	RowCount  Results = 1 << iota // ROW_COUNT()
+	FoundRows                     // FOUND_ROWS()
+	Warnings                      // SHOW WARNINGS and the like
+	LastValue                     // MariaDB's LASTVAL() and last_gtid
+
+	AllResults = RowCount | FoundRows | Warnings | LastValue
+)
+
+// Facts describe the text of one command.
+type Facts struct {
+	// Reads are the results of earlier commands that it uses.
+	Reads Results
+	// Several is whether it has more than one statement.
+	Several bool
+	// Selects is whether it has a SELECT statement, and CountsRows whether it has SQL_CALC_FOUND_ROWS.
+	Selects, CountsRows bool
+	// CreatesTable is whether it begins with a CREATE TABLE that is not temporary.
+	CreatesTable bool
+	// SetsTransaction is whether it sets the characteristics of the next transaction only, and does not begin it.
+	SetsTransaction bool
+	// Uses and SetsParsing are whether it changes the schema, or a setting that a prepared statement keeps.
+	Uses, SetsParsing bool
+	// Flushes is whether it has a FLUSH, which may take a lock or reset the session's counters.
+	Flushes bool
+	// SetsHidden is whether it sets a variable that cannot be read back.
+	SetsHidden bool
+	// Kills is whether it has a KILL.
+	Kills bool
+}
+
+// margin exceeds every token that matters, so one that begins this far from the end of a piece is whole.
+const margin = 64
+
+// Scanner reads a text that arrives in pieces, in constant memory.
+type Scanner struct {
+	Facts
+
+	lexer sqltoken.Lexer
+	held  []byte
+	// replaced are the results that earlier statements of this text have produced.
+	replaced Results
+	// Of the current statement: the number of tokens, the first, and the last three, the most recent first.
+	count  int
+	verb   word
+	recent [3]word
+}
+
+// NewScanner returns a Scanner at the start of a text.
+func NewScanner(mode sqltoken.Mode) Scanner { return Scanner{lexer: sqltoken.Lexer{Mode: mode}} }
+
+// Ambiguous reports whether the facts may be wrong in a character set such as Shift JIS.
+func (s *Scanner) Ambiguous() bool { return s.lexer.Ambiguous() }
+
+// Scan takes the next piece. The facts are complete after the last.
+func (s *Scanner) Scan(piece []byte, last bool) {
+	if len(s.held) > 0 {
+		s.held = append(s.held, piece...)
+		piece = s.held
+	}
+	for len(piece) > margin || last && len(piece) > 0 {
+		continued := s.lexer.Unclosed()
+		kind, n := s.lexer.Next(piece)
+		switch {
+		case continued:
+		case kind == sqltoken.Word, kind == sqltoken.Symbol:
+			s.take(lookUp(piece[:n]))
+		case kind == sqltoken.QuotedName, kind == sqltoken.String && piece[0] == '"': // a name with ANSI_QUOTES
+			s.take(lookUpName(bytes.Trim(piece[:n], "`\"")))
+		case kind == sqltoken.String:
+			s.take(other)
+		}
+		piece = piece[n:]
+	}
+	s.held = append(s.held[:0], piece...)
+}
+
+func (s *Scanner) take(w word) {
+	if w == semicolon {
+		s.endStatement()
+		return
+	}
+	if s.count == 0 {
+		s.beginStatement(w)
+	}
+	if w != other {
+		s.Reads |= s.read(w) &^ s.replaced
+		s.noteChange(w)
+	}
+	s.count++
+	s.recent = [3]word{w, s.recent[0], s.recent[1]}
+}
+
+func (s *Scanner) beginStatement(verb word) {
+	s.verb, s.Several = verb, s.replaced != 0
+	switch verb {
+	case selectVerb:
+		s.Selects = true
+	case use:
+		s.Uses = true
+	case flush:
+		s.Flushes = true
+	case kill:
+		s.Kills = true
+	case start:
+		s.SetsTransaction = false
+	case dynamicSQL: // its text is unknown
+		s.Reads |= AllResults &^ s.replaced
+	default:
+	}
+}
+
+func (s *Scanner) endStatement() {
+	if s.replaced |= RowCount; s.verb == selectVerb {
+		s.replaced |= FoundRows
+	}
+	s.count, s.verb, s.recent = 0, other, [3]word{}
+}
+
+// read returns the results that a token reads.
+func (s *Scanner) read(w word) Results {
+	previous := s.recent[0]
+	variable := previous == at || s.recent == [3]word{dot, scope, at}
+	switch {
+	case w == parenthesis && previous == rowCount:
+		return RowCount
+	case w == parenthesis && previous == foundRows:
+		return FoundRows
+	case w == warnings && s.verb == show, w == warningCount && variable:
+		return Warnings
+	case w == diagnostics && (previous == get || s.recent[1] == get):
+		return Warnings | RowCount
+	case w == parenthesis && previous == lastVal, w == lastVal && previous == dot, w == value && previous == previousWord,
+		w == lastGTID && variable:
+		return LastValue
+	}
+	return 0
+}
+
+func (s *Scanner) noteChange(w word) {
+	switch {
+	case w == calcFoundRows:
+		s.CountsRows = true
+	case w == table && s.verb == create && s.count == 1:
+		s.CreatesTable = s.CreatesTable || !s.Several
+	case w == transaction && s.recent[0] == set && s.verb != update:
+		s.SetsTransaction = true
+	case s.verb != set:
+	case w == characteristic && s.recent[0] == at:
+		s.SetsTransaction = true
+	case w == parsingSetting:
+		s.SetsParsing = true
+	case w == hiddenSetting:
+		s.SetsHidden = true
+	}
+}

@@ -1,0 +1,175 @@
+// Package state reads a session's state from one server and restores it on another, with the session's own privileges.
+// State that cannot be restored is a *closing.Error.
+package state
+
+import (
+	"cmp"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unique"
+
+	"cnmsql.co/operator/internal/proxy/closing"
+	"cnmsql.co/operator/internal/proxy/route"
+	"cnmsql.co/operator/internal/proxy/wire"
+)
+
+// State is what a session takes to the next server.
+type State struct {
+	// WaitTimeout is how long the session may be idle.
+	WaitTimeout time.Duration
+	// HadWarnings is whether SHOW WARNINGS had rows.
+	HadWarnings bool
+	// BackslashInCharacters is whether the client's character set is one like Shift JIS.
+	BackslashInCharacters bool
+
+	dialect            *Dialect
+	version            string
+	user, role, schema wire.Value
+	// variables are interned, because sessions have nearly all of them in common.
+	variables []unique.Handle[variable]
+	// interfering and final are assignments for before and after the session's statements are prepared.
+	interfering, final []string
+}
+
+// Source is a session between two transactions.
+type Source struct {
+	Conn    *wire.Conn
+	Dialect *Dialect
+	// TablesCreated is how many CREATE TABLE statements are known not to have been temporary.
+	TablesCreated int
+	// HasUserVariables is that of route.Drain.
+	HasUserVariables func(marker string) (bool, error)
+}
+
+type capture struct {
+	Source
+	state     *State
+	timestamp wire.Value
+	// probe is the response to starting a transaction.
+	probe wire.Response
+}
+
+// Capture reads a session's state. That changes the session, so the caller must close the connection afterwards.
+func Capture(from Source) (*State, error) {
+	c := capture{Source: from, state: &State{dialect: from.Dialect}}
+	for _, step := range []func() error{c.readFragile, c.beginReading, c.checkCounters, c.readVariables, c.readIdentity} {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	return c.state, nil
+}
+
+// readFragile reads what the further steps change.
+func (c *capture) readFragile() error {
+	interfering, final := c.Dialect.interfering(), []string{"autocommit", "last_insert_id", "insert_id"}
+	names := slices.Concat(interfering, final, []string{"timestamp", "warning_count"})
+	expressions := make([]string, len(names))
+	for i, name := range names {
+		expressions[i] = "@@session." + name
+	}
+	row, status, err := selectRow(c.Conn, expressions...)
+	if err != nil {
+		return err
+	}
+	if status.Has(wire.InTransaction) { // the next step would commit it
+		return closing.Because(closing.Transaction, "a transaction is open")
+	}
+	s, value := c.state, func(name string) wire.Value { return row[slices.Index(names, name)] }
+	for _, name := range interfering {
+		s.interfering = append(s.interfering, assignment(name, value(name)))
+	}
+	for _, name := range final {
+		if name != "insert_id" || value(name).Text != "0" {
+			s.final = append(s.final, assignment(name, value(name)))
+		}
+	}
+	c.timestamp, s.HadWarnings = value("timestamp"), value("warning_count").Text != "0"
+	s.BackslashInCharacters = slices.Contains([]string{"big5", "cp932", "gb18030", "gbk", "sjis"}, value("character_set_client").Text)
+	return nil
+}
+
+// beginReading starts a transaction, which fails within an XA transaction and reveals a pending SET TRANSACTION.
+func (c *capture) beginReading() error {
+	r, err := c.Conn.Query("START TRANSACTION WITH CONSISTENT SNAPSHOT")
+	if c.probe = r.Response; err == nil {
+		_, err = c.Conn.Query(c.Dialect.neutral())
+	}
+	return err
+}
+
+func (c *capture) checkCounters() error {
+	counts, err := show(c.Conn, c.Dialect.showCounters())
+	if err != nil {
+		return err
+	}
+	permanent := 0
+	if c.Dialect.countsAllTables {
+		permanent = c.TablesCreated
+	}
+	if counts[c.Dialect.createCounter] != strconv.Itoa(permanent) {
+		return closing.Because(closing.TemporaryTable, "the session may have a temporary table")
+	}
+	for name, count := range counts {
+		if reason, counted := counters[name]; counted && count != "0" {
+			return closing.Because(reason, "the session has run a statement that %s counts", name)
+		}
+	}
+	return nil
+}
+
+func (c *capture) readVariables() error {
+	v, err := show(c.Conn, showVariables)
+	if err != nil {
+		return err
+	}
+	readOnly := cmp.Or(v["transaction_read_only"], v["tx_read_only"]) == "ON"
+	// At any other level, the server warns that it takes no snapshot.
+	repeatable := cmp.Or(v["transaction_isolation"], v["tx_isolation"]) == "REPEATABLE-READ"
+	switch {
+	case c.probe.Status.Has(wire.ReadOnlyTransaction) != readOnly, (c.probe.Warnings == 0) != repeatable:
+		return closing.Because(closing.Transaction, "a SET TRANSACTION is pending")
+	case v["profiling"] == "ON", strings.Contains(v["optimizer_trace"], "enabled=on"):
+		return closing.Because(closing.Setting, "the session collects profiles or optimizer traces")
+	}
+	seconds, err := strconv.Atoi(v["wait_timeout"])
+	c.state.WaitTimeout, c.state.version, c.state.variables = time.Duration(seconds)*time.Second, v["version"], intern(v)
+	return err
+}
+
+func (c *capture) readIdentity() error {
+	row, _, err := selectRow(c.Conn, "CURRENT_USER()", "CURRENT_ROLE()", "DATABASE()", "@@session.timestamp", "RELEASE_ALL_LOCKS()", c.Dialect.hasVariables)
+	if err != nil {
+		return err
+	}
+	s, timestamp, locks, variables := c.state, row[3], row[4], row[5]
+	s.user, s.role, s.schema = row[0], row[1], row[2]
+	if timestamp == c.timestamp { // the session has stopped its clock
+		s.final = append(s.final, assignment("timestamp", timestamp))
+	}
+	if locks.Text != "0" {
+		return closing.Because(closing.Lock, "the session held a lock from GET_LOCK")
+	}
+	has := variables.Text != "0"
+	if variables.Null {
+		has, err = c.askForUserVariables()
+	}
+	if err == nil && has {
+		return closing.Because(closing.UserVariable, "the session has user variables")
+	}
+	return err
+}
+
+func (c *capture) askForUserVariables() (bool, error) {
+	var random [16]byte
+	_, _ = rand.Read(random[:])
+	marker := fmt.Sprintf("%s%x", route.MarkerPrefix, random)
+	if _, err := c.Conn.Query("SET @" + marker + " = 1"); err != nil {
+		return false, err
+	}
+	return c.HasUserVariables(marker)
+}

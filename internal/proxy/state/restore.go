@@ -1,0 +1,53 @@
+package state
+
+import (
+	"strings"
+
+	"cnmsql.co/operator/internal/proxy/closing"
+	"cnmsql.co/operator/internal/proxy/wire"
+)
+
+// clearWarnings uses a table, without which MariaDB keeps those of earlier statements.
+const clearWarnings = "SELECT 1 FROM (SELECT 1) AS t LIMIT 0"
+
+// Restore gives a new session the state. It calls prepare once the session's schema and settings apply.
+func (r *Restorer) Restore(c *wire.Conn, s *State, prepare func() error) error {
+	run := func(statement string) func() error {
+		return func() error {
+			_, err := c.Query(statement)
+			return err
+		}
+	}
+	for _, step := range []func() error{
+		run(s.dialect.neutral() + ", autocommit = 1"),
+		func() error { return s.restoreIdentity(c) },
+		func() error { return r.copyVariables(c, s) },
+		run("SET " + strings.Join(s.interfering, ", ")),
+		prepare,
+		run(clearWarnings),
+		run("SET " + strings.Join(s.final, ", ")),
+	} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *State) restoreIdentity(c *wire.Conn) error {
+	row, _, err := selectRow(c, "CURRENT_USER()", "CURRENT_ROLE()")
+	switch {
+	case err != nil:
+	case row[0] != s.user:
+		err = closing.Because(closing.Password, "the Secret logs in as %s, but the session was %s", row[0].Text, s.user.Text)
+	case row[1] == s.role:
+	case s.role.Null:
+		_, err = c.Query("SET ROLE NONE")
+	default:
+		_, err = c.Query("SET ROLE " + s.dialect.role(s.role.Text))
+	}
+	if err == nil && !s.schema.Null {
+		_, err = c.Do(wire.InitDB.With(s.schema.Text))
+	}
+	return err
+}

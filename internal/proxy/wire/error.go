@@ -1,0 +1,75 @@
+package wire
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+)
+
+// Violations of the protocol.
+var (
+	ErrMalformed = errors.New("malformed packet")
+	ErrTooLarge  = errors.New("packet too large")
+)
+
+// Code is a MySQL error number.
+type Code uint16
+
+// The error numbers that the proxy sends or acts on.
+const (
+	CodeTooManyConnections Code = 1040
+	CodeAccessDenied       Code = 1045
+	CodeUnknownCommand     Code = 1047
+	CodeTableExists        Code = 1050
+	CodeServerShutdown     Code = 1053
+	CodeKillDenied         Code = 1095
+	CodeAbortedConnection  Code = 1152
+	CodePacketTooLarge     Code = 1153
+	CodeReadTimeout        Code = 1159
+	CodeUserConnections    Code = 1203
+	CodeUserLimit          Code = 1226
+	CodePrivilegeNeeded    Code = 1227
+	CodeGlobalVariable     Code = 1229
+	CodeNotSupported       Code = 1235
+	CodeReadOnlyVariable   Code = 1238
+	CodeReadOnlyInSession  Code = 1621
+	CodeMalformedPacket    Code = 1835
+	CodeOfflineMode        Code = 3032
+)
+
+// Error is an ERR packet. One that replaces the greeting has no State.
+type Error struct {
+	Code           Code
+	State, Message string
+}
+
+func (e *Error) Error() string { return fmt.Sprintf("error %d: %s", e.Code, e.Message) }
+
+// CodeOf returns the number of a server's error, and 0 for any other.
+func CodeOf(err error) Code {
+	if e, is := errors.AsType[*Error](err); is {
+		return e.Code
+	}
+	return 0
+}
+
+// ParseError reads as much of an ERR packet as there is.
+func ParseError(payload []byte) *Error {
+	d := decoder{rest: payload}
+	d.take(1)
+	e := &Error{Code: Code(d.fixed(2))}
+	if len(d.rest) >= len("#HY000") && d.rest[0] == '#' {
+		e.State = string(d.take(len("#HY000"))[1:])
+	}
+	e.Message = string(d.rest)
+	return e
+}
+
+// Payload returns the ERR packet.
+func (e *Error) Payload() []byte {
+	payload := binary.LittleEndian.AppendUint16([]byte{MarkError}, uint16(e.Code))
+	if e.State != "" {
+		payload = append(append(payload, '#'), e.State...)
+	}
+	return append(payload, e.Message...)
+}

@@ -1,0 +1,68 @@
+package wire
+
+import "fmt"
+
+// maxResult limits the result of a query of the proxy's own, in bytes.
+const maxResult = 1 << 20
+
+// Value is a field of a text result.
+type Value struct {
+	Text string
+	Null bool
+}
+
+// Result is the response to a command of the proxy's own.
+type Result struct {
+	Response
+	Rows [][]Value
+}
+
+// Query runs a statement. A server's refusal is an *Error.
+func (c *Conn) Query(statement string) (Result, error) { return c.Do(Query.With(statement)) }
+
+// Do sends a command and reads its response. A server's refusal is an *Error.
+func (c *Conn) Do(command []byte) (Result, error) {
+	r := Result{Response: Expect(command, c.Agreed)}
+	c.Sequence = 0
+	if err := c.Send(command); err != nil {
+		return r, err
+	}
+	for size := 0; !r.Done(); {
+		payload, err := c.Receive()
+		if err != nil {
+			return r, err
+		}
+		part, err := r.Next(Head{Length: len(payload), Data: payload})
+		if err != nil {
+			return r, err
+		}
+		if part != Row {
+			continue
+		}
+		if size += len(payload); size > maxResult {
+			return r, fmt.Errorf("%w: a result exceeds %d bytes", ErrTooLarge, maxResult)
+		}
+		row, err := parseRow(payload)
+		if err != nil {
+			return r, err
+		}
+		r.Rows = append(r.Rows, row)
+	}
+	if r.Err != nil {
+		return r, r.Err
+	}
+	return r, nil
+}
+
+func parseRow(payload []byte) ([]Value, error) {
+	d, row := decoder{rest: payload}, make([]Value, 0, 2)
+	for len(d.rest) > 0 {
+		if d.rest[0] == markNull {
+			d.take(1)
+			row = append(row, Value{Null: true})
+		} else {
+			row = append(row, Value{Text: string(d.take(int(d.number())))})
+		}
+	}
+	return row, d.check("a row")
+}
