@@ -174,8 +174,9 @@ func (d *demo) disrupt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	switchover := func() error { return d.removePrimary(ctx, d.switchOver, planned) }
 	steps := []func() error{
-		func() error { return d.removePrimary(ctx, d.switchOver, planned) },
+		func() error { return d.withSidecar(ctx, switchover) },
 		func() error { return d.removePrimary(ctx, d.killServer, unplanned) },
 		func() error { return d.removePrimary(ctx, d.deletePod, unplanned) },
 	}
