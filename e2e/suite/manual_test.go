@@ -59,7 +59,7 @@ var storeSubstitutions = []pageSubstitution{
 	{`( +)endpoint: https://s3\.example\.com`, "${1}tls: {caBundleSecret: {name: <bucket>, key: ca.crt}}\n${1}endpoint: <endpoint>"},
 }
 
-func manualPages() []manualPage { return []manualPage{backupPage(), productionPage()} }
+func manualPages() []manualPage { return []manualPage{backupPage(), productionPage(), proxyPage()} }
 
 // This test needs no lab, so a page that outgrows its steps fails in make test.
 func TestManualPagesHaveAStepForEachBlock(t *testing.T) {
