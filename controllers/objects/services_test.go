@@ -165,3 +165,12 @@ func TestIPFamilyPolicyReachesTheServicesThatHaveAnAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInstanceServiceWithAnAddressForwardsTheRoleStream(t *testing.T) {
+	c := &api.Cluster{}
+	c.Spec.Managed = &api.ManagedConfiguration{Services: &api.ManagedServices{InstanceServices: api.InstanceServiceClusterIP}}
+	ports := objects.InstanceService(c, "c-1").Spec.Ports
+	if last := ports[len(ports)-1]; last.Port != 13366 || last.TargetPort.IntVal != 13366 {
+		t.Errorf("got %v", ports)
+	}
+}

@@ -1,6 +1,12 @@
 package proxies
 
 import (
+	"crypto/tls"
+	"crypto/x509"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -54,5 +60,19 @@ func TestAUsersContainerKeepsThePort(t *testing.T) {
 		if portDeclared(c) != want {
 			t.Errorf("%v: want %t", port, want)
 		}
+	}
+}
+
+func TestTheStateListsWherePeersConnectFrom(t *testing.T) {
+	s := &Subsystem{addresses: map[string]netip.Addr{}}
+	s.ClusterName, s.Namespace = "c", "ns"
+	for _, host := range []string{"c-1.elsewhere.svc", "c-2.ns.svc"} {
+		peer := &tls.ConnectionState{PeerCertificates: []*x509.Certificate{{DNSNames: []string{"c-rw.ns.svc", host}}}}
+		s.NotePeers(http.NotFoundHandler()).ServeHTTP(httptest.NewRecorder(), &http.Request{RemoteAddr: "192.0.2.9:1", TLS: peer})
+	}
+	o := observation{cluster: &api.Cluster{Status: api.ClusterStatus{InstanceNames: []string{"c-1", "c-2"}}}, addresses: s.peerAddresses()}
+	want := []rolestream.Instance{{Name: "c-1"}, {Name: "c-2", Address: netip.MustParseAddr("192.0.2.9")}}
+	if got := o.state().Instances; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
