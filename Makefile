@@ -38,6 +38,9 @@ HISTORIES ?= 100000
 CASES          ?= 300
 SHRINK         ?= 3
 SOURCE_VERSION ?=
+# make test-proxy, which also takes SEED and FLAVOR. SESSION repeats one session.
+SESSIONS ?= 10000
+SESSION  := -1
 # make test-all and make e2e: one of FEATURES, or empty for all.
 FEATURE  ?=
 FEATURES := cluster failover maintenance security operator backup mariadb operations group replica
@@ -255,6 +258,12 @@ test-same-data: ## Copy generated databases and compare them (SEED= CASES= FLAVO
 	@root=$$($(server-root)); source=$$($(if $(SOURCE_VERSION),$(if $(mariadb),$(LAB) mariadb-root,e2e/lab/versions/rootfs.sh) $(SOURCE_VERSION))); \
 	CNMSQL_MYSQL_ROOT=$$root go test -count 1 -timeout 0 -v -run TestGeneratedCasesAreEqualOrRefused ./instance/internal/testing/samedata \
 	  -seed $(SEED) -cases $(CASES) -shrink $(SHRINK) -source-root "$$source"
+
+.PHONY: test-proxy
+test-proxy: ## Compare random sessions with and without the proxy (SEED= SESSIONS= FLAVOR=)
+	@root=$$($(server-root)); \
+	CNMSQL_MYSQL_ROOT=$$root go test -count 1 -timeout 0 -v -exec 'env TMPDIR=/dev/shm' -run TestSessions/seeded ./instance/internal/testing/samesession \
+	  -seed $(SEED) -sessions $(SESSIONS) -session $(SESSION)
 
 test-demo: bin/kubectl ## Run the demo and check that no acknowledged write is lost
 	@.ci/with-lab $(MAKE) demo
