@@ -101,6 +101,7 @@ func (s *session) dispatch(command wire.Command, h wire.Head) error {
 	case wire.Refresh:
 		s.history.flushed = true
 	case wire.ResetConnection:
+		s.server.Sent = 0
 		s.history.reset()
 		s.statements.clear()
 	default:

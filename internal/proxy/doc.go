@@ -16,7 +16,11 @@
 //     greeting is the proxy's, and KILL accepts it only through the same proxy.
 //   - A moved session keeps its variables, as after SET GLOBAL. Those that it may not set follow the new server.
 //   - The text of routines, triggers and views is not scanned. One that reads LASTVAL, ROW_COUNT or FOUND_ROWS from
-//     before a move gets a new session's value. A routine's pending SET TRANSACTION is missed if neither its isolation
-//     level nor the session's is REPEATABLE READ, and so are the variables of a MariaDB package in another schema.
+//     before a move gets a new session's value. An isolation level that a routine sets for the caller's next
+//     transaction can be missed, and so are the variables of a MariaDB package in another schema.
+//   - A drain drops what a server only repeats in its next reply: the last statement's warning count in that to a
+//     command such as COM_PING, and the session tracker's report on a statement that failed.
+//   - On MySQL, FLUSH STATUS clears the counters of all open sessions, so the next drain closes them.
+//   - The first execution of a statement after a move closes the session if it has 16 MiB and omits the parameter types.
 //   - Compression, query attributes, multifactor authentication and MariaDB's bulk execution are not offered.
 package proxy

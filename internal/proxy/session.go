@@ -109,6 +109,7 @@ func (s *session) begin(a login.Admitted) {
 // pair makes the server connection ready for the client's commands.
 func (s *session) pair() {
 	s.server.Timeout, s.server.Peer, s.client.Peer = 0, s.client, s.server.Conn
+	s.server.Sent = 0
 	s.proxy.directory.arrive(s.id, s.login.User, s.server.Greeting.ConnectionID)
 }
 

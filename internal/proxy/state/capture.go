@@ -3,7 +3,6 @@
 package state
 
 import (
-	"cmp"
 	"crypto/rand"
 	"fmt"
 	"slices"
@@ -29,6 +28,7 @@ type State struct {
 	dialect            *Dialect
 	version            string
 	user, role, schema wire.Value
+	readOnly           bool
 	// variables are interned, because sessions have nearly all of them in common.
 	variables []unique.Handle[variable]
 	// interfering and final are assignments for before and after the session's statements are prepared.
@@ -37,6 +37,7 @@ type State struct {
 
 // Source is a session between two transactions.
 type Source struct {
+	// Conn.Sent must count from after the last login or reset.
 	Conn    *wire.Conn
 	Dialect *Dialect
 	// TablesCreated is how many CREATE TABLE statements are known not to have been temporary.
@@ -49,8 +50,6 @@ type capture struct {
 	Source
 	state     *State
 	timestamp wire.Value
-	// probe is the response to starting a transaction.
-	probe wire.Response
 }
 
 // Capture reads a session's state. That changes the session, so the caller must close the connection afterwards.
@@ -80,6 +79,14 @@ func (c *capture) readFragile() error {
 		return closing.Because(closing.Transaction, "a transaction is open")
 	}
 	s, value := c.state, func(name string) wire.Value { return row[slices.Index(names, name)] }
+	if results := value("character_set_results"); !results.Null && !slices.Contains(wideCharacterSets, results.Text) {
+		collation, err := c.resultsCollation()
+		if err != nil {
+			return err
+		}
+		s.interfering = []string{"NAMES " + quoteName(results.Text) + " COLLATE " + quoteName(collation)}
+		interfering = slices.DeleteFunc(interfering, func(name string) bool { return name == "character_set_results" })
+	}
 	for _, name := range interfering {
 		s.interfering = append(s.interfering, assignment(name, value(name)))
 	}
@@ -93,19 +100,50 @@ func (c *capture) readFragile() error {
 	return nil
 }
 
-// beginReading starts a transaction, which fails within an XA transaction and reveals a pending SET TRANSACTION.
-func (c *capture) beginReading() error {
-	r, err := c.Conn.Query("START TRANSACTION WITH CONSISTENT SNAPSHOT")
-	if c.probe = r.Response; err == nil {
-		_, err = c.Conn.Query(c.Dialect.neutral())
+// wideCharacterSets are those that SET NAMES refuses.
+var wideCharacterSets = []string{"ucs2", "utf16", "utf16le", "utf32"}
+
+// resultsCollation returns the collation in character_set_results. Only metadata shows it, and only SET NAMES sets it.
+func (c *capture) resultsCollation() (string, error) {
+	r, err := c.Conn.Query("SELECT @@version LIMIT 0")
+	if err != nil {
+		return "", err
 	}
-	return err
+	if _, err := c.Conn.Query(fmt.Sprint("SET collation_connection = ", r.Collation)); err != nil {
+		return "", err
+	}
+	row, _, err := selectRow(c.Conn, "@@session.collation_connection")
+	if err != nil {
+		return "", err
+	}
+	return row[0].Text, nil
+}
+
+// beginReading starts two transactions, which fails within an XA transaction. A pending SET TRANSACTION makes them
+// differ: in the access mode, or in the warning that the isolation level has no snapshot.
+func (c *capture) beginReading() (err error) {
+	const start = "START TRANSACTION WITH CONSISTENT SNAPSHOT"
+	var results [4]wire.Result
+	for i, statement := range [...]string{start, "ROLLBACK AND NO CHAIN NO RELEASE", start, c.Dialect.neutral()} {
+		if results[i], err = c.Conn.Query(statement); err != nil {
+			return err
+		}
+	}
+	next, usual := results[0], results[2]
+	c.state.readOnly = usual.Status.Has(wire.ReadOnlyTransaction)
+	if next.Status.Has(wire.ReadOnlyTransaction) != c.state.readOnly || next.Warnings != usual.Warnings {
+		return closing.Because(closing.Transaction, "a SET TRANSACTION is pending")
+	}
+	return nil
 }
 
 func (c *capture) checkCounters() error {
 	counts, err := show(c.Conn, c.Dialect.showCounters())
 	if err != nil {
 		return err
+	}
+	if received, _ := strconv.ParseUint(counts[bytesReceived], 10, 64); received < c.Conn.Sent {
+		return closing.Because(closing.MoveFailed, "FLUSH STATUS has cleared the counters that reveal the session's temporary tables and locks")
 	}
 	permanent := 0
 	if c.Dialect.countsAllTables {
@@ -127,13 +165,7 @@ func (c *capture) readVariables() error {
 	if err != nil {
 		return err
 	}
-	readOnly := cmp.Or(v["transaction_read_only"], v["tx_read_only"]) == "ON"
-	// At any other level, the server warns that it takes no snapshot.
-	repeatable := cmp.Or(v["transaction_isolation"], v["tx_isolation"]) == "REPEATABLE-READ"
-	switch {
-	case c.probe.Status.Has(wire.ReadOnlyTransaction) != readOnly, (c.probe.Warnings == 0) != repeatable:
-		return closing.Because(closing.Transaction, "a SET TRANSACTION is pending")
-	case v["profiling"] == "ON", strings.Contains(v["optimizer_trace"], "enabled=on"):
+	if v["profiling"] == "ON" || strings.Contains(v["optimizer_trace"], "enabled=on") {
 		return closing.Because(closing.Setting, "the session collects profiles or optimizer traces")
 	}
 	seconds, err := strconv.Atoi(v["wait_timeout"])

@@ -61,8 +61,11 @@ var counters = map[string]closing.Reason{
 	"Com_set_resource_group": closing.Setting, "Com_binlog": closing.Setting,
 }
 
+// bytesReceived reveals that the counters were cleared. On MySQL, any session's FLUSH STATUS does that.
+const bytesReceived = "Bytes_received"
+
 func (d *Dialect) showCounters() string {
-	names := append(slices.Sorted(maps.Keys(counters)), d.createCounter)
+	names := append(slices.Sorted(maps.Keys(counters)), d.createCounter, bytesReceived)
 	return "SHOW SESSION STATUS WHERE Variable_name IN ('" + strings.Join(names, "', '") + "')"
 }
 

@@ -23,7 +23,7 @@ func (r *Restorer) Restore(c *wire.Conn, s *State, prepare func() error) error {
 		func() error { return s.restoreIdentity(c) },
 		func() error { return r.copyVariables(c, s) },
 		run("SET " + strings.Join(s.interfering, ", ")),
-		prepare,
+		func() error { return s.whileWritable(c, prepare) },
 		run(clearWarnings),
 		run("SET " + strings.Join(s.final, ", ")),
 	} {
@@ -32,6 +32,21 @@ func (r *Restorer) Restore(c *wire.Conn, s *State, prepare func() error) error {
 		}
 	}
 	return nil
+}
+
+// whileWritable lets a read-only session prepare the writes that it prepared before it became read-only.
+func (s *State) whileWritable(c *wire.Conn, prepare func() error) error {
+	if !s.readOnly {
+		return prepare()
+	}
+	if _, err := c.Query("SET SESSION TRANSACTION READ WRITE"); err != nil {
+		return err
+	}
+	if err := prepare(); err != nil {
+		return err
+	}
+	_, err := c.Query("SET SESSION TRANSACTION READ ONLY")
+	return err
 }
 
 func (s *State) restoreIdentity(c *wire.Conn) error {

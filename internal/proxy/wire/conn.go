@@ -39,6 +39,8 @@ type Conn struct {
 	Timeout time.Duration
 	// Peer, if set, is flushed before each wait for input.
 	Peer *Conn
+	// Sent counts the bytes written, before encryption.
+	Sent uint64
 
 	socket net.Conn
 	in     *bufio.Reader
@@ -133,6 +135,7 @@ func (c *Conn) writer() *bufio.Writer {
 }
 
 func (c *Conn) write(p []byte) error {
+	c.Sent += uint64(len(p))
 	_, err := c.writer().Write(p)
 	return c.failure(err)
 }

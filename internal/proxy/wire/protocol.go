@@ -34,6 +34,7 @@ const (
 	CursorExists        Status = 1 << 6
 	LastRowSent         Status = 1 << 7
 	NoBackslashEscapes  Status = 1 << 9
+	outParameters       Status = 1 << 12
 	ReadOnlyTransaction Status = 1 << 13
 )
 

@@ -1,6 +1,12 @@
 package wire
 
-import "fmt"
+import (
+	"encoding/binary"
+	"fmt"
+)
+
+// columnTail is the size of the fixed fields that end a column definition. The collation is the first.
+const columnTail = 12
 
 // maxResult limits the result of a query of the proxy's own, in bytes.
 const maxResult = 1 << 20
@@ -15,6 +21,8 @@ type Value struct {
 type Result struct {
 	Response
 	Rows [][]Value
+	// Collation is the ID in the last column's definition.
+	Collation uint16
 }
 
 // Query runs a statement. A server's refusal is an *Error.
@@ -31,6 +39,9 @@ func (c *Conn) Do(command []byte) (Result, error) {
 		payload, err := c.Receive()
 		if err != nil {
 			return r, err
+		}
+		if r.stage == columns && len(payload) >= columnTail {
+			r.Collation = binary.LittleEndian.Uint16(payload[len(payload)-columnTail:])
 		}
 		part, err := r.Next(Head{Length: len(payload), Data: payload})
 		if err != nil {

@@ -136,8 +136,10 @@ func (r *Response) countDefinition() {
 }
 
 func (r *Response) endResult(d *decoder) {
+	// An OK follows a procedure's OUT parameters, but MySQL announces it only in the EOF before their row.
+	announced := r.stage == rows && r.Status.Has(outParameters)
 	r.readStatus(d)
-	if r.stage = done; r.Status.Has(MoreResults) {
+	if r.stage = done; announced || r.Status.Has(MoreResults) {
 		r.stage = result
 	}
 }

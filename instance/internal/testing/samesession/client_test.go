@@ -53,7 +53,7 @@ const (
 const (
 	maxFrame = 1<<24 - 1
 	// timeout limits every wait. Only a failing test reaches it.
-	timeout = 10 * time.Second
+	timeout = 30 * time.Second
 )
 
 var (
@@ -86,6 +86,8 @@ type client struct {
 	statements map[int]uint32
 	busy       map[int]bool
 	status     uint16
+	// failed is set from an error until the first OK outside a transaction.
+	failed bool
 }
 
 // sqlError is an ERR packet.

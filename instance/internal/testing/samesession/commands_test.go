@@ -33,6 +33,7 @@ const (
 	cursorExists  = 0x40
 	lastRowSent   = 0x80
 	outParameters = 0x1000
+	stateChanged  = 0x4000
 )
 
 type command struct {
@@ -158,7 +159,7 @@ func (r response) equal(other response) bool {
 
 func (r response) String() string {
 	var b strings.Builder
-	for _, p := range r.packets[:min(len(r.packets), 14)] {
+	for _, p := range r.packets[:min(len(r.packets), 3)] {
 		fmt.Fprintf(&b, "%.120q ", p)
 	}
 	return fmt.Sprint(b.String(), r.err)
@@ -187,29 +188,52 @@ func (c *client) start(s step) func() []response {
 	return func() (all []response) {
 		for i, m := range s {
 			c.sequence = sequences[i]
-			r := reader{client: c}
+			r := reader{client: c, statement: m.code == comQuery || m.code == comExecute}
 			r.respond(m)
+			c.failed = c.failed || r.err != nil
 			all = append(all, r.response)
 		}
 		return all
 	}
 }
 
-// readStatus takes the status flags from an OK or EOF packet.
-func (c *client) readStatus(p []byte) {
-	if p[0] == 0xfe && len(p) == 5 {
-		c.status = le.Uint16(p[3:])
-		return
+const eofSize = 5
+
+// fields splits an OK or EOF packet.
+func fields(p []byte) (status, warnings, tail []byte) {
+	if len(p) == eofSize {
+		return p[3:], p[1:3], nil
 	}
 	_, p = cutInt(p[1:])
 	_, p = cutInt(p)
-	c.status = le.Uint16(p)
+	return p[:2], p[2:4], p[4:]
+}
+
+func (c *client) readStatus(p []byte) {
+	status, _, _ := fields(p)
+	c.status = le.Uint16(status)
 }
 
 // reader reads one response. After an error it reads nothing more.
 type reader struct {
 	*client
 	response
+	statement bool
+}
+
+// readStatus also removes from the last packet what the server repeats of earlier statements, and a drain may drop:
+// the warning count if this command is no statement, and the tracker's report after a failure.
+func (r *reader) readStatus(p []byte) {
+	r.client.readStatus(p)
+	status, warnings, tail := fields(p)
+	if !r.statement {
+		clear(warnings)
+	}
+	if r.failed {
+		le.PutUint16(status, r.status&^stateChanged)
+		r.packets[len(r.packets)-1] = p[:len(p)-len(tail)]
+		r.failed = len(p) == eofSize || r.status&inTransaction != 0
+	}
 }
 
 func (r *reader) next() (p []byte, ok bool) {

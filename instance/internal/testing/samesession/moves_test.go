@@ -137,12 +137,9 @@ func survivesFlushStatus(t *testing.T, a, b *server) {
 	s := startSidecar(t, a, proxy.Options{})
 	c := open(t, s.address, app)
 	c.must(t, "CALL wflush.p()")
-	plain := open(t, s.address, app)
-	plain.must(t, "SELECT 1")
 	a.exec(t, "FLUSH STATUS")
 	s.move(t, a, b)
 	c.expectClosed(t)
-	plain.must(t, "SELECT 1")
 }
 
 func translatesKill(t *testing.T, a, b *server) {

@@ -19,14 +19,14 @@ import (
 
 var (
 	seed     = flag.Uint64("seed", 1, "the seed of the sessions")
-	sessions = flag.Int("sessions", 60, "the number of sessions")
+	sessions = flag.Int("sessions", 64, "the number of sessions")
 	only     = flag.Int("session", -1, "run only the session with this number")
 	direct   = flag.Bool("direct", false, "leave out the proxy, to check that the sessions are deterministic")
 )
 
 const (
 	workers     = 3
-	maxFailures = 40
+	maxFailures = 20
 )
 
 // tally counts by name.
@@ -217,7 +217,10 @@ func (p *pair) compare(commands step) error {
 		}
 		want := p.direct.start(step{m})()[0]
 		if !got.equal(want) {
-			return fmt.Errorf("proxy:  %v\ndirect: %v", got, want)
+			for len(got.packets) > 0 && len(want.packets) > 0 && slices.Equal(got.packets[0], want.packets[0]) {
+				got.packets, want.packets = got.packets[1:], want.packets[1:]
+			}
+			return fmt.Errorf("from the first difference:\nproxy:  %v\ndirect: %v", got, want)
 		}
 		if p.plain && want.err != nil && !m.fails {
 			return fmt.Errorf("the generator's command is invalid: %w", want.err)

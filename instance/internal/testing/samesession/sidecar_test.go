@@ -75,8 +75,8 @@ func startSidecar(t *testing.T, primary *server, o proxy.Options) *sidecar {
 	go func() { stopped <- s.Serve(t.Context(), listener) }()
 	t.Cleanup(func() {
 		check(t, <-stopped)
-		if t.Failed() {
-			t.Log(s.swapLog(""))
+		if line := s.swapLog(""); t.Failed() && line != "" {
+			t.Log(line)
 		}
 	})
 	return s
