@@ -75,9 +75,23 @@ func (p *proxied) startApplications(t *testing.T) []*siteVisitor {
 	}
 }
 
+// closedSessions returns the counters of the sessions that their clients did not close.
+func (p *proxied) closedSessions(t *testing.T) (series []string) {
+	t.Helper()
+	text, err := p.proxy.Metrics(t.Context())
+	must(t, err)
+	for line := range strings.Lines(text) {
+		if rest, is := strings.CutPrefix(line, "cnmsql_proxy_sessions_closed_total"); is && !strings.HasPrefix(rest, `{reason="client"}`) {
+			series = append(series, strings.TrimSpace(rest))
+		}
+	}
+	NewWithT(t).Expect(series).NotTo(BeEmpty())
+	return series
+}
+
 func (p *proxied) hidesRolloutFromApplications(t *testing.T) {
 	g, visitors := NewWithT(t), p.startApplications(t)
-	pods, old := podUIDs(t, p.e, p.key), p.primary(t)
+	pods, old, closed := podUIDs(t, p.e, p.key), p.primary(t), p.closedSessions(t)
 	done := make(chan struct{})
 	var visits sync.WaitGroup
 	stop := sync.OnceFunc(func() { close(done); visits.Wait() })
@@ -89,6 +103,7 @@ func (p *proxied) hidesRolloutFromApplications(t *testing.T) {
 	rolloutReaches(t, p.e, p.key, api.RolloutComplete)
 	stop()
 
+	g.Expect(p.closedSessions(t)).To(Equal(closed), "WordPress would hide a closed session by reconnecting")
 	g.Expect(recreatedPods(t, p.e, p.key, pods)).To(HaveLen(len(pods)))
 	g.Expect(p.primary(t)).NotTo(Equal(old))
 	for _, v := range visitors {

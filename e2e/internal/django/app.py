@@ -32,7 +32,8 @@ def orders(request):
     if request.method == "POST":
         Item.objects.create(order=Order.objects.create(), text=request.body.decode())
         return HttpResponse()
-    return HttpResponse("\n".join(Order.objects.values_list("item__text", flat=True)))
+    texts = dict(Item.objects.values_list("order_id", "text"))
+    return HttpResponse("\n".join(texts[order.id] for order in Order.objects.all()))
 
 
 class QuietHandler(WSGIRequestHandler):
