@@ -14,10 +14,12 @@
 //
 //   - CONNECTION_ID(), the session's status counters and the server's own variables change in a move. The ID in the
 //     greeting is the proxy's, and KILL accepts it only through the same proxy.
-//   - A moved session keeps its variables, as after SET GLOBAL. Those that it may not set follow the new server.
+//   - A moved session keeps its variables, as after SET GLOBAL. Those that it may not set, or whose type an upgrade
+//     has changed, follow the new server.
 //   - The text of routines, triggers and views is not scanned. One that reads LASTVAL, ROW_COUNT or FOUND_ROWS from
 //     before a move gets a new session's value. An isolation level that a routine sets for the caller's next
-//     transaction can be missed, and so are the variables of a MariaDB package in another schema.
+//     transaction can be missed, and so are the variables of a MariaDB package in another schema. If a routine changes
+//     a variable such as div_precision_increment, MySQL applies it to earlier prepared statements only after a move.
 //   - A drain drops what a server only repeats in its next reply: the last statement's warning count in that to a
 //     command such as COM_PING, and the session tracker's report on a statement that failed.
 //   - On MySQL, FLUSH STATUS clears the counters of all open sessions, so the next drain closes them.

@@ -111,7 +111,7 @@ func (ss *statements) checkMovable(current scope) error {
 			return closing.Because(closing.PreparedStatement, "a prepared statement was too large to keep")
 		}
 		if st.scope != current {
-			return closing.Because(closing.PreparedStatement, "a statement was prepared under another schema, sql_mode or character set")
+			return closing.Because(closing.PreparedStatement, "a statement was prepared under another schema, sql_mode, time zone or character set")
 		}
 	}
 	return nil

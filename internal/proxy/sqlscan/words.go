@@ -62,7 +62,7 @@ var words = map[string]word{
 	"character_set_collations": parsingSetting, "collation_connection": parsingSetting,
 	"default_collation_for_utf8mb4": parsingSetting, "sql_mode": parsingSetting, "old_mode": parsingSetting,
 	"div_precision_increment": parsingSetting, "group_concat_max_len": parsingSetting, "lc_time_names": parsingSetting,
-	"default_week_format": parsingSetting, "sql_auto_is_null": parsingSetting,
+	"default_week_format": parsingSetting, "sql_auto_is_null": parsingSetting, "time_zone": parsingSetting,
 
 	"rand_seed1": hiddenSetting, "rand_seed2": hiddenSetting, "pseudo_thread_id": hiddenSetting,
 	"server_id": hiddenSetting, "gtid_domain_id": hiddenSetting, "gtid_seq_no": hiddenSetting, "gtid_next": hiddenSetting,

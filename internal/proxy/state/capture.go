@@ -168,6 +168,9 @@ func (c *capture) readVariables() error {
 	if v["profiling"] == "ON" || strings.Contains(v["optimizer_trace"], "enabled=on") {
 		return closing.Because(closing.Setting, "the session collects profiles or optimizer traces")
 	}
+	if v["sql_auto_is_null"] == "ON" {
+		return closing.Because(closing.Setting, "with sql_auto_is_null, a result can depend on the previous statement")
+	}
 	seconds, err := strconv.Atoi(v["wait_timeout"])
 	c.state.WaitTimeout, c.state.version, c.state.variables = time.Duration(seconds)*time.Second, v["version"], intern(v)
 	return err

@@ -62,7 +62,9 @@ func (s *State) restoreIdentity(c *wire.Conn) error {
 		_, err = c.Query("SET ROLE " + s.dialect.role(s.role.Text))
 	}
 	if err == nil && !s.schema.Null {
-		_, err = c.Do(wire.InitDB.With(s.schema.Text))
+		if _, err = c.Do(wire.InitDB.With(s.schema.Text)); wire.CodeOf(err) == wire.CodeSchemaDenied || wire.CodeOf(err) == wire.CodeUnknownSchema {
+			return closing.Because(closing.Setting, "the session can no longer select its schema: %v", err)
+		}
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"unique"
 
@@ -52,6 +53,7 @@ func (r *Restorer) copyVariables(c *wire.Conn, s *State) error {
 		if err != nil {
 			return err
 		}
+		otherVersion := current["version"] != s.version
 		wanted, changed := r.differences(s, current), false
 		for _, name := range slices.Sorted(maps.Keys(wanted)) {
 			if skipped[name] {
@@ -60,12 +62,12 @@ func (r *Restorer) copyVariables(c *wire.Conn, s *State) error {
 			if pass == maxPasses {
 				return closing.Because(closing.Setting, "the new primary does not keep the session's value of %s", name)
 			}
-			set, err := r.set(c, name, wanted[name])
+			set, err := r.set(c, name, wanted[name], otherVersion)
 			if err != nil {
 				return err
 			}
 			// Another version may show the same value differently, for example with new optimizer switches.
-			skipped[name], changed = !set || current["version"] != s.version, changed || set
+			skipped[name], changed = !set || otherVersion, changed || set
 		}
 		if !changed {
 			return nil
@@ -83,12 +85,29 @@ func (r *Restorer) differences(s *State, current map[string]string) map[string]s
 			wanted[v.name] = v.value
 		}
 	}
+	if switches, differs := wanted[optimizerSwitch]; differs {
+		wanted[optimizerSwitch] = knownSwitches(switches, current[optimizerSwitch])
+	}
 	return wanted
 }
 
-// set reports false for a variable that the session cannot have set itself, and that so follows the new server.
-func (r *Restorer) set(c *wire.Conn, name, value string) (bool, error) {
+const optimizerSwitch = "optimizer_switch"
+
+// knownSwitches leaves out the switches that the new server's version no longer has.
+func knownSwitches(wanted, current string) string {
+	return strings.Join(slices.DeleteFunc(strings.Split(wanted, ","), func(setting string) bool {
+		name, _, _ := strings.Cut(setting, "=")
+		return !strings.Contains(","+current, ","+name+"=")
+	}), ",")
+}
+
+// set reports false for a variable that the session cannot have set itself, or that has another type in this version.
+// It then follows the new server.
+func (r *Restorer) set(c *wire.Conn, name, value string, otherVersion bool) (bool, error) {
 	_, err := c.Query("SET " + assignment(name, wire.Value{Text: value}))
+	if wire.CodeOf(err) != 0 && value == "" { // which is also how SHOW prints NULL
+		_, err = c.Query("SET " + assignment(name, wire.Value{Null: true}))
+	}
 	switch code := wire.CodeOf(err); {
 	case err == nil && len(value) == shownLength:
 		return false, closing.Because(closing.Setting, "the value of %s is too long to read", name)
@@ -101,6 +120,8 @@ func (r *Restorer) set(c *wire.Conn, name, value string) (bool, error) {
 			r.global = map[string]bool{}
 		}
 		r.global[name] = true
+		return false, nil
+	case code == wire.CodeWrongVariableType && otherVersion:
 		return false, nil
 	case code == wire.CodePrivilegeNeeded && name != "sql_log_bin": // which only a session or its routine changes
 		return false, nil

@@ -18,8 +18,10 @@ type Code uint16
 // The error numbers that the proxy sends or acts on.
 const (
 	CodeTooManyConnections Code = 1040
+	CodeSchemaDenied       Code = 1044
 	CodeAccessDenied       Code = 1045
 	CodeUnknownCommand     Code = 1047
+	CodeUnknownSchema      Code = 1049
 	CodeTableExists        Code = 1050
 	CodeServerShutdown     Code = 1053
 	CodeKillDenied         Code = 1095
@@ -30,6 +32,7 @@ const (
 	CodeUserLimit          Code = 1226
 	CodePrivilegeNeeded    Code = 1227
 	CodeGlobalVariable     Code = 1229
+	CodeWrongVariableType  Code = 1232
 	CodeNotSupported       Code = 1235
 	CodeReadOnlyVariable   Code = 1238
 	CodeReadOnlyInSession  Code = 1621

@@ -41,7 +41,7 @@ var schema = []string{
 	"CREATE TABLE fired (id INT PRIMARY KEY)",
 	"INSERT INTO fired VALUES (1), (2), (3)",
 	`CREATE TRIGGER fire BEFORE UPDATE ON fired FOR EACH ROW
-		CASE NEW.id WHEN 1 THEN SET @v = 7; WHEN 2 THEN DO GET_LOCK('$a', 0); ELSE SET SESSION div_precision_increment = 9; END CASE`,
+		CASE NEW.id WHEN 1 THEN SET @v = 7; WHEN 2 THEN DO GET_LOCK('$a', 0); ELSE SET SESSION lock_wait_timeout = 99; END CASE`,
 	"CREATE FUNCTION take() RETURNS INT NO SQL RETURN GET_LOCK('$a', 0)",
 	"CREATE FUNCTION remember() RETURNS INT NO SQL BEGIN SET @v = 8; RETURN 1; END",
 	"CREATE FUNCTION scratch() RETURNS INT NO SQL BEGIN CREATE TEMPORARY TABLE tmp (i INT); RETURN 1; END",
@@ -51,7 +51,7 @@ var schema = []string{
 		WHEN 1 THEN SELECT 9 INTO @v;
 		WHEN 2 THEN CREATE TEMPORARY TABLE tmp (i INT);
 		WHEN 3 THEN PREPARE s FROM 'SELECT 1';
-		WHEN 4 THEN SET SESSION time_zone = '+03:00';
+		WHEN 4 THEN SET SESSION lock_wait_timeout = 98;
 		WHEN 5 THEN START TRANSACTION; ` + insert + `; SIGNAL SQLSTATE '45000';
 		WHEN 6 THEN SET TRANSACTION READ ONLY;
 		WHEN 7 THEN SET timestamp = 1000;
@@ -101,6 +101,8 @@ var (
 	reset         = com(comReset, "")
 	ping          = com(comPing, "")
 	unknownColumn = failing(q("SELECT missing FROM t"))
+	// Without USE, MySQL 8.0 forgets the account's own privileges on the current schema.
+	dropRole = pipelined(q("SET ROLE NONE", "USE $a"))
 )
 
 var features = slices.Concat(movableState, otherState, protocolFeatures)
@@ -123,17 +125,19 @@ var movableState = []feature{
 	define("XA", 0, q("XA START '$a'", insert, "XA END '$a'", "XA COMMIT '$a' ONE PHASE")),
 	define("insert ID", 0, followedBy(q("SELECT LAST_INSERT_ID(), @@identity"), q(insert), q("CALL results()"),
 		q("DO LAST_INSERT_ID(4000000000000)"), q("DO LAST_INSERT_ID(18446744073709551615)"))...),
-	state("time zone", 0, "SET time_zone = '+03:00'", q("SELECT FROM_UNIXTIME(1)"), q("CALL act(4)"), prepared("SET time_zone = '-01:00'")),
-	define("variable set by a trigger", 0, q("UPDATE fired SET id = id WHERE id = 3", "SELECT 1/3")),
+	state("time zone", reinterprets, "SET time_zone = '+03:00'", q("SELECT FROM_UNIXTIME(1)")),
+	state("variable set indirectly", 0, "SET lock_wait_timeout = 97", q("SELECT @@lock_wait_timeout"),
+		q("UPDATE fired SET id = id WHERE id = 3"), q("CALL act(4)"), prepared("SET lock_wait_timeout = 96")),
 	define("variables", 0, settings("foreign_key_checks = 0", "sql_select_limit = 0", "sql_select_limit = 1", "sql_safe_updates = 1",
-		"group_concat_max_len = 4", "long_query_time = 0.25", "lc_time_names = en_GB", "lc_messages = en_GB", "max_error_count = 0",
+		"long_query_time = 0.25", "lc_messages = en_GB",
 		"optimizer_switch = 'index_merge=off'", "auto_increment_increment = 3", "wait_timeout = 999", "max_join_size = 1",
 		"default_storage_engine = MEMORY", "tmp_table_size = 1024", "sql_notes = 0", "innodb_lock_wait_timeout = 3", "sql_buffer_result = 1")...),
-	define("variable back to its default", 0, q("SET time_zone = '+01:00'", "SET time_zone = DEFAULT", "SELECT @@time_zone"),
+	define("variable back to its default", reinterprets, q("SET time_zone = '+01:00'", "SET time_zone = DEFAULT", "SELECT @@time_zone"),
 		q("SET max_join_size = 100000", "SET sql_big_selects = 1", "SELECT @@max_join_size, @@sql_big_selects")),
 	state("session characteristics", 0, "SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE, READ ONLY", failing(q(insert)), q("CALL act(8)")),
 	define("isolation level", 0, followedBy(q("SHOW VARIABLES LIKE 't%isolation'"), q("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"),
 		q("SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED"), q("SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE"))...),
+	define("variables that a prepared statement keeps", reinterprets, settings("group_concat_max_len = 4", "lc_time_names = en_GB")...),
 	define("sql_mode", reinterprets, settings("sql_mode = ''", "sql_mode = 'ANSI,NO_BACKSLASH_ESCAPES'", "sql_mode = 'TRADITIONAL,PAD_CHAR_TO_FULL_LENGTH'")...),
 	define("MariaDB's variables", onlyMariaDB|reinterprets, append(settings("sql_mode = ORACLE", "sql_mode = EMPTY_STRING_IS_NULL",
 		"max_statement_time = 100.5", "old_mode = ''", "default_tmp_storage_engine = MEMORY", "system_versioning_asof = '2020-01-01 00:00:00'"),
@@ -143,9 +147,8 @@ var movableState = []feature{
 		q("SET character_set_connection = utf16"), q("CALL act(10)")),
 	state("schema", reinterprets, "USE $b", q(insert, "SELECT DATABASE(), @@collation_database"), com(comInitDB, "$b"), failing(com(comInitDB, "mysql"))),
 	state("role", 0, "SET ROLE reader", q("SELECT CURRENT_ROLE(), COUNT(*) FROM guarded.t")),
-	define("no role", 0, do(q("SET ROLE NONE"), whoAmI), do(q("SET ROLE reader", "USE $a", "SET ROLE NONE"), failing(q("SELECT * FROM guarded.t")))),
-	define("schema of a role", reinterprets, q("SET ROLE reader; USE guarded", "SELECT * FROM t")),
-	define("trackers", 0, followedBy(q("SET time_zone = '+04:00'", insert), q("SET session_track_state_change = 1"),
+	define("no role", 0, do(dropRole, whoAmI), do(q("SET ROLE reader"), dropRole, failing(q("SELECT * FROM guarded.t")))),
+	define("trackers", reinterprets, followedBy(q("SET time_zone = '+04:00'", insert), q("SET session_track_state_change = 1"),
 		q("SET session_track_system_variables = 'time_zone,sql_mode'"), q("SET session_track_system_variables = ''"), q("SET session_track_schema = 0"))...),
 }
 
@@ -166,6 +169,8 @@ var otherState = []feature{
 		prepared("SET TRANSACTION READ ONLY"), failing(q("SET @@transaction_read_only = 1")), failing(q("SET @@tx_read_only = 1")),
 		q("BEGIN; COMMIT; SET TRANSACTION READ ONLY"), q("BEGIN", "COMMIT; SET TRANSACTION READ ONLY")),
 	state("timestamp", mayClose, "SET timestamp = 1000.5", q("SELECT LEAST(@@timestamp, 2000)"), q("CALL act(7)")),
+	define("last inserted row", mayClose, q("SET sql_auto_is_null = 1", insert, "SELECT v FROM t WHERE id IS NULL", "SELECT v FROM t WHERE id IS NULL")),
+	define("schema of a role", mayClose, q("SET ROLE reader; USE guarded", "SELECT * FROM t", "USE guarded; SET ROLE NONE", "SELECT DATABASE()")),
 	define("next insert ID", mayClose, q("SET insert_id = 5", insert)),
 	define("random seed", mayClose, q("SET rand_seed1 = 1, rand_seed2 = 2", "SELECT RAND() < 1e-7")),
 	define("transaction tracker", mayClose, q("SET session_track_transaction_info = CHARACTERISTICS", insert, "BEGIN", insert, "COMMIT")),
@@ -185,6 +190,8 @@ var otherState = []feature{
 		failing(q("EXECUTE IMMEDIATE 'SET TRANSACTION READ ONLY'", insert))),
 	define("statement from another context", mayClose, do(prepare(rows), q("USE $b"), execute()),
 		do(prepare("SELECT 1 || 0"), q("SET sql_mode = ANSI"), execute()), do(prepare("SELECT CHAR_LENGTH('é')"), q("SET NAMES latin1"), execute()),
+		do(prepare("SELECT 1/3"), q("SET div_precision_increment = 9"), execute()), do(prepare("SELECT 'a' = 'A'"), q("CALL act(10)"), execute()),
+		failing(do(prepare("SELECT TIMESTAMP '2020-01-01 00:00:00+02:00', UNIX_TIMESTAMP('2020-01-01')"), q("SET time_zone = '+03:00'"), execute())),
 		do(q("BEGIN", "USE $b"), prepare(rows), q("USE $a", "COMMIT"), execute()),
 		do(q("BEGIN", "SET sql_mode = ANSI"), prepare("SELECT 1 || 0"), q("SET sql_mode = DEFAULT", "COMMIT"), execute())),
 }
@@ -211,6 +218,7 @@ var protocolFeatures = []feature{
 		load("a\n").with(func(m *command) { m.body = "DO 1;" + m.body + ";" + rows })),
 	define("COM_CHANGE_USER", reinterprets, followedBy(whoAmI, changeUser(identity{user: "other", password: password, schema: "$b", collation: 8}),
 		do(q("SET time_zone = '+01:00'; SET ROLE reader"), changeUser(identity{user: "app", password: password})),
+		do(changeUser(identity{user: "other", password: password, collation: 47}), changeUser(app), reset),
 		do(q("BEGIN", insert), prepare(rows), changeUser(identity{user: "app", password: password, schema: "$a"}), failing(execute())))...),
 	define("COM_RESET_CONNECTION", reinterprets, followedBy(whoAmI, do(q("SET time_zone = '+01:00';"+insert), reset), do(q("SET NAMES latin1; USE $b; SET ROLE reader"), reset),
 		do(prepare(rows), reset, failing(execute())), do(q("BEGIN", insert), reset))...),

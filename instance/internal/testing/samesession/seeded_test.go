@@ -19,7 +19,7 @@ import (
 
 var (
 	seed     = flag.Uint64("seed", 1, "the seed of the sessions")
-	sessions = flag.Int("sessions", 64, "the number of sessions")
+	sessions = flag.Int("sessions", len(features), "the number of sessions")
 	only     = flag.Int("session", -1, "run only the session with this number")
 	direct   = flag.Bool("direct", false, "leave out the proxy, to check that the sessions are deterministic")
 )
@@ -225,6 +225,9 @@ func (p *pair) compare(commands step) error {
 		if p.plain && want.err != nil && !m.fails {
 			return fmt.Errorf("the generator's command is invalid: %w", want.err)
 		}
+		if want.err != nil && p.mysql && strings.HasPrefix(m.body, "CREATE TABLE") {
+			p.promised = false // MySQL's counter does not distinguish it from a temporary table
+		}
 		if want.err != nil && (p.direct.status&autocommit == 0 || strings.Contains(m.body, "CALL")) {
 			p.direct.status |= inTransaction // possibly: an error has no status flags
 		}
@@ -269,6 +272,11 @@ func seededSessions(t *testing.T, a, b *server) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(counts.counts)) {
 		t.Logf("%6d %s", counts.counts[name], name)
+	}
+	for _, reason := range []string{"move_failed", "server", "malformed_packet", "password"} {
+		if n := counts.counts[closedFor(reason)]; n > 0 {
+			t.Errorf("%d sessions were closed with the reason %s, which is no state of theirs", n, reason)
+		}
 	}
 	for _, f := range all {
 		if *only < 0 && ran.counts[f.name] == 0 {

@@ -170,5 +170,7 @@ func (s *sidecar) awaitCounter(t *testing.T, name string) {
 
 func (s *sidecar) awaitClosed(t *testing.T, reason string) {
 	t.Helper()
-	s.awaitCounter(t, `closed_total{reason="`+reason+`"}`)
+	s.awaitCounter(t, closedFor(reason))
 }
+
+func closedFor(reason string) string { return `closed_total{reason="` + reason + `"}` }
