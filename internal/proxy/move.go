@@ -40,7 +40,7 @@ func (s *session) leave(ctx context.Context) error {
 	s.server.Timeout = serverTimeout
 	s.proxy.directory.depart(s.id)
 	captured, err := state.Capture(state.Source{
-		Conn: s.server.Conn, Dialect: s.history.dialect(), TablesCreated: s.history.tablesCreated,
+		Conn: s.server.Conn, Dialect: s.history.dialect(), Catalog: &s.proxy.variables, TablesCreated: s.history.tablesCreated,
 		HasUserVariables: func(marker string) (bool, error) { return drain.HasUserVariables(ctx, marker) },
 	})
 	if failedOn(s.server.Conn, err) {
@@ -99,7 +99,7 @@ func (s *session) restore(ctx context.Context, b *backend, password string) erro
 			return err
 		}
 	}
-	return s.proxy.restorer.Restore(b.Conn, s.state, func() error { return s.statements.prepareAgain(b.Conn) })
+	return s.state.Restore(b.Conn, func() error { return s.statements.prepareAgain(b.Conn) })
 }
 
 func moveFailure(doing string, err error) error {

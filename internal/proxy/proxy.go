@@ -51,7 +51,7 @@ type Proxy struct {
 	authenticator *login.Authenticator
 	router        *router
 	directory     directory
-	restorer      state.Restorer
+	variables     state.Catalog
 	hangups       *hangup.Watcher
 	metrics       *metrics
 

@@ -26,6 +26,7 @@ type State struct {
 	BackslashInCharacters bool
 
 	dialect            *Dialect
+	catalog            *Catalog
 	version            string
 	user, role, schema wire.Value
 	readOnly           bool
@@ -40,6 +41,7 @@ type Source struct {
 	// Conn.Sent must count from after the last login or reset.
 	Conn    *wire.Conn
 	Dialect *Dialect
+	Catalog *Catalog
 	// TablesCreated is how many CREATE TABLE statements are known not to have been temporary.
 	TablesCreated int
 	// HasUserVariables is that of route.Drain.
@@ -54,7 +56,7 @@ type capture struct {
 
 // Capture reads a session's state. That changes the session, so the caller must close the connection afterwards.
 func Capture(from Source) (*State, error) {
-	c := capture{Source: from, state: &State{dialect: from.Dialect}}
+	c := capture{Source: from, state: &State{dialect: from.Dialect, catalog: from.Catalog}}
 	for _, step := range []func() error{c.readFragile, c.beginReading, c.checkCounters, c.readVariables, c.readIdentity} {
 		if err := step(); err != nil {
 			return nil, err
@@ -121,12 +123,15 @@ func (c *capture) resultsCollation() (string, error) {
 
 // beginReading starts two transactions, which fails within an XA transaction. A pending SET TRANSACTION makes them
 // differ: in the access mode, or in the warning that the isolation level has no snapshot.
-func (c *capture) beginReading() (err error) {
+func (c *capture) beginReading() error {
 	const start = "START TRANSACTION WITH CONSISTENT SNAPSHOT"
-	var results [4]wire.Result
-	for i, statement := range [...]string{start, "ROLLBACK AND NO CHAIN NO RELEASE", start, c.Dialect.neutral()} {
-		if results[i], err = c.Conn.Query(statement); err != nil {
-			return err
+	results, err := c.Conn.Pipeline(start, "ROLLBACK AND NO CHAIN NO RELEASE", start, c.Dialect.neutral())
+	if err != nil {
+		return err
+	}
+	for _, r := range results {
+		if r.Err != nil {
+			return r.Err
 		}
 	}
 	next, usual := results[0], results[2]
@@ -161,18 +166,18 @@ func (c *capture) checkCounters() error {
 }
 
 func (c *capture) readVariables() error {
-	v, err := show(c.Conn, showVariables)
+	v, version, err := c.Catalog.read(c.Conn)
 	if err != nil {
 		return err
 	}
-	if v["profiling"] == "ON" || strings.Contains(v["optimizer_trace"], "enabled=on") {
+	if v["profiling"].Text == "1" || strings.Contains(v["optimizer_trace"].Text, "enabled=on") {
 		return closing.Because(closing.Setting, "the session collects profiles or optimizer traces")
 	}
-	if v["sql_auto_is_null"] == "ON" {
+	if v["sql_auto_is_null"].Text == "1" {
 		return closing.Because(closing.Setting, "with sql_auto_is_null, a result can depend on the previous statement")
 	}
-	seconds, err := strconv.Atoi(v["wait_timeout"])
-	c.state.WaitTimeout, c.state.version, c.state.variables = time.Duration(seconds)*time.Second, v["version"], intern(v)
+	seconds, err := strconv.Atoi(v["wait_timeout"].Text)
+	c.state.WaitTimeout, c.state.version, c.state.variables = time.Duration(seconds)*time.Second, version, intern(v)
 	return err
 }
 

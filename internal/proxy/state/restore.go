@@ -11,7 +11,7 @@ import (
 const clearWarnings = "SELECT 1 FROM (SELECT 1) AS t LIMIT 0"
 
 // Restore gives a new session the state. It calls prepare once the session's schema and settings apply.
-func (r *Restorer) Restore(c *wire.Conn, s *State, prepare func() error) error {
+func (s *State) Restore(c *wire.Conn, prepare func() error) error {
 	run := func(statement string) func() error {
 		return func() error {
 			_, err := c.Query(statement)
@@ -21,7 +21,7 @@ func (r *Restorer) Restore(c *wire.Conn, s *State, prepare func() error) error {
 	for _, step := range []func() error{
 		run(s.dialect.neutral() + ", autocommit = 1"),
 		func() error { return s.restoreIdentity(c) },
-		func() error { return r.copyVariables(c, s) },
+		func() error { return s.copyVariables(c) },
 		run("SET " + strings.Join(s.interfering, ", ")),
 		func() error { return s.whileWritable(c, prepare) },
 		run(clearWarnings),

@@ -61,6 +61,9 @@ func (e *IOError) Unwrap() error { return e.Err }
 // NewConn returns a Conn at the start of a handshake.
 func NewConn(socket net.Conn) *Conn { return &Conn{socket: socket} }
 
+// Address returns that of the other end.
+func (c *Conn) Address() string { return c.socket.RemoteAddr().String() }
+
 func (c *Conn) failure(err error) error {
 	if err == nil {
 		return nil
@@ -160,13 +163,17 @@ func (c *Conn) Flush() error {
 
 // Send sends a payload that is shorter than MaxFrame.
 func (c *Conn) Send(payload []byte) error {
-	if err := c.writeHeader(len(payload)); err != nil {
-		return err
-	}
-	if err := c.write(payload); err != nil {
+	if err := c.queue(payload); err != nil {
 		return err
 	}
 	return c.Flush()
+}
+
+func (c *Conn) queue(payload []byte) error {
+	if err := c.writeHeader(len(payload)); err != nil {
+		return err
+	}
+	return c.write(payload)
 }
 
 // Receive reads a packet of at most MaxWhole bytes.

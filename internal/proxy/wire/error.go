@@ -28,13 +28,14 @@ const (
 	CodeAbortedConnection  Code = 1152
 	CodePacketTooLarge     Code = 1153
 	CodeReadTimeout        Code = 1159
+	CodeUnknownVariable    Code = 1193
 	CodeUserConnections    Code = 1203
 	CodeUserLimit          Code = 1226
 	CodePrivilegeNeeded    Code = 1227
 	CodeGlobalVariable     Code = 1229
 	CodeWrongVariableType  Code = 1232
 	CodeNotSupported       Code = 1235
-	CodeReadOnlyVariable   Code = 1238
+	CodeWrongVariableScope Code = 1238
 	CodeReadOnlyInSession  Code = 1621
 	CodeMalformedPacket    Code = 1835
 	CodeOfflineMode        Code = 3032

@@ -30,11 +30,34 @@ func (c *Conn) Query(statement string) (Result, error) { return c.Do(Query.With(
 
 // Do sends a command and reads its response. A server's refusal is an *Error.
 func (c *Conn) Do(command []byte) (Result, error) {
-	r := Result{Response: Expect(command, c.Agreed)}
 	c.Sequence = 0
 	if err := c.Send(command); err != nil {
-		return r, err
+		return Result{}, err
 	}
+	r, err := c.receiveResult(command)
+	if err == nil && r.Err != nil {
+		return r, r.Err
+	}
+	return r, err
+}
+
+// Pipeline runs short statements in one round trip. A server's refusal is in the statement's Result.
+func (c *Conn) Pipeline(statements ...string) ([]Result, error) {
+	for _, statement := range statements {
+		c.Sequence = 0
+		if err := c.queue(Query.With(statement)); err != nil {
+			return nil, err
+		}
+	}
+	results, err := make([]Result, len(statements)), c.Flush()
+	for i := 0; i < len(results) && err == nil; i++ {
+		results[i], err = c.receiveResult(Query.With(""))
+	}
+	return results, err
+}
+
+func (c *Conn) receiveResult(command []byte) (Result, error) {
+	r := Result{Response: Expect(command, c.Agreed)}
 	for size := 0; !r.Done(); {
 		payload, err := c.Receive()
 		if err != nil {
@@ -58,9 +81,6 @@ func (c *Conn) Do(command []byte) (Result, error) {
 			return r, err
 		}
 		r.Rows = append(r.Rows, row)
-	}
-	if r.Err != nil {
-		return r, r.Err
 	}
 	return r, nil
 }
