@@ -203,8 +203,12 @@ func (p *proxied) frozenDelaysByTheDrainTime(t *testing.T) {
 				signal("STOP")
 				defer signal("CONT")
 			}
+			// --wait would add the time in which the former primary becomes a replica.
+			old := p.primary(t)
+			plugin(t, p.e, p.key, "promote", p.key.Name, replica(t, p.e, p.key))
 			begin := time.Now()
-			p.switchOver(t)
+			_, err := p.e.AwaitPrimary(t.Context(), p.key, old, time.Minute)
+			must(t, err)
 			took = time.Since(begin)
 		})
 		t.Logf("frozen: %t; the switchover took %s", frozen, took)
