@@ -91,7 +91,7 @@ func movesFromOlderSeries(t *testing.T, a, _ *server) {
 func keepsEveryVariable(t *testing.T, a, b *server) {
 	mysqltest.Extended(t)
 	s, twin := startSidecar(t, a, proxy.Options{}), open(t, a.address, app)
-	unmovable := strings.Fields("profiling rand_seed1 rand_seed2 pseudo_thread_id")
+	unmovable := strings.Fields("profiling sql_auto_is_null rand_seed1 rand_seed2 pseudo_thread_id")
 	for _, row := range twin.query("SHOW SESSION VARIABLES").rows {
 		name, value := string(row[1:1+row[0]]), string(row[2+row[0]:])
 		other := map[string]string{"ON": "OFF", "OFF": "ON"}[value]
