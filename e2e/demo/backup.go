@@ -110,9 +110,9 @@ func (d *demo) dropTable(ctx context.Context) (gtid.Set, error) {
 
 // findDrop looks for the statement in the archive, as a user who does not know its GTID would.
 func (d *demo) findDrop(ctx context.Context, drop gtid.Set) error {
-	return d.say.step(`search: kubectl cnmsql backup find demo --match "drop table"`, func() error {
+	return d.say.step(`search: kubectl cnmsql backup find demo --table ledger --match "drop table"`, func() error {
 		return framework.Await(ctx, "the statement in the archive", 2*time.Minute, func(ctx context.Context) (bool, string, error) {
-			out, err := d.env.Plugin(ctx, d.cluster.Namespace, "backup", "find", d.cluster.Name, "--match", "drop table")
+			out, err := d.env.Plugin(ctx, d.cluster.Namespace, "backup", "find", d.cluster.Name, "--table", "ledger", "--match", "drop table")
 			found := err == nil && strings.Contains(out, drop.String())
 			if found {
 				d.say.text(out)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"math"
 	"os"
 	"sync"
 	"testing"
@@ -198,7 +199,11 @@ func (p *proxied) frozenDelaysByTheDrainTime(t *testing.T) {
 	}
 	timed := func(frozen bool) (took time.Duration) {
 		p.awaitHealthy(t)
-		p.writeThrough(t, 1, func() {
+		allowedErrors := 0
+		if frozen {
+			allowedErrors = math.MaxInt // once it continues, it sends new logins to the former primary until it has reconnected
+		}
+		p.writeThrough(t, allowedErrors, func() {
 			if frozen {
 				signal("STOP")
 				defer signal("CONT")
