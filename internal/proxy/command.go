@@ -26,7 +26,7 @@ func (s *session) command(ctx context.Context) error {
 	}
 	switch {
 	case !command.Known():
-		return s.refuse(&wire.Error{Code: wire.CodeUnknownCommand, State: "08S01", Message: "Unknown command"})
+		command, h.Data[0] = wire.Sleep, byte(wire.Sleep)
 	case command == wire.Quit:
 		if s.server != nil {
 			_, _ = s.server.Do(wire.Quit.With(""))

@@ -20,7 +20,10 @@ type history struct {
 	// status is the last that the server reported. An error may have begun or ended a transaction since.
 	status        wire.Status
 	statusUnknown bool
-	lastCommand   time.Time
+	// With autocommit off, a savepoint begins no transaction that the status shows. savepoint is whether there is such
+	// a one, and called whether a procedure may have set one.
+	savepoint, called bool
+	lastCommand       time.Time
 	// lingerUntil is how long a drain waits for the statement that belongs with the last one.
 	lingerUntil time.Time
 	// readsResults is whether the client has ever asked for ROW_COUNT() or the like.
@@ -74,6 +77,7 @@ func (h *history) ran(f sqlscan.Facts, text string, r *wire.Response, linger tim
 		h.changeScope(f, text, r.Err == nil)
 	}
 	h.replaceResults(f, r)
+	h.noteSavepoints(f, r)
 
 	switch {
 	case f.CountsRows, f.SetsTransaction:
@@ -95,6 +99,23 @@ func (h *history) replaceResults(f sqlscan.Facts, r *wire.Response) {
 	if !h.mariaDB || r.Err != nil || r.Warnings > 0 {
 		h.lost &^= sqlscan.Warnings
 	}
+}
+
+func (h *history) noteSavepoints(f sqlscan.Facts, r *wire.Response) {
+	succeeded := r.Err == nil
+	switch {
+	case succeeded && r.Status.Has(wire.Autocommit|wire.InTransaction):
+		h.savepoint, h.called = false, false
+	case succeeded && f.Ends:
+		h.savepoint, h.called = f.Savepoint, f.Calls
+	default:
+		h.savepoint, h.called = h.savepoint || f.Savepoint && r.HasStatus, h.called || f.Calls
+	}
+}
+
+// inTransaction reports whether a transaction is known to be open.
+func (h *history) inTransaction() bool {
+	return h.savepoint && !h.status.Has(wire.Autocommit) || !h.statusUnknown && h.status.Has(wire.InTransaction)
 }
 
 func (h *history) changeScope(f sqlscan.Facts, text string, succeeded bool) {

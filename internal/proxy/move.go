@@ -11,8 +11,7 @@ import (
 
 // mayLeave reports whether the server drains, and the session is not known to be in the middle of something.
 func (s *session) mayLeave() bool {
-	return s.proxy.router.drain() != nil && !s.statements.busy() &&
-		(s.history.statusUnknown || !s.history.status.Has(wire.InTransaction))
+	return s.proxy.router.drain() != nil && !s.statements.busy() && !s.history.inTransaction()
 }
 
 // leave takes the session off its server, unless it turns out to be in a transaction or the drain has ended.
@@ -41,6 +40,7 @@ func (s *session) leave(ctx context.Context) error {
 	s.proxy.directory.depart(s.id)
 	captured, err := state.Capture(state.Source{
 		Conn: s.server.Conn, Dialect: s.history.dialect(), Catalog: &s.proxy.variables, TablesCreated: s.history.tablesCreated,
+		MayHaveSavepoint: s.history.called && !s.history.status.Has(wire.Autocommit),
 		HasUserVariables: func(marker string) (bool, error) { return drain.HasUserVariables(ctx, marker) },
 	})
 	if failedOn(s.server.Conn, err) {

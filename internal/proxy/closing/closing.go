@@ -31,7 +31,7 @@ const (
 	Lock              Reason = "lock"               // it holds a named lock, or has used LOCK, FLUSH or BACKUP
 	SQLPrepare        Reason = "sql_prepare"        // it has used PREPARE or EXECUTE IMMEDIATE
 	Handler           Reason = "handler"            // it has used HANDLER
-	Transaction       Reason = "transaction"        // a SET TRANSACTION is pending
+	Transaction       Reason = "transaction"        // a SET TRANSACTION or a procedure's savepoint is pending
 	PreparedStatement Reason = "prepared_statement" // a statement cannot be prepared again with the same meaning
 	Setting           Reason = "setting"            // a setting cannot be copied
 	Diagnostics       Reason = "diagnostics"        // it asked for a result from before the move, such as ROW_COUNT()

@@ -35,6 +35,9 @@ type Facts struct {
 	CreatesTable bool
 	// SetsTransaction is whether it sets the characteristics of the next transaction only, and does not begin it.
 	SetsTransaction bool
+	// Savepoint is whether it sets or returns to a savepoint, Calls whether it has a CALL, and Ends whether it has a
+	// COMMIT or ROLLBACK.
+	Savepoint, Calls, Ends bool
 	// Uses and SetsParsing are whether it changes the schema, or a setting that a prepared statement keeps.
 	Uses, SetsParsing bool
 	// Flushes is whether it has a FLUSH, which may take a lock or reset the session's counters.
@@ -118,6 +121,8 @@ func (s *Scanner) beginStatement(verb word) {
 		s.Flushes = true
 	case kill:
 		s.Kills = true
+	case endTransaction:
+		s.Ends = true
 	case start:
 		s.SetsTransaction = false
 	case dynamicSQL: // its text is unknown
@@ -157,6 +162,10 @@ func (s *Scanner) noteChange(w word) {
 	switch {
 	case w == calcFoundRows:
 		s.CountsRows = true
+	case w == savepoint, w == to && s.verb == endTransaction:
+		s.Savepoint = true
+	case w == call:
+		s.Calls = true
 	case w == table && s.verb == create && s.count == 1:
 		s.CreatesTable = s.CreatesTable || !s.Several
 	case w == transaction && s.recent[0] == set && s.verb != update:

@@ -22,6 +22,10 @@ const (
 	kill
 	start
 	dynamicSQL
+	savepoint
+	call
+	endTransaction
+	to
 	table
 	transaction
 	scope
@@ -47,6 +51,7 @@ var symbols = [256]word{';': semicolon, '(': parenthesis, '.': dot, '@': at}
 var words = map[string]word{
 	"select": selectVerb, "update": update, "create": create, "set": set, "show": show, "get": get, "use": use,
 	"flush": flush, "kill": kill, "start": start, "prepare": dynamicSQL, "execute": dynamicSQL,
+	"savepoint": savepoint, "call": call, "commit": endTransaction, "rollback": endTransaction, "to": to,
 	"table": table, "transaction": transaction, "session": scope, "local": scope,
 	"warnings": warnings, "errors": warnings, "diagnostics": diagnostics, "sql_calc_found_rows": calcFoundRows,
 	"previous": previousWord, "value": value,

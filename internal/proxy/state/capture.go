@@ -44,6 +44,8 @@ type Source struct {
 	Catalog *Catalog
 	// TablesCreated is how many CREATE TABLE statements are known not to have been temporary.
 	TablesCreated int
+	// MayHaveSavepoint is whether a procedure has run since the last transaction, with autocommit off.
+	MayHaveSavepoint bool
 	// HasUserVariables is that of route.Drain.
 	HasUserVariables func(marker string) (bool, error)
 }
@@ -149,6 +151,9 @@ func (c *capture) checkCounters() error {
 	}
 	if received, _ := strconv.ParseUint(counts[bytesReceived], 10, 64); received < c.Conn.Sent {
 		return closing.Because(closing.MoveFailed, "FLUSH STATUS has cleared the counters that reveal the session's temporary tables and locks")
+	}
+	if c.MayHaveSavepoint && counts[savepoints] != "0" {
+		return closing.Because(closing.Transaction, "a procedure may have set a savepoint")
 	}
 	permanent := 0
 	if c.Dialect.countsAllTables {

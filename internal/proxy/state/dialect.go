@@ -61,11 +61,13 @@ var counters = map[string]closing.Reason{
 	"Com_set_resource_group": closing.Setting, "Com_binlog": closing.Setting,
 }
 
+const savepoints = "Com_savepoint"
+
 // bytesReceived reveals that the counters were cleared. On MySQL, any session's FLUSH STATUS does that.
 const bytesReceived = "Bytes_received"
 
 func (d *Dialect) showCounters() string {
-	names := append(slices.Sorted(maps.Keys(counters)), d.createCounter, bytesReceived)
+	names := append(slices.Sorted(maps.Keys(counters)), d.createCounter, bytesReceived, savepoints)
 	return "SHOW SESSION STATUS WHERE Variable_name IN ('" + strings.Join(names, "', '") + "')"
 }
 

@@ -20,7 +20,6 @@ const (
 	CodeTooManyConnections Code = 1040
 	CodeSchemaDenied       Code = 1044
 	CodeAccessDenied       Code = 1045
-	CodeUnknownCommand     Code = 1047
 	CodeUnknownSchema      Code = 1049
 	CodeTableExists        Code = 1050
 	CodeServerShutdown     Code = 1053

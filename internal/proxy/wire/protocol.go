@@ -30,6 +30,7 @@ type Status uint16
 // The status flags that the proxy reads.
 const (
 	InTransaction       Status = 1 << 0
+	Autocommit          Status = 1 << 1
 	MoreResults         Status = 1 << 3
 	CursorExists        Status = 1 << 6
 	LastRowSent         Status = 1 << 7
@@ -38,7 +39,7 @@ const (
 	ReadOnlyTransaction Status = 1 << 13
 )
 
-// Has reports whether a flag is set.
+// Has reports whether any of the flags is set.
 func (s Status) Has(flag Status) bool { return s&flag != 0 }
 
 // Command is the first byte of a client's packet.
@@ -46,6 +47,7 @@ type Command byte
 
 // The commands that the proxy relays.
 const (
+	Sleep           Command = 0x00 // every server refuses it as unknown
 	Quit            Command = 0x01
 	InitDB          Command = 0x02
 	Query           Command = 0x03

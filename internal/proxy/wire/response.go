@@ -47,7 +47,7 @@ var firstStages = map[Command]stage{
 	Quit: done, SendLongData: done, CloseStatement: done,
 	Query: result, Execute: result, InitDB: result, Ping: result, ResetStatement: result, ResetConnection: result,
 	SetOption: result, Refresh: result, Shutdown: result, Debug: result, ProcessInfo: result, ProcessKill: result,
-	RegisterReplica: result, ChangeUser: result,
+	Sleep: result, RegisterReplica: result, ChangeUser: result,
 	Fetch: rows, FieldList: rows, BinlogDump: rows, BinlogDumpGTID: rows,
 	Prepare: prepared, Statistics: definitions,
 }

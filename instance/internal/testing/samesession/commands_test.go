@@ -154,7 +154,13 @@ type response struct {
 
 func (r response) equal(other response) bool {
 	return number(r.err) == number(other.err) && (r.err == nil) == (other.err == nil) &&
-		errors.Is(r.err, errSequence) == errors.Is(other.err, errSequence) && slices.EqualFunc(r.packets, other.packets, bytes.Equal)
+		errors.Is(r.err, errSequence) == errors.Is(other.err, errSequence) && slices.EqualFunc(r.packets, other.packets, samePacket)
+}
+
+// samePacket accepts any text in a row of SHOW WARNINGS for error 1243, because it has the server's statement ID.
+func samePacket(a, b []byte) bool {
+	unknownStatement := []byte("\x05Error\x041243")
+	return bytes.Equal(a, b) || bytes.HasPrefix(a, unknownStatement) && bytes.HasPrefix(b, unknownStatement)
 }
 
 func (r response) String() string {

@@ -58,6 +58,7 @@ var schema = []string{
 		WHEN 8 THEN SET SESSION TRANSACTION READ ONLY;
 		WHEN 9 THEN SELECT SQL_CALC_FOUND_ROWS * FROM t LIMIT 1;
 		WHEN 10 THEN SET collation_connection = latin1_bin;
+		WHEN 11 THEN SAVEPOINT s;
 	END CASE`,
 }
 
@@ -121,6 +122,7 @@ var movableState = []feature{
 		do(q("START TRANSACTION READ ONLY"), failing(q(insert)), q("COMMIT", insert)), q("BEGIN", insert)),
 	define("transaction opened by a failure", 0, followedBy(q(insert, "ROLLBACK", rows), failing(q("CALL act(5)")),
 		failing(q("BEGIN; SELEC")), do(q("SET autocommit = 0"), failing(q("INSERT INTO fired VALUES (1)"))))...),
+	define("savepoint before the first statement", 0, q("SET autocommit = 0", "SAVEPOINT s", insert, "ROLLBACK TO s", "COMMIT")),
 	state("autocommit", 0, "SET autocommit = 0", q(insert, "COMMIT", insert, "ROLLBACK")),
 	define("XA", 0, q("XA START '$a'", insert, "XA END '$a'", "XA COMMIT '$a' ONE PHASE")),
 	define("insert ID", 0, followedBy(q("SELECT LAST_INSERT_ID(), @@identity"), q(insert), q("CALL results()"),
@@ -161,6 +163,7 @@ var otherState = []feature{
 		q("UPDATE fired SET id = id WHERE id = 2"), prepared("DO take()")),
 	state("table lock", mayClose, "LOCK TABLES t READ", do(failing(q(insert)), q("UNLOCK TABLES", insert)),
 		q("FLUSH TABLES t WITH READ LOCK"), q("FLUSH TABLES t FOR EXPORT"), q("UNLOCK TABLES; LOCK TABLE t READ")),
+	define("savepoint in a procedure", mayClose, q("SET autocommit = 0", "CALL act(11)", insert, "ROLLBACK TO s", "COMMIT")),
 	state("SQL PREPARE", mayClose, "PREPARE s FROM 'SELECT 1'", q("EXECUTE s"), q("CALL act(3)")),
 	state("HANDLER", mayClose, "HANDLER t OPEN", q("HANDLER t READ FIRST", "HANDLER t CLOSE")),
 	// On MySQL, this would also close the other workers' sessions.

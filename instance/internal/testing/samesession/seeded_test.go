@@ -136,6 +136,8 @@ func (w *worker) connect(s session) (p *pair, err error) {
 
 // pair is a running session and its direct twin.
 type pair struct {
+	savepoint, usedSavepoint bool
+
 	*worker
 	session
 	proxied, direct *client
@@ -228,12 +230,27 @@ func (p *pair) compare(commands step) error {
 		if want.err != nil && p.mysql && strings.HasPrefix(m.body, "CREATE TABLE") {
 			p.promised = false // MySQL's counter does not distinguish it from a temporary table
 		}
+		p.noteSavepoint(m.body, want.err == nil)
 		if want.err != nil && (p.direct.status&autocommit == 0 || strings.Contains(m.body, "CALL")) {
 			p.direct.status |= inTransaction // possibly: an error has no status flags
 		}
 	}
-	p.boundary = p.direct.status&inTransaction == 0 && len(p.direct.busy) == 0
+	p.boundary = p.direct.status&inTransaction == 0 && len(p.direct.busy) == 0 && !p.savepoint
 	return nil
+}
+
+// noteSavepoint follows a savepoint that precedes the first statement of its transaction, and so has no status flag.
+func (p *pair) noteSavepoint(statement string, succeeded bool) {
+	if succeeded {
+		set := p.savepoint || strings.Contains(statement, "SAVEPOINT") || strings.Contains(statement, "ROLLBACK TO")
+		p.savepoint = set && p.direct.status&autocommit == 0 && statement != "COMMIT" && statement != "ROLLBACK"
+	}
+	if strings.Contains(statement, "SAVEPOINT") {
+		p.usedSavepoint = true
+	}
+	if p.usedSavepoint && p.direct.status&autocommit == 0 && strings.Contains(statement, "CALL") {
+		p.promised = false // the counter does not show who set a savepoint
+	}
 }
 
 func seededSessions(t *testing.T, a, b *server) {
