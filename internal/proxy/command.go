@@ -45,6 +45,9 @@ func (s *session) command(ctx context.Context) error {
 			return err
 		}
 	}
+	if s.missedDrain() {
+		return errMissedDrain
+	}
 	return s.dispatch(command, h)
 }
 

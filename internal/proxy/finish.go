@@ -19,7 +19,7 @@ const farewellTimeout = time.Second
 func (s *session) finish(ctx context.Context, err error) {
 	why := s.explain(ctx, err)
 	if s.server != nil && s.server.seat.overdue.Load() && (why.Reason == closing.Server || why.Reason == closing.Failover) {
-		why = closing.Because(closing.DrainTimeout, "the primary stepped down before the session could leave; it was in a statement or transaction, or too many sessions had to move")
+		why = errMissedDrain
 	}
 	s.proxy.metrics.closed.WithLabelValues(string(why.Reason)).Inc()
 	s.disconnect()

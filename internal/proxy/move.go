@@ -5,9 +5,18 @@ import (
 	"errors"
 
 	"cnmsql.co/operator/internal/proxy/closing"
+	"cnmsql.co/operator/internal/proxy/route"
 	"cnmsql.co/operator/internal/proxy/state"
 	"cnmsql.co/operator/internal/proxy/wire"
 )
+
+var errMissedDrain = closing.Because(closing.DrainTimeout,
+	"the primary stepped down before the session could leave; it was in a statement or transaction, or too many sessions had to move")
+
+// missedDrain reports whether the session is still on a server that has stepped down, and so would refuse its writes.
+func (s *session) missedDrain() bool {
+	return s.server.seat.overdue.Load() && s.proxy.router.current.Load().Phase == route.NoPrimary
+}
 
 // mayLeave reports whether the server drains, and the session is not known to be in the middle of something.
 func (s *session) mayLeave() bool {

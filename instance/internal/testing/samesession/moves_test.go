@@ -131,6 +131,19 @@ func lingersForDiagnostics(t *testing.T, a, b *server) {
 	check(t, d.wait())
 }
 
+// The server is about to be read-only, and a pool would keep a connection that only reports that.
+func closesAfterAMissedDrain(t *testing.T, a, b *server) {
+	const abortedConnection = 1152
+	s := startSidecar(t, a, proxy.Options{})
+	c := open(t, s.address, app)
+	c.must(t, "BEGIN")
+	s.drain(a, b)
+	c.must(t, "DO 1")
+	s.SetRoute(route.Route{Phase: route.NoPrimary})
+	expectError(t, c.query("COMMIT").err, abortedConnection)
+	c.expectClosed(t)
+}
+
 // Another session's FLUSH STATUS may clear the counters that reveal a session's state.
 func survivesFlushStatus(t *testing.T, a, b *server) {
 	a.exec(t, "CREATE DATABASE wflush", "CREATE PROCEDURE wflush.p() CREATE TEMPORARY TABLE tmp (i INT)")

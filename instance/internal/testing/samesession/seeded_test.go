@@ -314,6 +314,7 @@ func TestSessions(t *testing.T) {
 		{"a move to other globals", movesToOtherGlobals},
 		{"a move from an older series", movesFromOlderSeries},
 		{"a drain waits for diagnostics", lingersForDiagnostics},
+		{"a missed drain", closesAfterAMissedDrain},
 		{"FLUSH STATUS hides no state", survivesFlushStatus},
 		{"KILL", translatesKill},
 		{"wait_timeout", appliesWaitTimeout},
