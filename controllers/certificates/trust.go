@@ -202,36 +202,37 @@ type reissue struct {
 // settleFor is how long a newly issued certificate is left alone, because the caches may still show the previous state.
 const settleFor = 30 * time.Second
 
+// deliveryTime is how long a new CA signs no replacement. The kubelet takes up to 90 s to update the bundle in the Pods of
+// applications and proxy sidecars, which the operator cannot see.
+const deliveryTime = 2 * time.Minute
+
 // outdated returns the certificates that must be reissued.
 func (f *facts) outdated(t trusted) []reissue {
 	var list []reissue
 	for i, cert := range f.wanted {
-		if leaf := f.superseded(i); leaf != nil {
-			at := mayIssue(f.seen[i])
-			if settled := leaf.NotBefore.Add(settleFor); settled.After(at) {
-				at = settled
-			}
+		if leaf, ca := f.superseded(i); leaf != nil {
+			at := slices.MaxFunc([]time.Time{mayIssue(f.seen[i]), leaf.NotBefore.Add(settleFor), ca.NotBefore.Add(deliveryTime)}, time.Time.Compare)
 			list = append(list, reissue{f.seen[i], f.unaware(t, cert), at})
 		}
 	}
 	return list
 }
 
-// superseded returns the issued certificate if its current CA did not sign it; nil if it did, or if that is unknown.
-func (f *facts) superseded(i int) *x509.Certificate {
+// superseded returns the issued certificate and its current CA if that did not sign it; nil if it did, or if that is unknown.
+func (f *facts) superseded(i int) (old, signer *x509.Certificate) {
 	ca, cert := f.secrets[objects.Authority(f.cluster, f.wanted[i])], f.secrets[f.wanted[i].Spec.SecretName]
 	if ca == nil || cert == nil || f.seen[i] == nil {
-		return nil
+		return nil, nil
 	}
 	signers, err := pki.Parse(ca.Data[corev1.TLSCertKey])
 	if err != nil || !signers[0].IsCA || !f.now.Before(signers[0].NotAfter) {
-		return nil // problems reports an unusable CA of the user; nothing is requested from it
+		return nil, nil // problems reports an unusable CA of the user; nothing is requested from it
 	}
 	leaf, err := pki.Parse(cert.Data[corev1.TLSCertKey])
 	if err != nil || leaf[0].CheckSignatureFrom(signers[0]) == nil {
-		return nil
+		return nil, nil
 	}
-	return leaf[0]
+	return leaf[0], signers[0]
 }
 
 // waiting describes what the reissues wait for.

@@ -166,6 +166,23 @@ func (i *issuer) issuing(t *testing.T) string {
 	return strings.Join(names, " ")
 }
 
+func TestANewCAReachesApplicationsBeforeItIsUsed(t *testing.T) {
+	i := newIssuer(t)
+	i.settle(t)
+	i.own = pkitest.New(t, "c1 certificate authority")
+	ca, err := pki.Parse(i.own.Certificate)
+	must(t, err)
+	i.put(t, "c1-ca", authorityData(i.own), nil)
+	for _, age := range []time.Duration{0, 90 * time.Second, 2 * time.Minute} {
+		i.now = ca[0].NotBefore.Add(age)
+		i.reconcile(t)
+		i.mount(t, "c1-1", "c1-2")
+		if got := i.issuing(t); (got != "") != (age == 2*time.Minute) {
+			t.Errorf("after %s: issuing %q", age, got)
+		}
+	}
+}
+
 // While the CA's key is replaced, every certificate in use is trusted by every instance at all times.
 func TestCARotationKeepsEveryCertificateTrusted(t *testing.T) {
 	i := newIssuer(t)
