@@ -10,6 +10,7 @@ import (
 
 	"cnmsql.co/operator/internal/proxy/closing"
 	"cnmsql.co/operator/internal/proxy/login"
+	"cnmsql.co/operator/internal/proxy/route"
 	"cnmsql.co/operator/internal/proxy/wire"
 )
 
@@ -46,7 +47,7 @@ func (b *backend) close() {
 func (s *session) connect(ctx context.Context, setUp func(context.Context, *backend) error) error {
 	began := time.Now()
 	for pause := firstRetry; ; pause = min(2*pause, lastRetry) {
-		b, route := &backend{}, s.proxy.router.current.Load()
+		b, view := &backend{}, s.proxy.router.current.Load()
 		err := s.attempt(ctx, b, setUp)
 		if err == nil {
 			s.server = b
@@ -62,7 +63,7 @@ func (s *session) connect(ctx context.Context, setUp func(context.Context, *back
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-route.replaced:
+		case <-view.replaced:
 		case <-time.After(pause):
 		}
 	}
@@ -101,7 +102,7 @@ func (s *session) attempt(ctx context.Context, b *backend, setUp func(context.Co
 		return err
 	}
 	defer p.arriving.Release(1)
-	if err := s.dial(ctx, b); err != nil {
+	if err := s.open(ctx, b); err != nil {
 		return err
 	}
 	if setUp != nil {
@@ -113,13 +114,12 @@ func (s *session) attempt(ctx context.Context, b *backend, setUp func(context.Co
 	return ctx.Err()
 }
 
-// dial connects and reads the greeting. The connection closes when ctx ends.
-func (s *session) dial(ctx context.Context, b *backend) error {
-	socket, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", b.seat.server.Address)
+// open connects and reads the greeting.
+func (s *session) open(ctx context.Context, b *backend) error {
+	socket, err := dial(ctx, b.seat.server)
 	if err != nil {
 		return err
 	}
-	context.AfterFunc(ctx, func() { _ = socket.Close() })
 	b.cleanups = append(b.cleanups, s.proxy.hangups.Watch(socket, func() {
 		b.hungUp.Store(true)
 		s.waiter.wake()
@@ -127,11 +127,25 @@ func (s *session) dial(ctx context.Context, b *backend) error {
 			_ = s.socket.SetWriteDeadline(time.Now().Add(s.proxy.options.ClientTimeout))
 		}
 	}))
-	b.Conn, b.Host = wire.NewConn(socket), b.seat.server.Host
-	b.Timeout = serverTimeout
-	payload, err := b.Receive()
-	if err == nil {
-		b.Greeting, err = wire.ParseGreeting(payload)
-	}
+	b.Server, err = readGreeting(socket, b.seat.server)
 	return err
+}
+
+// dial returns a connection that closes when ctx ends.
+func dial(ctx context.Context, to route.Server) (net.Conn, error) {
+	socket, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", to.Address)
+	if err == nil {
+		context.AfterFunc(ctx, func() { _ = socket.Close() })
+	}
+	return socket, err
+}
+
+func readGreeting(socket net.Conn, from route.Server) (login.Server, error) {
+	s := login.Server{Conn: wire.NewConn(socket), Host: from.Host}
+	s.Timeout = serverTimeout
+	payload, err := s.Receive()
+	if err == nil {
+		s.Greeting, err = wire.ParseGreeting(payload)
+	}
+	return s, err
 }

@@ -35,6 +35,11 @@ func (s *session) command(ctx context.Context) error {
 	case command == wire.CloseStatement:
 		return s.closeStatement(h)
 	}
+	return s.onPrimary(ctx, command, h)
+}
+
+// onPrimary runs a command, after moving the session if that is due.
+func (s *session) onPrimary(ctx context.Context, command wire.Command, h wire.Head) error {
 	if s.server != nil && s.mayLeave() && !s.belongsWithLast(h) {
 		if err := s.leave(ctx); err != nil {
 			return err
@@ -44,9 +49,12 @@ func (s *session) command(ctx context.Context) error {
 		if err := s.arrive(ctx); err != nil {
 			return err
 		}
+		if s.proxy.directory.takeInterrupt(s.id) && command.Answered() {
+			return s.refuse(&wire.Error{Code: wire.CodeInterrupted, State: "70100", Message: "Query execution was interrupted"})
+		}
 	}
 	if s.missedDrain() {
-		return errMissedDrain
+		return s.drainTimeout()
 	}
 	return s.dispatch(command, h)
 }

@@ -28,6 +28,8 @@ type entry struct {
 	// serverID is 0 between two servers. held is whether a command then waits for the next.
 	serverID uint32
 	held     bool
+	// interrupted is whether a KILL QUERY has cancelled that command.
+	interrupted bool
 	// formerIDs are the session's IDs on earlier servers, which its client may remember.
 	formerIDs []uint32
 }
@@ -48,6 +50,11 @@ func (d *directory) hold(id uint32) { d.update(id, func(e *entry) { e.held = tru
 
 func (d *directory) arrive(id uint32, user string, serverID uint32) {
 	d.update(id, func(e *entry) { e.user, e.serverID, e.held = user, serverID, false })
+}
+
+func (d *directory) takeInterrupt(id uint32) (interrupted bool) {
+	d.update(id, func(e *entry) { interrupted, e.interrupted = e.interrupted, false })
+	return interrupted
 }
 
 func (d *directory) depart(id uint32) {
@@ -87,7 +94,9 @@ func (d *directory) kill(k sqlscan.Kill, user string) (serverID uint32, done boo
 		return target.serverID, false, nil
 	case target.user != user:
 		return 0, false, killDenied(fmt.Sprintf("session %d is between two servers, where only its own account can kill it", k.ID))
-	case !k.Query || target.held:
+	case k.Query:
+		target.interrupted = target.held
+	default:
 		target.abort(closing.Because(closing.Killed, "the session was killed"))
 	}
 	return 0, true, nil

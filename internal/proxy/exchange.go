@@ -16,12 +16,13 @@ func (s *session) exchange(h wire.Head, edit wire.Edit) (wire.Response, error) {
 	if err := s.send(edit); err != nil {
 		return r, err
 	}
-	s.turn = expectsNothing
+	s.turn, s.running = expectsNothing, true
 	for !r.Done() {
 		if err := s.relayPart(&r); err != nil {
 			return r, err
 		}
 	}
+	s.running = false
 	s.history.responded(&r, time.Now())
 	return r, s.client.Flush()
 }

@@ -19,7 +19,7 @@ const farewellTimeout = time.Second
 func (s *session) finish(ctx context.Context, err error) {
 	why := s.explain(ctx, err)
 	if s.server != nil && s.server.seat.overdue.Load() && (why.Reason == closing.Server || why.Reason == closing.Failover) {
-		why = errMissedDrain
+		why = s.drainTimeout()
 	}
 	s.proxy.metrics.closed.WithLabelValues(string(why.Reason)).Inc()
 	s.disconnect()

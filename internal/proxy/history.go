@@ -34,8 +34,9 @@ type history struct {
 
 	scope scope
 	// lastSetting is the statement that last changed scope.settings, if repeating it changes nothing.
-	lastSetting                          string
-	tablesCreated                        int
+	lastSetting string
+	// created is state.Source.Created.
+	created                              int
 	transactionSet, flushed, hiddenIsSet bool
 }
 
@@ -68,8 +69,8 @@ func (h *history) responded(r *wire.Response, now time.Time) {
 
 // ran notes a statement, after its response. text is empty if it is long or was prepared.
 func (h *history) ran(f sqlscan.Facts, text string, r *wire.Response, linger time.Duration) {
-	if f.CreatesTable && (r.Err == nil || r.Err.Code == wire.CodeTableExists) {
-		h.tablesCreated++
+	if (f.CreatesTable && !h.mariaDB || f.CreatesSequence) && (r.Err == nil || r.Err.Code == wire.CodeTableExists) {
+		h.created++
 	}
 	h.transactionSet = (h.transactionSet || f.SetsTransaction) && (r.Err != nil || !r.Status.Has(wire.InTransaction))
 	h.flushed, h.hiddenIsSet = h.flushed || f.Flushes, h.hiddenIsSet || f.SetsHidden
@@ -142,7 +143,7 @@ func (h *history) pinged(status wire.Status) {
 
 // left notes that the session has left its server.
 func (h *history) left(s *state.State) {
-	h.tablesCreated, h.backslashInCharacters, h.lingerUntil = 0, s.BackslashInCharacters, time.Time{}
+	h.created, h.backslashInCharacters, h.lingerUntil = 0, s.BackslashInCharacters, time.Time{}
 	h.lost |= sqlscan.RowCount | sqlscan.FoundRows
 	if s.HadWarnings {
 		h.lost |= sqlscan.Warnings

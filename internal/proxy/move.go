@@ -10,8 +10,14 @@ import (
 	"cnmsql.co/operator/internal/proxy/wire"
 )
 
-var errMissedDrain = closing.Because(closing.DrainTimeout,
-	"the primary stepped down before the session could leave; it was in a statement or transaction, or too many sessions had to move")
+// drainTimeout explains why the session did not leave in time.
+func (s *session) drainTimeout() *closing.Error {
+	cause := "the server was too slow to inspect the idle session; give it more CPU, or open fewer connections"
+	if s.running || s.history.inTransaction() || s.statements.busy() {
+		cause = "the session was still in a statement, transaction or cursor; end those sooner"
+	}
+	return closing.Because(closing.DrainTimeout, "the primary has stepped down, and %s", cause)
+}
 
 // missedDrain reports whether the session is still on a server that has stepped down, and so would refuse its writes.
 func (s *session) missedDrain() bool {
@@ -48,7 +54,7 @@ func (s *session) leave(ctx context.Context) error {
 	s.server.Timeout = serverTimeout
 	s.proxy.directory.depart(s.id)
 	captured, err := state.Capture(state.Source{
-		Conn: s.server.Conn, Dialect: s.history.dialect(), Catalog: &s.proxy.variables, TablesCreated: s.history.tablesCreated,
+		Conn: s.server.Conn, Dialect: s.history.dialect(), Catalog: &s.proxy.variables, Created: s.history.created,
 		MayHaveSavepoint: s.history.called && !s.history.status.Has(wire.Autocommit),
 		HasUserVariables: func(marker string) (bool, error) { return drain.HasUserVariables(ctx, marker) },
 	})
@@ -57,6 +63,9 @@ func (s *session) leave(ctx context.Context) error {
 	}
 	s.server.inUse.Store(false)
 	_, _ = s.server.Do(wire.Quit.With(""))
+	if _, unmovable := errors.AsType[*closing.Error](err); err != nil && !unmovable && s.missedDrain() {
+		return s.drainTimeout()
+	}
 	if err != nil {
 		return moveFailure("reading the session's state", err)
 	}

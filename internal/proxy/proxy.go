@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -52,6 +53,7 @@ type Proxy struct {
 	router        *router
 	directory     directory
 	variables     state.Catalog
+	primed        atomic.Bool
 	hangups       *hangup.Watcher
 	metrics       *metrics
 

@@ -29,6 +29,8 @@ type session struct {
 	client *wire.Conn
 	turn   turn
 	login  wire.Login
+	// running is whether a server has a command, and has not finished its response.
+	running bool
 	// server is nil between two servers, and state is set then.
 	server *backend
 	state  *state.State
@@ -94,6 +96,7 @@ func (s *session) logIn(ctx context.Context) error {
 	admitted, err := s.proxy.authenticator.First(ctx, s.client, s.server.Server, s.id)
 	if err == nil {
 		s.begin(admitted)
+		s.primeCatalog(ctx)
 	}
 	return err
 }

@@ -81,6 +81,8 @@ func (p *proxyPatch) checkFlags() error {
 	switch {
 	case !unprivileged(p.Port):
 		return fmt.Errorf("--port %d: expected 1024 to 65535", p.Port)
+	case !unprivileged(p.HTTPPort) && p.HTTPPort == p.Port+httpPortOffset:
+		return fmt.Errorf("--port %d: the port for probes would be %d; also set --http-port", p.Port, p.HTTPPort)
 	case !unprivileged(p.HTTPPort) || p.HTTPPort == p.Port:
 		return fmt.Errorf("--http-port %d: expected 1024 to 65535, other than --port", p.HTTPPort)
 	case len(validation.IsValidUserID(p.RunAsUser)) > 0:
@@ -157,6 +159,9 @@ func checkProxyMount(ctx context.Context, r *request, m proxypatch.Mount) error 
 		return nil
 	case err != nil:
 		return fmt.Errorf("reading the Secret %s: %w", m.Secret, err)
+	}
+	if owner := secret.Labels[api.LabelCluster]; owner != "" && owner != r.cluster.Name {
+		r.warn("the Secret %s belongs to the Cluster %s: sessions move only if %s accepts it too", m.Secret, owner, r.cluster.Name)
 	}
 	for _, item := range m.Items {
 		if _, has := secret.Data[item.Key]; has {

@@ -61,7 +61,9 @@ func (a *Authenticator) begin(ctx context.Context, s Server, l wire.Login) error
 	if err := s.Send(l.TLSRequest()); err != nil {
 		return err
 	}
-	if err := s.StartTLS(ctx, tls.Client, config); err != nil {
+	if err := s.StartTLS(ctx, tls.Client, config); errors.As(err, new(*tls.CertificateVerificationError)) {
+		return fmt.Errorf("verifying %s: %w; keep the mounted Secret <cluster>-trust current", s.Host, err)
+	} else if err != nil {
 		return fmt.Errorf("starting TLS with %s: %w", s.Host, err)
 	}
 	return s.Send(l.Payload())

@@ -31,8 +31,8 @@ type Facts struct {
 	Several bool
 	// Selects is whether it has a SELECT statement, and CountsRows whether it has SQL_CALC_FOUND_ROWS.
 	Selects, CountsRows bool
-	// CreatesTable is whether it begins with a CREATE TABLE that is not temporary.
-	CreatesTable bool
+	// CreatesTable and CreatesSequence are whether it begins by creating one that is not temporary.
+	CreatesTable, CreatesSequence bool
 	// SetsTransaction is whether it sets the characteristics of the next transaction only, and does not begin it.
 	SetsTransaction bool
 	// Savepoint is whether it sets or returns to a savepoint, Calls whether it has a CALL, and Ends whether it has a
@@ -166,8 +166,8 @@ func (s *Scanner) noteChange(w word) {
 		s.Savepoint = true
 	case w == call:
 		s.Calls = true
-	case w == table && s.verb == create && s.count == 1:
-		s.CreatesTable = s.CreatesTable || !s.Several
+	case s.verb == create && s.count == 1 && !s.Several:
+		s.CreatesTable, s.CreatesSequence = w == table, w == sequence
 	case w == transaction && s.recent[0] == set && s.verb != update:
 		s.SetsTransaction = true
 	case s.verb != set:

@@ -27,6 +27,7 @@ const (
 	endTransaction
 	to
 	table
+	sequence
 	transaction
 	scope
 	warnings
@@ -52,7 +53,7 @@ var words = map[string]word{
 	"select": selectVerb, "update": update, "create": create, "set": set, "show": show, "get": get, "use": use,
 	"flush": flush, "kill": kill, "start": start, "prepare": dynamicSQL, "execute": dynamicSQL,
 	"savepoint": savepoint, "call": call, "commit": endTransaction, "rollback": endTransaction, "to": to,
-	"table": table, "transaction": transaction, "session": scope, "local": scope,
+	"table": table, "sequence": sequence, "transaction": transaction, "session": scope, "local": scope,
 	"warnings": warnings, "errors": warnings, "diagnostics": diagnostics, "sql_calc_found_rows": calcFoundRows,
 	"previous": previousWord, "value": value,
 

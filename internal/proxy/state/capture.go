@@ -42,8 +42,8 @@ type Source struct {
 	Conn    *wire.Conn
 	Dialect *Dialect
 	Catalog *Catalog
-	// TablesCreated is how many CREATE TABLE statements are known not to have been temporary.
-	TablesCreated int
+	// Created is how many tables on MySQL, or sequences on MariaDB, are known not to have been temporary.
+	Created int
 	// MayHaveSavepoint is whether a procedure has run since the last transaction, with autocommit off.
 	MayHaveSavepoint bool
 	// HasUserVariables is that of route.Drain.
@@ -155,12 +155,8 @@ func (c *capture) checkCounters() error {
 	if c.MayHaveSavepoint && counts[savepoints] != "0" {
 		return closing.Because(closing.Transaction, "a procedure may have set a savepoint")
 	}
-	permanent := 0
-	if c.Dialect.countsAllTables {
-		permanent = c.TablesCreated
-	}
-	if counts[c.Dialect.createCounter] != strconv.Itoa(permanent) {
-		return closing.Because(closing.TemporaryTable, "the session may have a temporary table")
+	if counts[c.Dialect.createCounter] != strconv.Itoa(c.Created) {
+		return closing.Because(closing.TemporaryTable, "the session may have a temporary table or sequence")
 	}
 	for name, count := range counts {
 		if reason, counted := counters[name]; counted && count != "0" {

@@ -37,6 +37,15 @@ type listing struct {
 	query           string
 }
 
+// Prime does the slow part of the first capture in advance. It changes the session's settings.
+func (c *Catalog) Prime(conn *wire.Conn, d *Dialect) error {
+	_, err := conn.Query(d.neutral())
+	if err == nil {
+		_, err = c.list(conn)
+	}
+	return err
+}
+
 // read returns the variables of a session with neutral settings, and its server's version.
 func (c *Catalog) read(conn *wire.Conn) (values map[string]wire.Value, version string, err error) {
 	l, err := c.list(conn)

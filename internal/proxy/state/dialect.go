@@ -15,9 +15,8 @@ import (
 type Dialect struct {
 	// timeLimit is the variable that limits a statement's time.
 	timeLimit string
-	// createCounter counts CREATE TEMPORARY TABLE and, if countsAllTables, any other CREATE TABLE.
-	createCounter   string
-	countsAllTables bool
+	// createCounter counts the creation of temporary and permanent objects alike.
+	createCounter string
 	// hasVariables is whether the session may have user or package variables, or NULL if it cannot tell.
 	hasVariables string
 	// role turns the value of CURRENT_ROLE() into the argument of SET ROLE.
@@ -27,11 +26,11 @@ type Dialect struct {
 // The dialects.
 var (
 	MySQL = &Dialect{
-		timeLimit: "max_execution_time", createCounter: "Com_create_table", countsAllTables: true, hasVariables: "NULL",
+		timeLimit: "max_execution_time", createCounter: "Com_create_table", hasVariables: "NULL",
 		role: func(quoted string) string { return quoted },
 	}
 	MariaDB = &Dialect{
-		timeLimit: "max_statement_time", createCounter: "Com_create_temporary_table",
+		timeLimit: "max_statement_time", createCounter: "Com_create_sequence",
 		hasVariables: "EXISTS (SELECT 1 FROM information_schema.user_variables) OR EXISTS (SELECT 1 FROM information_schema.routines " +
 			"WHERE routine_schema = DATABASE() AND routine_type = 'PACKAGE BODY')",
 		role: quoteName,
@@ -57,7 +56,7 @@ var counters = map[string]closing.Reason{
 	"Com_lock_tables": closing.Lock, "Com_lock_instance": closing.Lock, "Com_lock_tables_for_backup": closing.Lock,
 	"Com_backup": closing.Lock, "Com_backup_lock": closing.Lock, "Com_flush": closing.Lock,
 	"Com_prepare_sql": closing.SQLPrepare, "Com_execute_immediate": closing.SQLPrepare,
-	"Com_ha_open": closing.Handler, "Com_create_sequence": closing.TemporaryTable,
+	"Com_ha_open": closing.Handler, "Com_create_temporary_table": closing.TemporaryTable,
 	"Com_set_resource_group": closing.Setting, "Com_binlog": closing.Setting,
 }
 

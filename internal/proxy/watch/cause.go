@@ -70,9 +70,9 @@ func (v *view) describe(p problem, instance string) string {
 	case outdated:
 		return "the instance manager does not serve " + port + "; upgrade the operator and let it update the instances, and keep spec.sidecars off that port"
 	case unreachable:
-		return port + " does not respond; allow it in your NetworkPolicies, or if the instance is down, run " + status
+		return port + " does not respond; the instance is down or hibernated, or a NetworkPolicy must allow the port: run " + status
 	case refused:
-		return port + " refuses connections; the instance is restarting, a NetworkPolicy rejects them, or its manager is outdated: run " + status
+		return port + " refuses connections; the instance is restarting or hibernated, a NetworkPolicy rejects them, or its manager is outdated: run " + status
 	case dropped:
 		return port + " closed the connection; the instance is restarting or has too many proxies: run " + status
 	case untrusted:

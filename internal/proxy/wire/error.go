@@ -35,6 +35,7 @@ const (
 	CodeWrongVariableType  Code = 1232
 	CodeNotSupported       Code = 1235
 	CodeWrongVariableScope Code = 1238
+	CodeInterrupted        Code = 1317
 	CodeReadOnlyInSession  Code = 1621
 	CodeMalformedPacket    Code = 1835
 	CodeOfflineMode        Code = 3032

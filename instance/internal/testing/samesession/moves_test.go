@@ -144,6 +144,16 @@ func closesAfterAMissedDrain(t *testing.T, a, b *server) {
 	c.expectClosed(t)
 }
 
+func movesAfterCreatingASequence(t *testing.T, a, b *server) {
+	mysqltest.OnlyMariaDB(t, "sequences")
+	a.exec(t, "CREATE DATABASE wsequence")
+	s := startSidecar(t, a, proxy.Options{})
+	c := open(t, s.address, app)
+	c.must(t, "CREATE SEQUENCE wsequence.s")
+	s.move(t, a, b)
+	c.expect(t, "SELECT 1", "1")
+}
+
 // Another session's FLUSH STATUS may clear the counters that reveal a session's state.
 func survivesFlushStatus(t *testing.T, a, b *server) {
 	a.exec(t, "CREATE DATABASE wflush", "CREATE PROCEDURE wflush.p() CREATE TEMPORARY TABLE tmp (i INT)")

@@ -315,6 +315,7 @@ func TestSessions(t *testing.T) {
 		{"a move from an older series", movesFromOlderSeries},
 		{"a drain waits for diagnostics", lingersForDiagnostics},
 		{"a missed drain", closesAfterAMissedDrain},
+		{"a new sequence", movesAfterCreatingASequence},
 		{"FLUSH STATUS hides no state", survivesFlushStatus},
 		{"KILL", translatesKill},
 		{"wait_timeout", appliesWaitTimeout},
