@@ -273,6 +273,8 @@ const (
 	EventRestarting = "Restarting"
 	// EventRestarted: the requested restart is complete.
 	EventRestarted = "Restarted"
+	// EventServerCrashed: an instance's mysqld or its container exited unexpectedly.
+	EventServerCrashed = "ServerCrashed"
 	// EventHibernating: all instances are being stopped for hibernation.
 	EventHibernating = "Hibernating"
 	// EventWaking: the Pods are being recreated after hibernation.

@@ -39,6 +39,8 @@ const (
 	// AnnotationCertificates on a Pod identifies the content of its certificate Secrets. A change makes the kubelet
 	// refresh the mounts immediately instead of within a minute.
 	AnnotationCertificates = "mysql.cnmsql.co/certificates"
+	// AnnotationCrashes on a Pod records which crashes of its server and container have an event.
+	AnnotationCrashes = "mysql.cnmsql.co/crashes"
 	// AnnotationSpecHash on other objects is the hash of what was last applied.
 	AnnotationSpecHash = "mysql.cnmsql.co/spec-hash"
 	// AnnotationHandoffGTID on the primary Lease is the last holder's gtid_executed after it became read-only.

@@ -77,6 +77,8 @@ type Report struct {
 	Volumes   []Volume   `json:"volumes,omitempty"`
 	Provision *Provision `json:"provision,omitempty"`
 	MySQL     *MySQL     `json:"mysql,omitempty"`
+	// Binlogs is absent before the first check, and in the reports of older managers.
+	Binlogs *Binlogs `json:"binlogs,omitempty"`
 	// Heartbeat is absent while the heartbeat is disabled.
 	Heartbeat *Heartbeat `json:"heartbeat,omitempty"`
 	Role      Role       `json:"role"`
