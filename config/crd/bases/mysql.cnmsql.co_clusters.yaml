@@ -5671,9 +5671,9 @@ spec:
                 ? oldSelf.flavor : ''mysql'')'
             - message: 'replication.mode is immutable: revert the change, or create
                 a new Cluster'
-              rule: '(has(self.replication) && has(self.replication.mode) ? self.replication.mode
-                : ''async'') == (has(oldSelf.replication) && has(oldSelf.replication.mode)
-                ? oldSelf.replication.mode : ''async'')'
+              rule: '(self.?replication.?mode.hasValue() ? self.replication.mode :
+                ''async'') == (oldSelf.?replication.?mode.hasValue() ? oldSelf.replication.mode
+                : ''async'')'
             - message: 'replication.serverIDBase is immutable, because the binary
                 logs contain the server IDs: revert the change'
               rule: self.?replication.?serverIDBase.orValue(0) == oldSelf.?replication.?serverIDBase.orValue(0)
@@ -5695,9 +5695,9 @@ spec:
                 < self.instances'
             - message: 'mysql.semiSync.enabled needs minSyncReplicas of at least 1:
                 the number of replicas that must acknowledge each commit'
-              rule: '!has(self.mysql) || !has(self.mysql.semiSync) || !has(self.mysql.semiSync.enabled)
-                || !self.mysql.semiSync.enabled || (has(self.minSyncReplicas) && self.minSyncReplicas
-                >= 1) || self.?replication.?mode.orValue(''async'') == ''groupReplication'''
+              rule: '!self.?mysql.?semiSync.?enabled.orValue(false) || (has(self.minSyncReplicas)
+                && self.minSyncReplicas >= 1) || self.?replication.?mode.orValue(''async'')
+                == ''groupReplication'''
             - message: 'enablePrimaryLease: false is for a single instance, because
                 the lease prevents split-brain when the primary is unreachable: set
                 it to true, or instances to 1'
@@ -5711,14 +5711,14 @@ spec:
             - fieldPath: .failoverPolicy.maxReplicationLag
               message: 'needs the heartbeat to measure lag: enable spec.replication.heartbeat,
                 or remove this field'
-              rule: '!has(self.failoverPolicy) || !has(self.failoverPolicy.maxReplicationLag)
-                || !has(self.replication) || !has(self.replication.heartbeat) || !has(self.replication.heartbeat.enabled)
+              rule: '!self.?failoverPolicy.?maxReplicationLag.hasValue() || !has(self.replication)
+                || !has(self.replication.heartbeat) || !has(self.replication.heartbeat.enabled)
                 || self.replication.heartbeat.enabled'
             - fieldPath: .failoverPolicy.maxReplicationLag
               message: must be at least one interval of the heartbeat (1s by default),
                 because a replica that is caught up can show one interval of lag
-              rule: '!has(self.failoverPolicy) || !has(self.failoverPolicy.maxReplicationLag)
-                || duration(self.failoverPolicy.maxReplicationLag) >= duration(self.?replication.?heartbeat.?interval.orValue(''1s''))'
+              rule: '!self.?failoverPolicy.?maxReplicationLag.hasValue() || duration(self.failoverPolicy.maxReplicationLag)
+                >= duration(self.?replication.?heartbeat.?interval.orValue(''1s''))'
             - fieldPath: .securityContext.runAsUser
               message: 'mysqld must not run as root: use another UID (999 in the official
                 images), or remove this field'
@@ -7585,105 +7585,91 @@ spec:
           rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
         - fieldPath: .spec.bootstrap
           message: 'is immutable once the Cluster is initialized: revert the change'
-          rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
-            || (has(self.spec.bootstrap) && has(self.spec.bootstrap.initdb) && has(self.spec.bootstrap.initdb.database)
-            ? self.spec.bootstrap.initdb.database : ''app'') == (has(oldSelf.spec.bootstrap)
-            && has(oldSelf.spec.bootstrap.initdb) && has(oldSelf.spec.bootstrap.initdb.database)
-            ? oldSelf.spec.bootstrap.initdb.database : ''app'')'
+          rule: '(self.spec.?bootstrap.?initdb.?database.hasValue() ? self.spec.bootstrap.initdb.database
+            : ''app'') == (oldSelf.spec.?bootstrap.?initdb.?database.hasValue() ?
+            oldSelf.spec.bootstrap.initdb.database : ''app'') || (!has(oldSelf.status)
+            || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))'
         - fieldPath: .spec.bootstrap
           message: 'is immutable once the Cluster is initialized: revert the change'
-          rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
-            || (has(self.spec.bootstrap) && has(self.spec.bootstrap.initdb) && has(self.spec.bootstrap.initdb.owner)
-            ? self.spec.bootstrap.initdb.owner : "") == (has(oldSelf.spec.bootstrap)
-            && has(oldSelf.spec.bootstrap.initdb) && has(oldSelf.spec.bootstrap.initdb.owner)
-            ? oldSelf.spec.bootstrap.initdb.owner : "")'
+          rule: '(self.spec.?bootstrap.?initdb.?owner.hasValue() ? self.spec.bootstrap.initdb.owner
+            : "") == (oldSelf.spec.?bootstrap.?initdb.?owner.hasValue() ? oldSelf.spec.bootstrap.initdb.owner
+            : "") || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
+            !has(oldSelf.status.currentPrimary))'
         - fieldPath: .spec.bootstrap
           message: 'is immutable once the Cluster is initialized: revert the change'
-          rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
-            || (has(self.spec.bootstrap) && has(self.spec.bootstrap.initdb) && has(self.spec.bootstrap.initdb.secret)
-            && has(self.spec.bootstrap.initdb.secret.name) ? self.spec.bootstrap.initdb.secret.name
-            : "") == (has(oldSelf.spec.bootstrap) && has(oldSelf.spec.bootstrap.initdb)
-            && has(oldSelf.spec.bootstrap.initdb.secret) && has(oldSelf.spec.bootstrap.initdb.secret.name)
-            ? oldSelf.spec.bootstrap.initdb.secret.name : "")'
+          rule: '(self.spec.?bootstrap.?initdb.?secret.?name.hasValue() ? self.spec.bootstrap.initdb.secret.name
+            : "") == (oldSelf.spec.?bootstrap.?initdb.?secret.?name.hasValue() ? oldSelf.spec.bootstrap.initdb.secret.name
+            : "") || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
+            !has(oldSelf.status.currentPrimary))'
         - fieldPath: .spec.bootstrap
           message: 'is immutable once the Cluster is initialized: revert the change'
-          rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
-            || (has(self.spec.bootstrap) && has(self.spec.bootstrap.initdb) && has(self.spec.bootstrap.initdb.postInitSQL)
-            ? self.spec.bootstrap.initdb.postInitSQL : []) == (has(oldSelf.spec.bootstrap)
-            && has(oldSelf.spec.bootstrap.initdb) && has(oldSelf.spec.bootstrap.initdb.postInitSQL)
-            ? oldSelf.spec.bootstrap.initdb.postInitSQL : [])'
+          rule: '(self.spec.?bootstrap.?initdb.?postInitSQL.hasValue() ? self.spec.bootstrap.initdb.postInitSQL
+            : []) == (oldSelf.spec.?bootstrap.?initdb.?postInitSQL.hasValue() ? oldSelf.spec.bootstrap.initdb.postInitSQL
+            : []) || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
+            !has(oldSelf.status.currentPrimary))'
         - fieldPath: .spec.bootstrap
           message: 'is immutable once the Cluster is initialized: revert the change'
-          rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
-            || (has(self.spec.bootstrap) && has(self.spec.bootstrap.initdb) && has(self.spec.bootstrap.initdb.characterSet)
-            ? self.spec.bootstrap.initdb.characterSet : "") == (has(oldSelf.spec.bootstrap)
-            && has(oldSelf.spec.bootstrap.initdb) && has(oldSelf.spec.bootstrap.initdb.characterSet)
-            ? oldSelf.spec.bootstrap.initdb.characterSet : "")'
+          rule: '(self.spec.?bootstrap.?initdb.?characterSet.hasValue() ? self.spec.bootstrap.initdb.characterSet
+            : "") == (oldSelf.spec.?bootstrap.?initdb.?characterSet.hasValue() ? oldSelf.spec.bootstrap.initdb.characterSet
+            : "") || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
+            !has(oldSelf.status.currentPrimary))'
         - fieldPath: .spec.bootstrap
           message: 'is immutable once the Cluster is initialized: revert the change'
-          rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
-            || (has(self.spec.bootstrap) && has(self.spec.bootstrap.initdb) && has(self.spec.bootstrap.initdb.collation)
-            ? self.spec.bootstrap.initdb.collation : "") == (has(oldSelf.spec.bootstrap)
-            && has(oldSelf.spec.bootstrap.initdb) && has(oldSelf.spec.bootstrap.initdb.collation)
-            ? oldSelf.spec.bootstrap.initdb.collation : "")'
+          rule: '(self.spec.?bootstrap.?initdb.?collation.hasValue() ? self.spec.bootstrap.initdb.collation
+            : "") == (oldSelf.spec.?bootstrap.?initdb.?collation.hasValue() ? oldSelf.spec.bootstrap.initdb.collation
+            : "") || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
+            !has(oldSelf.status.currentPrimary))'
         - fieldPath: .spec.storage.storageClass
           message: 'storageClass is immutable once the Cluster has data (also as pvcTemplate.storageClassName),
             because existing volumes cannot change class: revert the change'
-          rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
-            || (has(self.spec.storage.storageClass) ? self.spec.storage.storageClass
-            : has(self.spec.storage.pvcTemplate) && has(self.spec.storage.pvcTemplate.storageClassName)
-            ? self.spec.storage.pvcTemplate.storageClassName : ''default class'')
-            == (has(oldSelf.spec.storage.storageClass) ? oldSelf.spec.storage.storageClass
-            : has(oldSelf.spec.storage.pvcTemplate) && has(oldSelf.spec.storage.pvcTemplate.storageClassName)
-            ? oldSelf.spec.storage.pvcTemplate.storageClassName : ''default class'')'
+          rule: '(has(self.spec.storage.storageClass) ? self.spec.storage.storageClass
+            : self.spec.storage.?pvcTemplate.?storageClassName.hasValue() ? self.spec.storage.pvcTemplate.storageClassName
+            : ''default class'') == (has(oldSelf.spec.storage.storageClass) ? oldSelf.spec.storage.storageClass
+            : oldSelf.spec.storage.?pvcTemplate.?storageClassName.hasValue() ? oldSelf.spec.storage.pvcTemplate.storageClassName
+            : ''default class'') || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt)
+            && !has(oldSelf.status.currentPrimary))'
         - fieldPath: .spec.storage.size
           message: 'size can only grow once the volumes have reached it, because they
             cannot shrink: revert the change, or use at least status.reachedStorage.size'
-          rule: (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
-            || quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.spec.storage.size)))
-            >= 0 || has(oldSelf.status.reachedStorage) && has(oldSelf.status.reachedStorage.size)
-            && quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.status.reachedStorage.size)))
+          rule: quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.spec.storage.size)))
+            >= 0 || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
+            !has(oldSelf.status.currentPrimary)) || has(oldSelf.status.reachedStorage)
+            && has(oldSelf.status.reachedStorage.size) && quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.status.reachedStorage.size)))
             >= 0
         - fieldPath: .spec.binlogStorage.storageClass
           message: 'storageClass is immutable once the Cluster has data (also as pvcTemplate.storageClassName),
             because existing volumes cannot change class: revert the change'
-          rule: '(!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
-            || !has(self.spec.binlogStorage) || !has(oldSelf.spec.binlogStorage) ||
-            (has(self.spec.binlogStorage.storageClass) ? self.spec.binlogStorage.storageClass
-            : has(self.spec.binlogStorage.pvcTemplate) && has(self.spec.binlogStorage.pvcTemplate.storageClassName)
-            ? self.spec.binlogStorage.pvcTemplate.storageClassName : ''default class'')
+          rule: '!has(self.spec.binlogStorage) || !has(oldSelf.spec.binlogStorage)
+            || (has(self.spec.binlogStorage.storageClass) ? self.spec.binlogStorage.storageClass
+            : self.spec.binlogStorage.?pvcTemplate.?storageClassName.hasValue() ?
+            self.spec.binlogStorage.pvcTemplate.storageClassName : ''default class'')
             == (has(oldSelf.spec.binlogStorage.storageClass) ? oldSelf.spec.binlogStorage.storageClass
-            : has(oldSelf.spec.binlogStorage.pvcTemplate) && has(oldSelf.spec.binlogStorage.pvcTemplate.storageClassName)
+            : oldSelf.spec.binlogStorage.?pvcTemplate.?storageClassName.hasValue()
             ? oldSelf.spec.binlogStorage.pvcTemplate.storageClassName : ''default
-            class'')'
+            class'') || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt)
+            && !has(oldSelf.status.currentPrimary))'
         - fieldPath: .spec.binlogStorage.size
           message: 'size can only grow once the volumes have reached it, because they
             cannot shrink: revert the change, or use at least status.reachedStorage.binlogSize'
-          rule: (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
-            || !has(self.spec.binlogStorage) || !has(oldSelf.spec.binlogStorage) ||
-            quantity(string(self.spec.binlogStorage.size)).compareTo(quantity(string(oldSelf.spec.binlogStorage.size)))
-            >= 0 || has(oldSelf.status.reachedStorage) && has(oldSelf.status.reachedStorage.binlogSize)
-            && quantity(string(self.spec.binlogStorage.size)).compareTo(quantity(string(oldSelf.status.reachedStorage.binlogSize)))
-            >= 0
+          rule: '!has(self.spec.binlogStorage) || !has(oldSelf.spec.binlogStorage)
+            || quantity(string(self.spec.binlogStorage.size)).compareTo(quantity(string(oldSelf.spec.binlogStorage.size)))
+            >= 0 || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
+            !has(oldSelf.status.currentPrimary)) || has(oldSelf.status.reachedStorage)
+            && has(oldSelf.status.reachedStorage.binlogSize) && quantity(string(self.spec.binlogStorage.size)).compareTo(quantity(string(oldSelf.status.reachedStorage.binlogSize)))
+            >= 0'
         - fieldPath: .status.currentPrimaryGeneration
           message: currentPrimaryGeneration must increase by 1, and only with a promotion
-          rule: '(has(self.status) && has(self.status.currentPrimaryGeneration) ?
-            self.status.currentPrimaryGeneration : 0) == (has(oldSelf.status) && has(oldSelf.status.currentPrimaryGeneration)
-            ? oldSelf.status.currentPrimaryGeneration : 0) || ((has(self.status) &&
-            has(self.status.currentPrimaryGeneration) ? self.status.currentPrimaryGeneration
-            : 0) == (has(oldSelf.status) && has(oldSelf.status.currentPrimaryGeneration)
-            ? oldSelf.status.currentPrimaryGeneration : 0) + 1 && (has(self.status)
-            && has(self.status.currentPrimary) ? self.status.currentPrimary : "")
-            != "")'
+          rule: 'self.?status.?currentPrimaryGeneration.orValue(0) == oldSelf.?status.?currentPrimaryGeneration.orValue(0)
+            || (self.?status.?currentPrimaryGeneration.orValue(0) == oldSelf.?status.?currentPrimaryGeneration.orValue(0)
+            + 1 && (has(self.status) && has(self.status.currentPrimary) ? self.status.currentPrimary
+            : "") != "")'
         - fieldPath: .status.currentPrimary
           message: 'is written only by the promoted instance: to change the primary,
             set targetPrimary or use kubectl cnmsql promote'
           rule: '(has(self.status) && has(self.status.currentPrimary) ? self.status.currentPrimary
             : "") == (has(oldSelf.status) && has(oldSelf.status.currentPrimary) ?
-            oldSelf.status.currentPrimary : "") || (has(self.status) && has(self.status.currentPrimaryGeneration)
-            ? self.status.currentPrimaryGeneration : 0) == (has(oldSelf.status) &&
-            has(oldSelf.status.currentPrimaryGeneration) ? oldSelf.status.currentPrimaryGeneration
-            : 0) + 1'
+            oldSelf.status.currentPrimary : "") || self.?status.?currentPrimaryGeneration.orValue(0)
+            == oldSelf.?status.?currentPrimaryGeneration.orValue(0) + 1'
         - fieldPath: .status.currentPrimary
           message: 'must match the instance and generation in status.primaryTransition:
             to change the primary, set targetPrimary or use kubectl cnmsql promote'
@@ -7696,12 +7682,12 @@ spec:
             : oldSelf.?status.?currentPrimary.orValue("") == "")'
         - fieldPath: .status.targetPrimary
           message: 'there is no such instance: name one of status.instanceNames'
-          rule: '!has(self.status) || !has(self.status.targetPrimary) || self.status.targetPrimary
-            == "" || has(oldSelf.status) && has(oldSelf.status.targetPrimary) && self.status.targetPrimary
-            == oldSelf.status.targetPrimary || has(self.status.currentPrimary) &&
-            self.status.targetPrimary == self.status.currentPrimary || has(self.status.primaryTransition)
-            && self.status.targetPrimary == self.status.primaryTransition.to || has(self.status.instanceNames)
-            && self.status.targetPrimary in self.status.instanceNames'
+          rule: self.?status.?targetPrimary.orValue("") == "" || has(oldSelf.status)
+            && has(oldSelf.status.targetPrimary) && self.status.targetPrimary == oldSelf.status.targetPrimary
+            || has(self.status.currentPrimary) && self.status.targetPrimary == self.status.currentPrimary
+            || has(self.status.primaryTransition) && self.status.targetPrimary ==
+            self.status.primaryTransition.to || has(self.status.instanceNames) &&
+            self.status.targetPrimary in self.status.instanceNames
         - fieldPath: .spec.replication.groupReplication.groupName
           message: 'is immutable, because the group''s GTIDs contain it: revert the
             change'
