@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"time"
 
@@ -30,8 +29,6 @@ const (
 // Error numbers of the server.
 const (
 	errAccessDenied  = 1045
-	errTooManyClones = 3634
-	errDonor         = 3862 // quotes the donor's error
 	errDonorVersion  = 3864
 	errDonorPlatform = 3866
 	errPluginMatch   = 3870
@@ -55,8 +52,8 @@ func (b *taker) clone(ctx context.Context) error {
 			b.manifest.ConsistentAt = time.Now().UTC()
 			return nil
 		}
-		number := cloneErrorNumber(err)
-		if number != errTooManyClones {
+		number := sqlconn.CloneErrno(err)
+		if number != sqlconn.ErrnoDonorBusy {
 			failures++
 		}
 		if final := b.giveUp(err, number, failures); final != nil {
@@ -88,19 +85,6 @@ func (b *taker) giveUp(err error, number uint16, failures int) error {
 		return protocol.Failf(protocol.CauseCloneFailed, "cloning %s: %v", donor, err)
 	}
 	return nil
-}
-
-// donorError finds the donor's error number, which the server reports only inside its own error's text.
-var donorError = regexp.MustCompile(`: (\d+) : `)
-
-func cloneErrorNumber(err error) uint16 {
-	number := sqlconn.Errno(err)
-	if match := donorError.FindStringSubmatch(err.Error()); number == errDonor && match != nil {
-		if inner, err := strconv.ParseUint(match[1], 10, 16); err == nil && inner != 0 {
-			return uint16(inner)
-		}
-	}
-	return number
 }
 
 // trustDonor gives the server the donor's address and the replication certificate.
