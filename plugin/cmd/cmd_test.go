@@ -78,7 +78,7 @@ func (w *world) run(ctx context.Context, out io.Writer, args ...string) error {
 }
 
 func (w *world) options(out io.Writer) Options {
-	return Options{Version: "v9", Out: out, Err: out, In: w.in, Now: time.Now, Logs: w.logs, Kubectl: w.kubectl, Color: w.color, Terminal: w.terminal, Size: func() (int, int) { return w.columns, w.rows }, Connect: func() (client.WithWatch, string, error) {
+	return Options{Version: "v9", Out: out, Err: out, In: w.in, Now: time.Now, Logs: w.logs, Kubectl: w.kubectl, stream: noClient, Color: w.color, Terminal: w.terminal, Size: func() (int, int) { return w.columns, w.rows }, Connect: func() (client.WithWatch, string, error) {
 		return interceptor.NewClient(w.client, w.funcs), "a", nil
 	}}
 }

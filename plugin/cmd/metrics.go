@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/plugin/control"
 )
 
@@ -37,12 +38,9 @@ func printMetrics(ctx context.Context, o Options, args []string) error {
 	if instance == "" {
 		return fmt.Errorf("there is no primary: specify an instance; %s", existingInstances(cluster))
 	}
-	var certificate *corev1.Secret
-	if name := cluster.MetricsTLSSecretName(); cluster.MetricsTLSEnabled() {
-		certificate = &corev1.Secret{}
-		if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, certificate); err != nil {
-			return fmt.Errorf("reading the client certificate for metrics: %w", permitted(err, "read the Secret "+name))
-		}
+	certificate, err := metricsCertificate(ctx, c, cluster)
+	if err != nil {
+		return err
 	}
 	dial, err := o.Dial()
 	if err != nil {
@@ -54,4 +52,16 @@ func printMetrics(ctx context.Context, o Options, args []string) error {
 		return fmt.Errorf("reading the metrics of %s: %w", instance, permitted(err, "forward ports"))
 	}
 	return nil
+}
+
+// metricsCertificate returns the Secret with the client certificate for metrics, or nil if they are served without TLS.
+func metricsCertificate(ctx context.Context, c client.Reader, cluster *api.Cluster) (*corev1.Secret, error) {
+	if !cluster.MetricsTLSEnabled() {
+		return nil, nil
+	}
+	name, certificate := cluster.MetricsTLSSecretName(), &corev1.Secret{}
+	if err := c.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: name}, certificate); err != nil {
+		return nil, fmt.Errorf("reading the client certificate for metrics: %w", permitted(err, "read the Secret "+name))
+	}
+	return certificate, nil
 }

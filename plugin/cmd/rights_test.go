@@ -183,7 +183,7 @@ func everyVerb(t *testing.T, r rights) {
 	world := fake.NewClientBuilder().WithScheme(scheme).WithObjects(append(pods, c, secret, aClaim(c, "c1-9", "c1-9"))...).WithStatusSubresource(&api.Cluster{}).Build()
 	o := Options{Out: io.Discard, Err: io.Discard, Now: time.Now,
 		Connect: func() (client.WithWatch, string, error) { return interceptor.NewClient(world, r.funcs()), "a", nil },
-		Dial:    metricsDialer(t), checkSource: noProblems, definitions: someDefinitions,
+		Dial:    metricsDialer(t), checkSource: noProblems, stream: noClient, definitions: someDefinitions,
 		Ask: func(context.Context, control.Dialer, pki.Identity, string, *corev1.Pod) (*protocol.Report, error) {
 			r.add("create", "", "pods", "portforward")
 			return nil, io.EOF
@@ -202,7 +202,7 @@ func everyVerb(t *testing.T, r rights) {
 		},
 	}
 	for _, line := range []string{
-		"status", "status -w", "certificates", "explain", "debug snapshot", "logs", "logs -f", "mysql", "destroy 9 --yes", "cluster create shop", "version",
+		"status", "status -w", "top", "certificates", "explain", "debug snapshot", "logs", "logs -f", "mysql", "destroy 9 --yes", "cluster create shop", "version",
 		"fence on 2 --wait --timeout 1ms", "fence off 2", "restart c1 --yes --wait --timeout 1ms", "reinit 3 --yes --wait --timeout 1ms", "promote 2 --wait --timeout 100ms",
 		"accept-loss 2 --yes --wait --timeout 1ms", "promote 2 --wait --timeout 5s",
 		"backup --wait --timeout 1ms", "backup list", "backup list --store", "backup find", "backup verify --wait --timeout 1ms",

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	authorizationv1 "k8s.io/api/authorization/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -57,6 +58,8 @@ type Options struct {
 	// Exec runs kubectl without a terminal and returns its standard output; nil runs the one in the PATH.
 	Exec func(ctx context.Context, in io.Reader, args ...string) ([]byte, error)
 
+	// stream runs kubectl for top; nil is streamKubectl.
+	stream streamFunc
 	// definitions reads an instance's definitions; nil is readDefinitions.
 	definitions definitionsFunc
 	// checkSource checks the source of a replica cluster; nil is source.CheckThrough.
@@ -99,6 +102,9 @@ func New(o Options) *cobra.Command {
 	if o.Exec == nil {
 		o.Exec = kubectlOutput
 	}
+	if o.stream == nil {
+		o.stream = streamKubectl
+	}
 	if o.checkSource == nil {
 		o.checkSource = source.CheckThrough
 	}
@@ -121,7 +127,7 @@ func New(o Options) *cobra.Command {
 	root.SetFlagErrorFunc(flagError)
 	root.SetHelpFunc(o.help(root.HelpFunc()))
 	addGroup(root, "Read-only commands:",
-		statusCommand(o), explainCommand(o), logsCommand(o), certificatesCommand(o), metricsCommand(o), verifyCommand(o),
+		statusCommand(o), topCommand(o), explainCommand(o), logsCommand(o), certificatesCommand(o), metricsCommand(o), verifyCommand(o),
 		debugCommand(o), clusterCommand(o), proxyCommand(o), versionCommand(o))
 	addGroup(root, "Commands that change a Cluster:",
 		promoteCommand(o), restartCommand(o), fenceCommand(o), reinitCommand(o), acceptLossCommand(o), destroyCommand(o), mysqlCommand(o), groupCommand(o),
@@ -167,7 +173,7 @@ func connect(flags *genericclioptions.ConfigFlags) (client.WithWatch, string, er
 	}
 	scheme := runtime.NewScheme()
 	err = errors.Join(api.AddToScheme(scheme), corev1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme), storagev1.AddToScheme(scheme),
-		discoveryv1.AddToScheme(scheme))
+		discoveryv1.AddToScheme(scheme), authorizationv1.AddToScheme(scheme))
 	if err != nil {
 		return nil, "", fmt.Errorf("registering kinds: %w", err)
 	}

@@ -1,0 +1,75 @@
+package liveview
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"cnmsql.co/operator/internal/activity"
+	"cnmsql.co/operator/plugin/internal/top/dashboard"
+)
+
+const errTooManyConnections = 1040
+
+// sqlSource keeps one client running, and starts another after a failure.
+type sqlSource struct {
+	Collector
+	instance string
+	reader   *activity.Reader
+	stop     func()
+}
+
+func (s *sqlSource) read(ctx context.Context) dashboard.Reading {
+	if s.reader == nil {
+		s.connect(ctx)
+	}
+	defer context.AfterFunc(ctx, s.stop)()
+	sample, err := s.reader.Read()
+	// A full server has one connection left for administrators, which the user needs for KILL.
+	if err != nil || sample.Counters.Full() {
+		s.close()
+	}
+	if err != nil {
+		return s.failed(problemOf(err))
+	}
+	return dashboard.Reading{Instance: s.instance, Source: dashboard.SQL, Sample: sample}
+}
+
+func (s *sqlSource) connect(ctx context.Context) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // the client outlives this read
+	stdin, queries := io.Pipe()
+	rows, stdout := io.Pipe()
+	exited := make(chan struct{})
+	go func() {
+		defer close(exited)
+		_ = stdout.CloseWithError(s.Client(ctx, s.instance, stdin, stdout))
+		_ = stdin.Close()
+	}()
+	s.reader = activity.NewReader(s.Dialect, queries, rows)
+	s.stop = func() {
+		_, _ = queries.Close(), rows.Close()
+		cancel()
+		<-exited
+	}
+}
+
+func (s *sqlSource) close() {
+	if s.reader != nil {
+		s.stop()
+		s.reader = nil
+	}
+}
+
+func (s *sqlSource) failed(p *dashboard.Problem) dashboard.Reading {
+	return dashboard.Reading{Instance: s.instance, Source: dashboard.SQL, Problem: p}
+}
+
+func problemOf(err error) *dashboard.Problem {
+	if _, is := errors.AsType[ForbiddenError](err); is {
+		return &dashboard.Problem{Reason: dashboard.Forbidden, Message: err.Error()}
+	}
+	if failure, is := errors.AsType[*activity.Error](err); is && failure.Number == errTooManyConnections {
+		return &dashboard.Problem{Reason: dashboard.TooManyConnections, Message: "no free connection, even for root: stop clients or raise max_connections"}
+	}
+	return &dashboard.Problem{Reason: dashboard.Unavailable, Message: err.Error()}
+}
