@@ -47,6 +47,10 @@ FEATURES := cluster failover maintenance security operator backup mariadb operat
 ifneq ($(filter-out $(FEATURES),$(FEATURE))$(word 2,$(FEATURE)),)
 $(error FEATURE must be one of: $(FEATURES))
 endif
+# make test-all, and make test-all-carry for FROM and REPEAT; from the command line only. See docs/testing.md.
+STEPS  :=
+FROM   :=
+REPEAT :=
 # make demo, e2e, test-mysql, chaos and bench-failover: mysql or mariadb, and MariaDB's series (11.8 or 10.11).
 FLAVOR          ?= $(if $(filter mariadb,$(FEATURE)),mariadb,mysql)
 MARIADB_VERSION ?= 11.8
@@ -78,6 +82,8 @@ LAB     := e2e/lab/lab
 TOOL    := go tool -modfile=go.tools.mod
 # A higher GOGC makes the compiler faster and use more memory.
 GO_BUILD := env GOGC=$(or $(GOGC),400) go build
+# make test-all replaces this with a program that records results and omits what has passed.
+GO_TEST := go test
 TELL    := $(CURDIR)/.ci/tell
 KUBECTL ?= $(if $(shell command -v kubectl),kubectl,bin/kubectl)
 LDFLAGS := -s -w -X cnmsql.co/operator/cmd/internal/program.version=$(VERSION)
@@ -168,10 +174,28 @@ vulncheck: ## Check the programs for known vulnerabilities; needs a network
 ##@ Test
 .PHONY: test test-all test-lab test-lab-end test-cgroup2 test-unit test-race test-alerts test-envtest test-sim test-e2e sim sim-recovery fuzz test-mysql test-mariadb test-mysql57 test-same-data test-demo e2e chaos bench bench-failover
 test: ## Run lint and the main paths of every test layer, as CI does
-	@ALL_LAYERS=1 BESIDE="test-mysql lint test-unit test-alerts test-sim" .ci/layers test-lab $(if $(CNMSQL_TEST_ALL),test-lab-end test-mariadb test-mysql57 test-race) test-envtest
+	@ALL_LAYERS=1 BESIDE="test-mysql lint test-unit test-alerts test-sim" .ci/layers test-lab test-envtest
 
-test-all: ## Run all tests, including the slow ones (FEATURE=)
-	@CNMSQL_TEST_ALL=1 $(if $(FEATURE),.ci/layers $(if $(filter mariadb,$(FEATURE)),test-mariadb,test-mysql) $(if $(filter replica,$(FEATURE)),test-mysql57) e2e,$(MAKE) test)
+# The steps are in e2e/testall/plan.go. A step's name must always mean the same tests, so these variables are refused.
+overridden = $(strip $(foreach v,FLAVOR MARIADB_VERSION MYSQL_VERSION MODE RACE E2E PART,$(if $(filter command environment,$(origin $v)),$v)))
+testall    = bin/testall -steps '$(STEPS)' -feature '$(FEATURE)'
+
+.PHONY: test-all-list test-all-summary test-all-carry bin/testall
+test-all: bin/testall ## Run or resume all tests, including the slow ones (FEATURE= STEPS=)
+	$(if $(overridden),$(error make test-all does not take $(overridden): select STEPS, or use make e2e or make test-mysql))
+	@GOGC=$(or $(GOGC),300) $(testall) run
+
+test-all-list: bin/testall ## List the steps of test-all
+	@$(testall) list
+
+test-all-summary: bin/testall ## Show what passed, failed and was skipped on this commit
+	@$(testall) summary
+
+test-all-carry: bin/testall ## Keep an earlier commit's results (FROM= REPEAT=)
+	@bin/testall -from '$(FROM)' -repeat '$(REPEAT)' carry
+
+bin/testall:
+	@go -C e2e build -o ../$@ ./testall
 
 # The lab leaves the processors idle for much of its first half, so the layers that need no lab run meanwhile. A running
 # lab is reused, grown to three nodes and left running; otherwise one is started and stopped.
@@ -179,15 +203,16 @@ test-lab: bin/kubectl ## Run test-demo and test-e2e, and test-unit in parallel
 	@.ci/with-lab .ci/layers test-demo test-e2e -- $${BESIDE:-test-unit}
 
 test-lab-end: ## Check that a stopped or crashed lab leaves nothing behind
-	@if $(LAB) status >/dev/null 2>&1; then echo "skipped, because a lab is running"; else e2e/lab/check.sh leftovers; fi
+	@if $(LAB) status >/dev/null 2>&1; then echo "this check starts its own lab: run make lab-down first" >&2; exit 1; else e2e/lab/check.sh leftovers; fi
 
 test-cgroup2: ## Run a lab node on cgroup v2 under qemu (not in test-all)
 	@e2e/lab/vm/run.sh
 
 # With ALL_LAYERS, test-mysql and test-envtest run their packages in full, so these are not linked and run twice.
 test-unit: ## Run the tests that need no setup
-	@KUBEBUILDER_ASSETS= go test -short -timeout 1h $(if $(ALL_LAYERS),$(filter-out $(chosen) $(with-api-server),$(packages)),./...)
-	@for m in $(filter-out .,$(MODULES)); do go -C $$m test -short -timeout 1h ./...; done
+	@status=0; \
+	KUBEBUILDER_ASSETS= $(GO_TEST) -short -timeout 1h $(if $(ALL_LAYERS),$(filter-out $(chosen) $(with-api-server),$(packages)),./...) || status=1; \
+	for m in $(filter-out .,$(MODULES)); do (cd $$m && $(GO_TEST) -short -timeout 1h ./...) || status=1; done; exit $$status
 
 packages        = $(patsubst cnmsql.co/operator/%,./%,$(shell go list -find ./...))
 with-api-server = $(shell grep -rl --include='*_test.go' 'controllers/internal/testing/apitest"' ./controllers | xargs -n1 dirname | sort -u)
@@ -199,14 +224,14 @@ concurrent      = $(shell grep -rlE --include='*.go' --exclude='*_test.go' '^\s+
 # finds missing synchronization on one thread too.
 test-race: ## Run the concurrent packages under the race detector; needs gcc
 	@CGO_ENABLED=1 GOGC=$(or $(GOGC),400) $(TELL) "compiling with the race detector; the first run takes several minutes" \
-	  go test $(race-flags) -cpu 1 -short -timeout 1h $(concurrent)
+	  $(GO_TEST) $(race-flags) -cpu 1 -short -timeout 1h $(concurrent)
 
 test-alerts: ## Test the alert rules with promtool
-	@promtool=$$(.ci/tool promtool); CNMSQL_PROMTOOL=$$promtool go test ./config -run '^TestAlertsInPrometheus$$'
+	@promtool=$$(.ci/tool promtool); CNMSQL_PROMTOOL=$$promtool $(GO_TEST) ./config -run '^TestAlertsInPrometheus$$'
 
 # Never run this in parallel with the lab: an API server that only gets idle CPU time fails its own requests.
 test-envtest: $(if $(KUBEBUILDER_ASSETS),,bin/envtest) ## Test the reconcilers against a real API server
-	@KUBEBUILDER_ASSETS=$(or $(KUBEBUILDER_ASSETS),$(CURDIR)/bin/envtest) go test -short -timeout 1h $(with-api-server)
+	@KUBEBUILDER_ASSETS=$(or $(KUBEBUILDER_ASSETS),$(CURDIR)/bin/envtest) $(GO_TEST) -short -timeout 1h $(with-api-server)
 
 test-sim: ## Run a short simulation of both replication modes
 	@$(MAKE) sim MODE=async SCHEDULES=500 DURATION=20s
@@ -230,7 +255,13 @@ groups  = ./instance/internal/group/% ./instance/member
 ordered = $(longest) $(filter-out $(longest),$(real))
 of-backup = $(filter-out $(groups),$(filter $(backups) ./instance/manager ./instance/provision,$(ordered)))
 of-group  = $(filter $(groups) ./instance/manager ./instance/provision ./instance/mycnf,$(ordered))
-chosen  = $(or $(of-$(FEATURE)),$(filter-out $(if $(filter-out mariadb,$(FEATURE)),$(backups)),$(ordered)))
+# PART divides the same packages among the steps of test-all, without overlap.
+PART :=
+part-core   = ./instance/manager ./instance/provision ./instance/mycnf
+part-backup = $(filter $(backups),$(ordered))
+part-group  = $(filter $(groups),$(ordered))
+part-other  = $(filter-out $(part-core) $(backups) $(groups),$(ordered))
+chosen  = $(or $(part-$(PART)),$(of-$(FEATURE)),$(filter-out $(if $(filter-out mariadb,$(FEATURE)),$(backups)),$(ordered)))
 
 server-root = $(if $(mariadb),$(LAB) mariadb-root $(MARIADB_VERSION),$(if $(older-mysql),e2e/lab/versions/rootfs.sh $(older-mysql),$(LAB) mysql-root))
 # Root filesystems of the older series that the upgrade test starts from, one a line.
@@ -248,11 +279,11 @@ test-mysql: ## Test against a real mysqld and S3 server
 	$(if $(emulators),azurite=$$(e2e/cloud/emulator.sh azurite); gcs=$$(e2e/cloud/emulator.sh fake-gcs-server); weed=$$(.ci/tool weed); export CNMSQL_SEAWEEDFS=$$weed CNMSQL_AZURITE=$$azurite CNMSQL_FAKE_GCS_SERVER=$$gcs;) \
 	older=$$($(if $(and $(CNMSQL_TEST_ALL),$(shell command -v micromamba)),$(older-roots))); \
 	other=$$($(if $(CNMSQL_TEST_ALL),$(if $(mariadb),,$(LAB) mariadb-root 11.8))); \
-	CNMSQL_OTHER_FLAVOR_ROOT=$$other CNMSQL_OLDER_ROOTS=$$older CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_MINIO=$$minio go test -count=1 -p 2 -parallel 2 -timeout $(if $(CNMSQL_TEST_ALL),1h,20m) $(chosen)
+	CNMSQL_OTHER_FLAVOR_ROOT=$$other CNMSQL_OLDER_ROOTS=$$older CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_MINIO=$$minio $(GO_TEST) -count=1 -p 2 -parallel 2 -timeout $(if $(CNMSQL_TEST_ALL),1h,20m) $(chosen)
 
 test-mysql57: ## Check, copy and follow a MySQL 5.7 source
 	@root=$$(e2e/lab/versions/rootfs.sh 8.0); source=$$(e2e/lab/versions/rootfs.sh 5.7); \
-	CNMSQL_MYSQL_ROOT=$$root CNMSQL_MYSQL57_ROOT=$$source go test -count 1 -run MySQL57 ./instance/internal/replicacluster/follower
+	CNMSQL_MYSQL_ROOT=$$root CNMSQL_MYSQL57_ROOT=$$source $(GO_TEST) -count 1 -run MySQL57 ./instance/internal/replicacluster/follower
 
 test-same-data: ## Copy generated databases and compare them (SEED= CASES= FLAVOR=)
 	@root=$$($(server-root)); source=$$($(if $(SOURCE_VERSION),$(if $(mariadb),$(LAB) mariadb-root,e2e/lab/versions/rootfs.sh) $(SOURCE_VERSION))); \
@@ -275,7 +306,7 @@ e2e: ## Run all end-to-end tests (FEATURE= or E2E="-run TestX")
 test-e2e: build image bin/kubectl ## Run one end-to-end test for each feature
 	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_FLAVOR=$(FLAVOR) CNMSQL_MARIADB_VERSION=$(MARIADB_VERSION) CNMSQL_MYSQL_VERSION=$(MYSQL_VERSION) CNMSQL_SATURATION=$(SATURATION) \
 	  CNMSQL_LAB=$(CURDIR)/$(LAB) CNMSQL_OPERATOR_ARCHIVE=$(CURDIR)/bin/operator.tar CNMSQL_BIN=$(CURDIR)/bin \
-	  $(TELL) "running the end-to-end tests" ../.ci/with-lab go test -count=1 -timeout 3h $(if $(CNMSQL_TEST_ALL)$(E2E),-v) ./suite $(E2E)
+	  $(TELL) "running the end-to-end tests" ../.ci/with-lab $(GO_TEST) -count=1 -timeout 3h $(if $(CNMSQL_TEST_ALL)$(E2E),-v) ./suite $(E2E)
 
 chaos: build image bin/kubectl ## Inject random faults while clients write (SEED= DURATION= PROXY=1)
 	@cd e2e && $(TELL) "compiling the chaos runner" go build -o ../bin/chaos ./chaos

@@ -46,13 +46,3 @@ func TestNamedConfigPathsAndMakeTargetsExist(t *testing.T) {
 		t.Errorf("%d paths and %d targets: does this test still look at anything?", paths, targets)
 	}
 }
-
-func TestTheFullTestRunHasEveryServer(t *testing.T) {
-	_, recipe, _ := strings.Cut(read(t, "../Makefile"), "\ntest:")
-	recipe, _, _ = strings.Cut(recipe, "\n\n")
-	for _, target := range []string{"test-mysql", "test-mariadb", "test-mysql57"} {
-		if !regexp.MustCompile(target + `\b`).MatchString(recipe) {
-			t.Errorf("make test-all does not run %s", target)
-		}
-	}
-}

@@ -11,10 +11,14 @@ jobs:
       fail-fast: false
       matrix:
         include:
-        - name: test-all
-          command: make test-all
+        - name: without-lab
+          command: make test-all STEPS='no-lab envtest'
+        - name: e2e
+          command: make test-all STEPS='e2e-*'
+        - name: demo-and-release
+          command: make test-all STEPS='demo on-mysql-8.4 release lab-end'
         - name: e2e-mariadb
-          command: make e2e FLAVOR=mariadb
+          command: make test-all STEPS='on-mariadb-*'
         - name: oldest-kubernetes
           command: make test-lab KUBERNETES_VERSION=1.33
         - name: chaos

@@ -1,0 +1,78 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// report prints the summary, and fails unless every selected step has passed.
+func report(s store, all, selected plan) error {
+	byStep, err := s.loadAll(all)
+	if err != nil {
+		return err
+	}
+	done := selected.filter(func(st step) bool { return byStep[st.name].step().Outcome == passed })
+	carried := done.filter(func(st step) bool { return !slices.Equal(byStep[st.name].commits(), []string{s.commit}) })
+	verdict := fmt.Sprintf("%s: %d of %d selected steps passed", s.commit, len(done), len(selected))
+	if len(carried) > 0 {
+		verdict += fmt.Sprintf(", %d of them with results from other commits", len(carried))
+	}
+	say(section("Skipped, and passed in no other step", skips(selected, byStep)) + section("Failed", failures(selected, byStep)) +
+		"\n" + table(selected, byStep) + "\n" + verdict + ". Logs: " + s.path(""))
+	if len(done) < len(selected) {
+		return errors.New("not all steps have passed")
+	}
+	return nil
+}
+
+func section(title string, lines []string) string {
+	if len(lines) == 0 {
+		return ""
+	}
+	return "\n" + title + ":\n  " + strings.Join(slices.Sorted(slices.Values(lines)), "\n  ") + "\n"
+}
+
+func table(steps plan, byStep map[string]results) string {
+	text := fmt.Sprintf("%-23s %-10s %6s %6s %8s  %s\n", "STEP", "RESULT", "PASSED", "FAILED", "LAST RUN", "COMMITS")
+	for _, st := range steps {
+		r := byStep[st.name]
+		text += fmt.Sprintf("%-23s %-10s %6d %6d %6.0f s  %s\n", st.name, cmp.Or(r.step().Outcome, "not run"),
+			r.count(passed), r.count(failed), r.step().Seconds, strings.Join(r.commits(), " "))
+	}
+	return text
+}
+
+func failures(steps plan, byStep map[string]results) (lines []string) {
+	for _, st := range steps {
+		for s, r := range byStep[st.name] {
+			if r.Outcome == failed && (s.Test != "" || r.Reason != "") {
+				lines = append(lines, strings.TrimSuffix(strings.TrimSpace(st.name+" "+s.String())+": "+r.Reason, ": "))
+			}
+		}
+	}
+	return lines
+}
+
+// skips has a line for each skipped test and reason, unless the test passed in any step.
+func skips(steps plan, byStep map[string]results) (lines []string) {
+	everywhere, where := slices.Collect(maps.Values(byStep)), map[string][]string{}
+	for _, st := range steps {
+		for s, r := range byStep[st.name] {
+			if r.Outcome == skipped && !slices.ContainsFunc(everywhere, func(other results) bool { return other[s].Outcome == passed }) {
+				line := s.String() + ": " + r.Reason
+				where[line] = append(where[line], st.name)
+			}
+		}
+	}
+	for line, names := range where {
+		if len(names) > 3 {
+			names = []string{fmt.Sprintf("%d steps", len(names))}
+		}
+		lines = append(lines, line+" ("+strings.Join(names, ", ")+")")
+	}
+	return lines
+}
