@@ -323,6 +323,11 @@ bench-load: build image bin/kubectl ## Measure throughput and lag; needs sysbenc
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
 	@bin/bench load -archive bin/operator.tar $(BENCH)
 
+.PHONY: bench-startup
+bench-startup: build image bin/kubectl ## Measure the time until a new Cluster is Ready
+	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
+	@bin/bench startup -archive bin/operator.tar $(BENCH)
+
 .PHONY: bench-clients
 bench-clients: build image bin/kubectl ## Measure five drivers and the proxy sidecar; installs them
 	@$(TELL) "installing the clients" e2e/clients/install.sh bin/client-programs

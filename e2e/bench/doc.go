@@ -53,4 +53,6 @@
 //
 // "bench load", or `make bench-load`, measures commit rates, replica lag and write gaps under sysbench instead. Its
 // files are load*.go, and docs/benchmarks.md describes its method.
+//
+// "bench startup", or `make bench-startup`, measures the time from kubectl apply to a Ready Cluster, in startup.go.
 package main

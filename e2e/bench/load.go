@@ -23,10 +23,10 @@ type loadBench struct {
 	slow *slowFlush // nil without the slow disk
 	s3   *framework.S3
 
-	// The servers of the flavor that is being measured. plain is nil if no part needs it.
-	flavor      framework.Flavor
-	ours, plain *subject
-	plainAdmin  *plain
+	// The servers of the flavor that is being measured. plain and durable are nil if no part needs them.
+	flavor               framework.Flavor
+	ours, plain, durable *subject
+	durableAdmin         *plain
 }
 
 // startLoad finds or creates the lab. It stops a lab that it created.

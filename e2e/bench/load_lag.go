@@ -21,7 +21,7 @@ const (
 	sampleEvery = 100 * time.Millisecond
 	// rampUp is the start of a run, in which sysbench connects. It is not part of the slope.
 	rampUp      = time.Second
-	drainWithin = 3 * time.Minute
+	drainWithin = 10 * time.Minute
 	readMarker  = "SELECT n FROM marker WHERE id = 1"
 )
 

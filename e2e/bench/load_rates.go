@@ -22,15 +22,7 @@ const quietFor = time.Second
 func (l *loadBench) measureRates(ctx context.Context, setup report.Setup) error {
 	both := slices.DeleteFunc([]*subject{l.ours, l.plain}, func(s *subject) bool { return s == nil })
 	if l.wants(partThroughput) {
-		order := slices.Clone(both)
-		for _, workload := range []report.Measure{report.WriteOnly, report.ReadWrite} {
-			for range l.repeats {
-				for _, s := range order {
-					l.recordRate(ctx, s, report.Cell{Setup: setup, Measure: workload, Side: s.side})
-				}
-				slices.Reverse(order)
-			}
-		}
+		l.compareRates(ctx, setup)
 	}
 	for _, s := range both {
 		if s == l.ours && !l.wants(partLag) || s == l.plain && !l.wants(partExtras) {
@@ -44,15 +36,42 @@ func (l *loadBench) measureRates(ctx context.Context, setup report.Setup) error 
 			return s.lag(ctx, rate, 2*l.seconds)
 		})
 	}
-	if l.wants(partExtras) && l.plain != nil && l.flavor.Name == api.FlavorMariaDB {
-		return l.measureDurablePlain(ctx, setup)
-	}
 	return nil
+}
+
+// rateSide is one side of a comparison of commit rates. configure, if set, precedes each of its runs.
+type rateSide struct {
+	servers   *subject
+	name      report.Side
+	configure func(context.Context) error
+}
+
+// compareRates runs the sides in turn, and reverses their order after each round.
+func (l *loadBench) compareRates(ctx context.Context, setup report.Setup) {
+	order := append(l.durableSides(), rateSide{servers: l.ours, name: report.Ours})
+	if l.plain != nil {
+		order = append(order, rateSide{servers: l.plain, name: report.Plain})
+	}
+	for _, workload := range l.workloads {
+		for range l.repeats {
+			for _, s := range order {
+				cell := report.Cell{Setup: setup, Measure: report.Measure(workload), Side: s.name}
+				if s.configure != nil {
+					if err := s.configure(ctx); err != nil {
+						l.record(ctx, cell, func() (report.Run, error) { return report.Run{}, err })
+						continue
+					}
+				}
+				l.recordRate(ctx, s.servers, cell)
+			}
+			slices.Reverse(order)
+		}
+	}
 }
 
 func (l *loadBench) recordRate(ctx context.Context, s *subject, cell report.Cell) {
 	l.record(ctx, cell, func() (report.Run, error) {
-		r, err := s.commitRate(ctx, cell.Measure, l.seconds)
+		r, err := s.commitRate(ctx, cell.Measure, l.rateSeconds)
 		return r, cmp.Or(err, wait(ctx, quietFor))
 	})
 }
@@ -67,26 +86,6 @@ func (l *loadBench) shareOfPeak(ctx context.Context, setup report.Setup, share f
 		return 0, errors.New("the peak rate is unknown, so the runs under load are skipped")
 	}
 	return max(1, int(share*peak)), nil
-}
-
-// With MariaDB's defaults, a crash loses the end of the binary log, and clients can read unacknowledged commits.
-const (
-	durableMariaDB = "SET GLOBAL sync_binlog = 1, GLOBAL binlog_format = 'ROW', GLOBAL rpl_semi_sync_master_wait_point = 'AFTER_SYNC'"
-	defaultMariaDB = "SET GLOBAL sync_binlog = DEFAULT, GLOBAL binlog_format = DEFAULT, GLOBAL rpl_semi_sync_master_wait_point = DEFAULT"
-)
-
-// measureDurablePlain shows how much of a difference to plain MariaDB is the cost of durability.
-func (l *loadBench) measureDurablePlain(ctx context.Context, setup report.Setup) error {
-	primary := l.plainAdmin.names[0]
-	if err := l.plainAdmin.exec(ctx, primary, durableMariaDB); err != nil {
-		return err
-	}
-	l.recordRate(ctx, l.plain, report.Cell{Setup: setup, Measure: report.WriteOnly, Side: report.PlainDurable})
-	err := l.plainAdmin.exec(ctx, primary, defaultMariaDB)
-	if err != nil {
-		l.plain = nil // it no longer has its defaults
-	}
-	return err
 }
 
 // measureEveryEvent runs once on each disk with relayLogFlush everyEvent. It returns an error only if the Cluster does

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -33,10 +34,10 @@ func loadResources() corev1.ResourceRequirements {
 
 var loadKey = client.ObjectKey{Namespace: namespace, Name: clusterName}
 
-// plainService routes to the first plain server, which is always the primary.
-const plainService = "plain-rw"
+// primaryService routes to the first plain server, which is always the primary.
+func (k kind) primaryService() string { return k.name + "-rw" }
 
-// setUp creates both sides of a flavor and fills their tables.
+// setUp creates the sides of a flavor and fills their tables.
 func (l *loadBench) setUp(ctx context.Context) error {
 	e := l.b.e
 	l.b.say("setting up %s", l.flavor.Image)
@@ -59,12 +60,17 @@ func (l *loadBench) setUp(ctx context.Context) error {
 	if err := e.Client.Create(ctx, l.cluster(bucket.Store())); err != nil {
 		return fmt.Errorf("creating the Cluster: %w", err)
 	}
-	l.plain = nil
+	l.plain, l.durable = nil, nil
+	var plainErr, durableErr error
 	if l.wants(partThroughput, partExtras) {
-		if err := l.setUpPlain(ctx); err != nil {
-			l.b.say("plain %s FAILED: %v", l.flavor.Image, err)
-			l.log.fail(fmt.Errorf("setting up plain %s: %w", l.flavor.Image, err))
-		}
+		l.plain, _, plainErr = l.setUpPlain(ctx, defaultsKind(l.flavor), report.Plain)
+	}
+	if l.wants(partThroughput) && l.flavor.Name == api.FlavorMariaDB {
+		l.durable, l.durableAdmin, durableErr = l.setUpPlain(ctx, durableKind(l.flavor), report.PlainDurable)
+	}
+	if err := errors.Join(plainErr, durableErr); err != nil {
+		l.b.say("plain %s FAILED: %v", l.flavor.Image, err)
+		l.log.fail(fmt.Errorf("setting up plain %s: %w", l.flavor.Image, err))
 	}
 	return l.setUpOurs(ctx)
 }
@@ -107,30 +113,28 @@ func (l *loadBench) setUpOurs(ctx context.Context) error {
 	return l.fill(ctx, l.ours)
 }
 
-func (l *loadBench) setUpPlain(ctx context.Context) error {
-	k := defaultsKind(l.flavor)
+func (l *loadBench) setUpPlain(ctx context.Context, k kind, side report.Side) (*subject, *plain, error) {
 	p, err := l.b.createPlain(ctx, k, l.plainObjects(k, rand.Text()))
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	primary := p.names[0]
 	for _, name := range p.others(primary) {
 		if err := p.exec(ctx, name, followStatements(l.flavor, host(primary), p.password)...); err != nil {
-			return err
+			return nil, nil, err
 		}
 	}
 	if err := p.exec(ctx, primary, "SET GLOBAL rpl_semi_sync_"+l.flavor.Source+"_enabled = ON"); err != nil {
-		return err
+		return nil, nil, err
 	}
 	s := &subject{
-		side: report.Plain, db: p.database(), service: plainService, instances: p.names,
+		side: side, db: p.database(), service: k.primaryService(), instances: p.names,
 		primary: func(context.Context) (string, error) { return primary, nil },
 	}
 	if err := l.fill(ctx, s); err != nil {
-		return err
+		return nil, nil, err
 	}
-	l.plain, l.plainAdmin = s, p
-	return nil
+	return s, p, nil
 }
 
 // fill checks that the flush delay reaches a side's servers, creates its tables and prints its settings.
@@ -179,7 +183,7 @@ func (l *loadBench) plainObjects(k kind, password string) []client.Object {
 	files := map[string]string{"init.sql": "SET sql_log_bin = 0;\n" + accounts(k, password), "password": password}
 	objects := []client.Object{
 		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: k.name}, StringData: files},
-		service(plainService, "", map[string]string{"instance": k.instance(1)}),
+		service(k.primaryService(), "", map[string]string{"instance": k.instance(1)}),
 	}
 	volumes, mounts := l.slow.volumes()
 	for n := 1; n <= instances; n++ {

@@ -32,7 +32,7 @@ func TestExplicitFlagsOverrideQuick(t *testing.T) {
 }
 
 func TestBadLoadFlagsAreRejected(t *testing.T) {
-	for _, args := range []string{"-flavors percona", "-disks ssd", "-parts lag kill", "-seconds 0", "-gaps 0", "-share 70", "-share NaN", "-rpo 0"} {
+	for _, args := range []string{"-flavors percona", "-disks ssd", "-parts lag kill", "-seconds 0", "-gaps 0", "-share 70", "-share NaN", "-rpo 0", "-rate-seconds 1", "-workloads tpcc"} {
 		if _, err := parseLoad(args); err == nil {
 			t.Errorf("%s was accepted", args)
 		}

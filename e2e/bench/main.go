@@ -40,9 +40,12 @@ var (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	var err error
-	if len(os.Args) > 1 && os.Args[1] == "load" {
+	switch {
+	case len(os.Args) > 1 && os.Args[1] == "load":
 		err = startLoad(ctx, os.Args[2:])
-	} else {
+	case len(os.Args) > 1 && os.Args[1] == "startup":
+		err = startStartup(ctx, os.Args[2:])
+	default:
 		err = startFailover(ctx)
 	}
 	stop()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -196,31 +195,16 @@ func removeAllClusters(t *testing.T, e *framework.Environment) {
 // image. The checkout's operator is installed again when the test ends.
 func installRelease(t *testing.T, e *framework.Environment, commit string) (image string) {
 	t.Helper()
-	ctx, work := t.Context(), t.TempDir()
-	release := output(t, "../../compat/build.sh", commit)
-	tag := "release-" + commit[:7]
-	image, archive := "cnmsql/operator:"+tag, filepath.Join(work, "operator.tar")
-	output(t, e.Lab.Script, "image", "--user", "65532:65532", archive, image, "/operator",
-		"/operator="+filepath.Join(release, "operator"), "/instance="+filepath.Join(release, "instance"))
-	must(t, e.Lab.Load(ctx, archive))
-
-	config := filepath.Join(work, "config")
-	output(t, "cp", "-R", filepath.Join(release, "config"), config)
-	file := filepath.Join(config, "manager", "kustomization.yaml")
-	text, err := os.ReadFile(file)
+	release, err := e.LoadRelease(t.Context(), commit, t.TempDir())
 	must(t, err)
-	must(t, os.WriteFile(file, []byte(strings.Replace(string(text), "newTag: dev", "newTag: "+tag, 1)), 0o600))
-
 	t.Cleanup(func() {
 		if err := installCheckout(context.Background(), e); err != nil {
 			t.Errorf("restoring the operator: %v", err)
 		}
 	})
 	uninstall(t, e)
-	_, err = e.Kubectl(ctx, "apply", "-k", filepath.Join(config, "default"))
-	must(t, err)
-	must(t, e.OperatorReady(ctx))
-	return image
+	must(t, e.InstallRelease(t.Context(), release))
+	return release.Image
 }
 
 // uninstall removes the operator and the CRDs that the oldest release does not have. A CRD that earlier tests
@@ -228,9 +212,7 @@ func installRelease(t *testing.T, e *framework.Environment, commit string) (imag
 func uninstall(t *testing.T, e *framework.Environment) {
 	t.Helper()
 	ctx := t.Context()
-	must(t, e.ScaleOperator(ctx, 0)) // first, so that no operator runs without its permissions
-	_, err := e.Kubectl(ctx, "delete", "--ignore-not-found", "--timeout=3m", "-k", "../../config/operator")
-	must(t, err)
+	must(t, e.RemoveOperator(ctx))
 	for _, plural := range []string{"backups", "scheduledbackups", "restores", "databases", "databaseusers", "imagecatalogs", "clusterimagecatalogs"} {
 		crd := plural + ".mysql.cnmsql.co"
 		left, err := e.Kubectl(ctx, "get", crd, "--all-namespaces", "-o", "name")

@@ -17,10 +17,10 @@ const (
 	barPitch    = 15
 	groupGap    = 16
 	chartMargin = 30
-	legendPitch = 120
+	legendPitch = 104
 )
 
-var colors = map[Side]string{Ours: "#0b4f8a", EveryEvent: "#6db1e8", Plain: "#d98324", PlainDurable: "#efc08c"}
+var colors = map[Side]string{Ours: "#0b4f8a", EveryEvent: "#6db1e8", Plain: "#d98324", PlainDurable: "#efc08c", PlainParallel: "#8a5216"}
 
 type bar struct {
 	side Side

@@ -1,4 +1,5 @@
-// Package report turns the measurements of make bench-load into tables, verdicts and a chart. It does no I/O of its own.
+// Package report turns the measurements of make bench-load and bench-startup into tables, verdicts and a chart. It does
+// no I/O of its own.
 package report
 
 import (
@@ -31,11 +32,12 @@ const (
 	Ours       Side = "cnmsql"
 	EveryEvent Side = "cnmsql, everyEvent"
 	Plain      Side = "plain"
-	// PlainDurable is plain MariaDB with the durability that MySQL has by default.
-	PlainDurable Side = "plain, durable"
+	// PlainDurable is plain MariaDB with a Cluster's guarantees. PlainParallel also has its applier workers.
+	PlainDurable  Side = "plain, durable"
+	PlainParallel Side = "plain, parallel"
 )
 
-var sides = []Side{Ours, Plain, PlainDurable, EveryEvent}
+var sides = []Side{Ours, Plain, PlainDurable, PlainParallel, EveryEvent}
 
 // Setup is a server image on a disk.
 type Setup struct {

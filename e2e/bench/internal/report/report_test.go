@@ -103,3 +103,30 @@ func TestChartHasABarToScaleForEachSide(t *testing.T) {
 		t.Errorf("bars on an axis to 1000: %v", widths)
 	}
 }
+
+func TestDurableSidesHaveTargetsOnlyWhereTheyRan(t *testing.T) {
+	runs := Runs{commits(Ours, 930), commits(Plain, 1000)}
+	if got := runs.Markdown(); strings.Contains(got, string(PlainDurable)) {
+		t.Errorf("a target without its side:\n%s", got)
+	}
+	const row = "| oltp_write_only (plain, durable) | 930/s | 1000/s | 0.93 | >= 0.95 | missed |"
+	if got := append(runs, commits(PlainDurable, 1000)).Markdown(); !strings.Contains(got, row) {
+		t.Errorf("no row %q in\n%s", row, got)
+	}
+}
+
+func TestStartupsAreComparedByMedians(t *testing.T) {
+	run := func(ready time.Duration) Startup {
+		return Startup{Ready: ready, Stages: map[string]time.Duration{"promoted": ready / 4, "cloned": ready / 2}, Steal: ready.Seconds() / 1000}
+	}
+	ours := []Startup{run(20 * time.Second), run(90 * time.Second), run(24 * time.Second)}
+	for want, baseline := range map[string][]Startup{
+		"| 24.0 | 9% | 40.0 | 4% | 0.60 | <= 0.7 | met |":    {run(40 * time.Second)},
+		"| 24.0 | 9% | 30.0 | 3% | 0.80 | <= 0.7 | missed |": {run(30 * time.Second)},
+		"| promoted | 6.0 |  |\n| cloned | 12.0 |  |":        nil,
+	} {
+		if got := CompareStartups(ours, baseline); !strings.Contains(got, want) {
+			t.Errorf("no %q in\n%s", want, got)
+		}
+	}
+}

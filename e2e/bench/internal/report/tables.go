@@ -24,7 +24,9 @@ func (all Runs) Markdown() string {
 	var rows []string
 	for _, s := range all.setups() {
 		for _, t := range targets {
-			rows = append(rows, s.String()+" | "+strings.Join(t.row(t.judge(all, s)), " | "))
+			if t.applies(all, s) {
+				rows = append(rows, s.String()+" | "+strings.Join(t.row(t.judge(all, s)), " | "))
+			}
 		}
 	}
 	writeTable(&b, "Server and disk | Measure | cnmsql | Baseline | Ratio | Target | Result", rows)

@@ -1,6 +1,9 @@
 package report
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 const (
 	// flatSlope is the steepest slope that counts as no growth. Lag is sampled in steps of 0.1 s.
@@ -25,10 +28,23 @@ type target struct {
 var targets = []target{
 	{WriteOnly, rate, "%.0f/s", WriteOnly, Plain, true, 0.9},
 	{ReadWrite, rate, "%.0f/s", ReadWrite, Plain, true, 0.9},
+	{WriteOnly, rate, "%.0f/s", WriteOnly, PlainDurable, true, 0.95},
+	{ReadWrite, rate, "%.0f/s", ReadWrite, PlainDurable, true, 0.95},
+	{WriteOnly, rate, "%.0f/s", WriteOnly, PlainParallel, true, 0.95},
+	{ReadWrite, rate, "%.0f/s", ReadWrite, PlainParallel, true, 0.95},
 	{Lag, slope, "%+.3f s/s", "", "", false, flatSlope},
 	{SwitchoverLoaded, gap, "%.2f s", Switchover, Ours, false, 1.5},
 	{KillLoaded, gap, "%.2f s", Kill, Ours, false, 1.5},
 	{SwitchoverBehind, gap, "%.2f s", Switchover, Ours, false, 2},
+}
+
+// durable reports whether the baseline is a side that only MariaDB has.
+func (t target) durable() bool {
+	return t.baselineSide == PlainDurable || t.baselineSide == PlainParallel
+}
+
+func (t target) applies(all Runs, s Setup) bool {
+	return !t.durable() || slices.ContainsFunc(all, func(r Run) bool { return r.Setup == s && r.Side == t.baselineSide })
 }
 
 type outcome string
@@ -90,5 +106,9 @@ func (t target) row(v verdict) []string {
 	if v.failed > 0 {
 		result += fmt.Sprintf("; %d failed", v.failed)
 	}
-	return []string{string(t.measure), ours, baseline, ratio, bound, result}
+	name := string(t.measure)
+	if t.durable() {
+		name += " (" + string(t.baselineSide) + ")"
+	}
+	return []string{name, ours, baseline, ratio, bound, result}
 }
