@@ -15,9 +15,8 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// The first instance is initialized, and each further one is cloned from the primary once all earlier ones are healthy.
-// Each is created exactly once, although the operator is killed meanwhile. One Cluster starts with three instances, and
-// another grows to three.
+// A Cluster that starts with three instances creates them together. One that grows to three adds each once all earlier
+// ones are healthy. Each is created exactly once, although the operator is killed meanwhile.
 func TestInstancesAreCreatedInOrder(t *testing.T) {
 	extended(featureCluster).require(t)
 	e := environment(t)
@@ -26,6 +25,9 @@ func TestInstancesAreCreatedInOrder(t *testing.T) {
 	for _, key := range []client.ObjectKey{ordered, scaled} {
 		ready(t, e, key)
 		checkNewCluster(t, e, key)
+	}
+	if why := early(scaled.Name); why != "" {
+		t.Error(why)
 	}
 }
 
@@ -59,9 +61,6 @@ func checkNewCluster(t *testing.T, e *framework.Environment, key client.ObjectKe
 	must(t, err)
 	if len(pods) != 3 {
 		t.Fatalf("%d Pods", len(pods))
-	}
-	if why := early(key.Name); why != "" {
-		t.Error(why)
 	}
 	names := []string{key.Name + "-1", key.Name + "-2", key.Name + "-3"}
 	if got := made(key.Name); !equal(got, names...) {

@@ -39,6 +39,7 @@ func (s *Server) Clone(ctx context.Context, source Source) error {
 	}
 	switch {
 	case err == nil, sqlconn.HasErrno(err, s.d.Errors.CloneRestart...), ctx.Err() == nil && disconnected(err):
+		s.keepIdle(0, 0) // see PrepareStop
 		return nil
 	}
 	return fmt.Errorf("cloning from %s: %w", address, withPlatformRemedy(s.d, err))

@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sqlconn"
 )
 
 // progressPoll is how often the progress of a clone is read while it runs.
@@ -19,6 +20,12 @@ const progressPoll = 500 * time.Millisecond
 
 // stallAfter is how long a clone may receive nothing before it is reported as stalled.
 const stallAfter = 5 * time.Second
+
+// A donor that serves another clone is tried every busyPause. After busyTimeout, that is reported as a failed attempt.
+const (
+	busyPause   = 250 * time.Millisecond
+	busyTimeout = 30 * time.Second
+)
 
 // maxFailedStarts is how many times in a row a new server may exit before its data is discarded.
 const maxFailedStarts = 3
@@ -76,7 +83,7 @@ func (m *provisioner) join(ctx context.Context) error {
 		m.report(protocol.StepCloning, 0)
 		m.p.Log.Info("cloning", "host", donor.Host)
 		before := m.p.Supervisor.State()
-		err = m.clone(ctx, donor)
+		err = m.cloneInTurn(ctx, donor)
 		if err == nil {
 			return m.finishClone(ctx, before)
 		}
@@ -134,6 +141,19 @@ func (m *provisioner) setPosition(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// cloneInTurn lets the first attempt wait for a busy donor, because a new Cluster's replicas start together.
+func (m *provisioner) cloneInTurn(ctx context.Context, donor mysql.Source) error {
+	for began := time.Now(); ; {
+		err := m.clone(ctx, donor)
+		if sqlconn.CloneErrno(err) != sqlconn.ErrnoDonorBusy || m.attempts > 0 || time.Since(began) >= busyTimeout {
+			return err
+		}
+		if dropped, readErr := m.p.Server.CloneDropped(ctx); dropped || readErr != nil || !clock.Sleep(ctx, busyPause) {
+			return err
+		}
+	}
 }
 
 // clone copies the donor's data and reports the progress. It aborts a clone that stalls.

@@ -48,7 +48,10 @@ func (p *pass) provideRecoveryVolume(ctx context.Context) error {
 		p.next.RecoverySnapshot = nil
 		return nil
 	}
-	if p.sourceSnapshots == nil || len(p.cluster.Status.InstanceNames) != 1 {
+	// A Cluster that began with initdb may already have replicas, which wait for the first instance.
+	t := p.cluster.Status.PendingTransition()
+	bootstrapping := t != nil && t.Kind == api.TransitionBootstrap && slices.Index(p.cluster.Status.InstanceNames, t.To) == 0 && !p.cluster.UsesGroup()
+	if p.sourceSnapshots == nil || len(p.cluster.Status.InstanceNames) != 1 && !bootstrapping {
 		return nil
 	}
 	instance, stored := p.cluster.Status.InstanceNames[0], p.cluster.Status.RecoverySnapshot

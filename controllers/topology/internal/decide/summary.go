@@ -140,7 +140,7 @@ func shortfalls(p *plan.Plan) (why []string, scalingOnly bool) {
 		_, seen := p.Status.GTIDExecutedByInstance[name]
 		if text := shortfall(p, name, i, !seen); text != "" {
 			why = append(why, text+p.Standing(name).Replica().FailoverNote)
-			scalingOnly = scalingOnly && (!seen || name == p.Status.LeavingInstance || n == len(p.Status.InstanceNames)-1 && neverReady(p, i))
+			scalingOnly = scalingOnly && (!seen || name == p.Status.LeavingInstance || firstStart(p, i) || n == len(p.Status.InstanceNames)-1 && neverReady(p, i))
 		}
 	}
 	if missing := int(p.Cluster.Spec.Instances) - len(p.Status.InstanceNames); missing > 0 {
@@ -150,6 +150,16 @@ func shortfalls(p *plan.Plan) (why []string, scalingOnly bool) {
 		why = append(why, fmt.Sprintf("%d to be removed", extra))
 	}
 	return why, scalingOnly
+}
+
+// firstStart reports whether a replica of a new Cluster runs without a known fault. The first replicas are created
+// together, so any of them may be the last to become Ready.
+func firstStart(p *plan.Plan, i *snapshot.Instance) bool {
+	if p.Status.EstablishedAt != nil || p.Cluster.Status.Phase != api.PhaseProvisioning || !i.Running() || i.Name == p.Status.CurrentPrimary {
+		return false
+	}
+	problem := firstProblem(p)
+	return problem == "" || problem == api.ReasonBehindMaxReadyLag
 }
 
 // neverReady reports whether the last instance has yet to be Ready for the first time. Otherwise the Cluster would

@@ -20,6 +20,7 @@ func Reconcile(p *plan.Plan) {
 		return
 	}
 	scaleDown(p)
+	addFirstReplicas(p)
 	scaleUp(p)
 	trackRepairs(p)
 	reinitialize(p)
@@ -40,7 +41,7 @@ func Reconcile(p *plan.Plan) {
 }
 
 // scaleUp names the next instance once all others have their data and the previous one is Ready, so that they are
-// cloned from the primary in turn. An ordinal is never reused.
+// cloned from the primary in turn.
 func scaleUp(p *plan.Plan) {
 	if len(p.Status.InstanceNames) >= int(p.Cluster.Spec.Instances) || p.Pending() != nil || !p.PrimaryLeads() {
 		return
@@ -63,6 +64,11 @@ func scaleUp(p *plan.Plan) {
 			return
 		}
 	}
+	addInstance(p)
+}
+
+// addInstance names a new instance. An ordinal is never reused.
+func addInstance(p *plan.Plan) {
 	p.Status.LatestGeneratedNode++
 	p.Status.InstanceNames = append(slices.Clone(p.Status.InstanceNames), p.Cluster.InstanceName(p.Status.LatestGeneratedNode))
 }
@@ -135,8 +141,9 @@ func RefusedSpec(p *plan.Plan) string {
 	return p.Snapshot.SpecProblem
 }
 
-// replace deletes a Pod that cannot recover: it has terminated, or it is outdated and either stuck or failing its
-// retries. A killed container restarts unchanged, because later spec changes may be wrong and wait for the user.
+// replace deletes a Pod that cannot recover: it has terminated, or it is outdated and stuck, failing its retries or
+// waiting for the first primary. A killed container restarts unchanged, because later spec changes may be wrong and
+// wait for the user.
 func replace(p *plan.Plan, i *snapshot.Instance) {
 	if i.Stopping() || p.Disrupted {
 		return
@@ -150,7 +157,7 @@ func replace(p *plan.Plan, i *snapshot.Instance) {
 		// It serves no clients, so it need not wait for a healthy primary. It may be the primary.
 		p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: i.Pod.Due,
 			Done: plan.OnDone(api.EventInstanceReplaced, "the server of %s is not running; recreating its Pod: %s", i.Name, i.Pod.Due)})
-	case i.Pod.Outdated && (i.Pod.Stuck || health.RetriesFail(i)) && RefusedSpec(p) == "":
+	case i.Pod.Outdated && (i.Pod.Stuck || health.RetriesFail(i) || awaitsFirstPrimary(p, i)) && RefusedSpec(p) == "":
 		p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "its server is not running and the spec has changed",
 			Done: plan.OnDone(api.EventInstanceReplaced, "the server of %s is not running; recreating its Pod from the current spec", i.Name)})
 	}

@@ -51,9 +51,10 @@ func Bootstrapping() *World {
 	return w
 }
 
-// Initializing is a Cluster whose first instance is being initialized. Its Pod runs, and its manager is reachable.
+// Initializing is a Cluster whose only instance is being initialized. Its Pod runs, and its manager is reachable.
 func Initializing() *World {
 	w := Bootstrapping()
+	w.Cluster.Spec.Instances = 1
 	i := snapshot.Instance{Name: "c1-1", Ordinal: 1, CertificateReady: true, Volumes: []snapshot.Volume{{Name: "c1-1"}}, Pod: &snapshot.Pod{UID: "pod-1", Running: true}}
 	i.Report = &protocol.Report{Instance: "c1-1", PodUID: "pod-1", Provision: &protocol.Provision{Step: "initialising"}}
 	w.Instances = []snapshot.Instance{i}
