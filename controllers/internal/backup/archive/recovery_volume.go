@@ -50,7 +50,7 @@ func (p *pass) provideRecoveryVolume(ctx context.Context) error {
 	}
 	// A Cluster that began with initdb may already have replicas, which wait for the first instance.
 	t := p.cluster.Status.PendingTransition()
-	bootstrapping := t != nil && t.Kind == api.TransitionBootstrap && slices.Index(p.cluster.Status.InstanceNames, t.To) == 0 && !p.cluster.UsesGroup()
+	bootstrapping := t != nil && t.Cause == api.CauseBootstrap && slices.Index(p.cluster.Status.InstanceNames, t.To) == 0
 	if p.sourceSnapshots == nil || len(p.cluster.Status.InstanceNames) != 1 && !bootstrapping {
 		return nil
 	}
