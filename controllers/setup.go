@@ -27,6 +27,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/backup/archive"
 	"cnmsql.co/operator/controllers/internal/backup/restore"
 	"cnmsql.co/operator/controllers/internal/backup/schedule"
+	"cnmsql.co/operator/controllers/internal/crashes"
 	"cnmsql.co/operator/controllers/internal/monitoring"
 	"cnmsql.co/operator/controllers/internal/reconcile/leader"
 	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
@@ -160,6 +161,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 				Instances: instances, Changes: instances.Changes(), Secrets: secrets, Unavailable: o.Rights.NoAccounts, MaxConcurrentReconciles: n,
 			})
 		},
+		func() error { return crashes.SetupWithManager(mgr, instances) },
 		func() error { return setupManagers(ctx, mgr, o, instances) },
 		func() error { return setupBackups(ctx, mgr, o, instances, secrets) },
 	} {

@@ -16,6 +16,7 @@ import (
 	"cnmsql.co/operator/instance/manager"
 	"cnmsql.co/operator/instance/query"
 	"cnmsql.co/operator/instance/volumestore"
+	"cnmsql.co/operator/internal/errantlog"
 )
 
 // task is a subcommand that runs until it is done or its context ends.
@@ -38,6 +39,10 @@ func backupTask(args []string, out io.Writer) task {
 		}
 	case "query":
 		return func(ctx context.Context, _ logr.Logger) error { return query.Run(ctx, os.Stdin, out) }
+	case errantlog.Command:
+		return func(ctx context.Context, _ logr.Logger) error {
+			return manager.RunErrantExport(ctx, containerPaths(), os.Stdin, out)
+		}
 	case "store":
 		return func(ctx context.Context, log logr.Logger) error { return volumestore.Run(ctx, false, log) }
 	case "store --read-only":

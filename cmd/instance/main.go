@@ -9,6 +9,7 @@
 //	instance archive        upload the binary log; the manager starts this
 //	instance job            take, verify, prune or delete backups, or restore tables, in a Job
 //	instance query          answer the plugin's query about the archive
+//	instance errant         export errant transactions for the plugin
 //	instance store          serve a volume store; --read-only for a recovery source
 //	instance sidecar CMD... run a sidecar's command as process 1 of its container
 //	instance trial          try the image's server before a rollout, in the trial Pod
@@ -74,7 +75,7 @@ func command(args []string, out io.Writer) error {
 	if t := backupTask(args, out); t != nil {
 		return t.run(out)
 	}
-	return fmt.Errorf("usage: instance install PATH | run | listening | watchdog | archive [--read] | job | query | store [--read-only] | sidecar CMD... | trial | rehearse | version")
+	return fmt.Errorf("usage: instance install PATH | run | listening | watchdog | archive [--read] | job | query | errant | store [--read-only] | sidecar CMD... | trial | rehearse | version")
 }
 
 // install atomically copies this program to path.

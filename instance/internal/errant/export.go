@@ -54,21 +54,33 @@ func (l Logs) Export(ctx context.Context, want gtid.Set, out io.Writer) error {
 	return nil
 }
 
-// filesWith returns the files that hold wanted transactions, oldest first. It searches from the newest.
-func (l Logs) filesWith(ctx context.Context, want gtid.Set) ([]string, error) {
+// paths lists the files, oldest first.
+func (l Logs) paths() (paths []string, _ error) {
 	dir := l.Dir()
 	index, err := os.ReadFile(filepath.Join(dir, "binlog.index"))
 	if err != nil {
 		return nil, fmt.Errorf("listing the binary logs: %w", err)
 	}
+	for name := range strings.FieldsSeq(string(index)) {
+		paths = append(paths, filepath.Join(dir, filepath.Base(name)))
+	}
+	return paths, nil
+}
+
+// filesWith returns the files that hold wanted transactions, oldest first. It searches from the newest.
+func (l Logs) filesWith(ctx context.Context, want gtid.Set) ([]string, error) {
+	paths, err := l.paths()
+	if err != nil {
+		return nil, err
+	}
 	var files []string
 	var searched int64
 	var unreadable error
-	for _, name := range slices.Backward(strings.Fields(string(index))) {
+	for _, path := range slices.Backward(paths) {
 		if want.IsEmpty() || searched >= maxSearch {
 			break
 		}
-		path, found := filepath.Join(dir, filepath.Base(name)), false
+		found := false
 		err := withFile(path, func(f *logFile) error {
 			defer func() { searched += f.scanner.Offset() }()
 			return f.each(ctx, want, func(one gtid.Set) error { want, found = want.Minus(one), true; return nil })

@@ -35,6 +35,13 @@ func (o *Observer) CertificateChanges() source.Source {
 	return changes{o, func(before, after *protocol.Report) bool { return ptr.Equal(before.Certificates, after.Certificates) }}
 }
 
+// Crashes is Changes for only the unexpected exits of mysqld, and whether an instance is reachable.
+func (o *Observer) Crashes() source.Source {
+	return changes{observer: o, ignores: func(before, after *protocol.Report) bool {
+		return before.Boot == after.Boot && before.Server.Restarts == after.Server.Restarts
+	}}
+}
+
 // Start implements source.Source.
 func (c changes) Start(_ context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
 	o := c.observer

@@ -28,7 +28,7 @@ func shapeOf(r *protocol.Report) shape {
 	}
 	s.Archive = s.Archive.Coarse()
 	s.MySQL = s.MySQL.Coarse()
-	s.Volumes = protocol.CoarseVolumes(s.Volumes)
+	s.Volumes, s.Binlogs = protocol.CoarseVolumes(s.Volumes), nil
 	s.Heartbeat = s.Heartbeat.Coarse()
 	s.PrimaryContact = s.PrimaryContact.Coarse()
 	s.Following = coarseFollowing(s.Following)

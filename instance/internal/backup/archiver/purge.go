@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // Volume usage, in percent. From each limit on, files are purged until usage is purgeMargin below it.
@@ -84,6 +85,9 @@ type Purged struct {
 	Uncovered gtid.Set
 	// GivenUp are the peers that are not known to have applied all that goes.
 	GivenUp []string
+	// KeptBy is why the oldest closed file that stays does so. NeededBy are the peers of protocol.HoldInstances.
+	KeptBy   protocol.BinlogHold
+	NeededBy []string
 }
 
 // closedFile is a binary log file that the server no longer writes.
@@ -121,7 +125,7 @@ func (p Purge) decide(files iter.Seq[closedFile]) (d Purged) {
 		archiveAgrees := uncovered.IsEmpty() || full && p.dropsUncovered(age)
 		// An instance that lacks the file has to be re-cloned, but only if the space is needed.
 		peersAgree := len(lacking) == 0 || expired && crowded || ample && uncovered.IsEmpty() && !p.Diverged && p.above(giveUpAt, usage)
-		if !expired && !crowded || !archiveAgrees || !peersAgree {
+		if d.KeptBy, d.NeededBy = hold(expired || crowded, archiveAgrees, peersAgree, lacking); d.KeptBy != "" {
 			break
 		}
 		d.Before, d.Uncovered, d.GivenUp = f.next, d.Uncovered.Union(uncovered), append(d.GivenUp, lacking...)
@@ -130,6 +134,19 @@ func (p Purge) decide(files iter.Seq[closedFile]) (d Purged) {
 	slices.Sort(d.GivenUp)
 	d.GivenUp = slices.Compact(d.GivenUp)
 	return d
+}
+
+// hold returns why a file stays, or "". The archive comes first, because its hold outlasts the others.
+func hold(due, archiveAgrees, peersAgree bool, lacking []string) (protocol.BinlogHold, []string) {
+	switch {
+	case !archiveAgrees:
+		return protocol.HoldArchive, nil
+	case !due:
+		return protocol.HoldExpiry, nil
+	case !peersAgree:
+		return protocol.HoldInstances, lacking
+	}
+	return "", nil
 }
 
 func (p Purge) dropsUncovered(age time.Duration) bool {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // upTo is the first n transactions of one source.
@@ -74,6 +75,22 @@ func TestWhichFilesArePurged(t *testing.T) {
 		}
 		if got := p.decide(slices.Values(tenFiles(now))); got.Before != want.Before || !got.Uncovered.Equal(want.Uncovered) {
 			t.Errorf("%s: got %+v, want %+v", c.name, got, want)
+		}
+	}
+}
+
+func TestAPurgeReportsWhatKeepsTheOldestFile(t *testing.T) {
+	now := time.Unix(1e9, 0)
+	for want, change := range map[protocol.BinlogHold]func(*Purge){
+		"":                     func(*Purge) {},
+		protocol.HoldExpiry:    func(p *Purge) { p.Expiry = 8 * time.Hour },
+		protocol.HoldArchive:   func(p *Purge) { p.Covered = upTo(2) },
+		protocol.HoldInstances: func(p *Purge) { p.Peers = []Peer{{"c-2", upTo(4), true}, {"c-3", upTo(11), true}} },
+	} {
+		p := Purge{Now: now, Server: Server{Executed: upTo(11)}, Usage: used(50), Covered: upTo(11), Expiry: time.Second}
+		change(&p)
+		if d := p.decide(slices.Values(tenFiles(now))); d.KeptBy != want || slices.Equal(d.NeededBy, []string{"c-2"}) != (want == protocol.HoldInstances) {
+			t.Errorf("%q: got %+v", want, d)
 		}
 	}
 }

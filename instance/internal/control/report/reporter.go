@@ -72,6 +72,8 @@ type Options struct {
 	AwaitBinaryLog func(ctx context.Context) error
 	// Acknowledgements reads the semi-sync counters; nil disables stall detection.
 	Acknowledgements func(ctx context.Context) (mysql.Acknowledgements, error)
+	// Binlogs returns Report.Binlogs; nil for none.
+	Binlogs func() *protocol.Binlogs
 	// HeldEvents returns Report.HeldEvents; nil for none.
 	HeldEvents func() *string
 	// Heartbeat returns Report.Heartbeat; nil for none.
@@ -390,6 +392,9 @@ func (r *Reporter) addParts(out *protocol.Report) {
 	}
 	if r.o.Backup != nil {
 		out.Archive, out.Recovered = r.o.Backup()
+	}
+	if r.o.Binlogs != nil {
+		out.Binlogs = r.o.Binlogs()
 	}
 	if r.o.StoreAccess != nil {
 		out.StoreAccess = r.o.StoreAccess()

@@ -13,7 +13,7 @@ func shape(r protocol.Report) (material, content []byte) {
 	r.Sequence, r.ReadAt = 0, time.Time{}
 	r.Role.IntentAgeMillis, r.Lease.RenewedAgoMillis = 0, 0
 	r.MySQL = r.MySQL.Steady()
-	r.Volumes = protocol.CoarseVolumes(r.Volumes)
+	r.Volumes, r.Binlogs = protocol.CoarseVolumes(r.Volumes), nil
 	r.Heartbeat = r.Heartbeat.Coarse()
 	r.PrimaryContact = r.PrimaryContact.Coarse()
 	r.Following = steadyFollowing(r.Following)

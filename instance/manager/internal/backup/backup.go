@@ -67,8 +67,10 @@ func New(o Options) *Subsystem {
 // Hooks connects the subsystem to the manager.
 func (s *Subsystem) Hooks() subsystem.Hooks {
 	return subsystem.Hooks{
-		Loops:  []subsystem.Loop{s.Archiver.Run, s.Purger.Run, s.access.Run},
-		Report: func(o *report.Options) { o.Backup, o.StoreAccess = s.backupReport, s.access.Report },
+		Loops: []subsystem.Loop{s.Archiver.Run, s.Purger.Run, s.access.Run},
+		Report: func(o *report.Options) {
+			o.Backup, o.StoreAccess, o.Binlogs = s.backupReport, s.access.Report, s.Purger.Binlogs
+		},
 		Routes: func(c *server.Control) {
 			c.Pauser, c.Binlogs, c.Copies = s.Pauser, s.archiving, s.Copies.handler()
 			c.Participant = &participant.Participant{

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -56,6 +57,7 @@ type Purger struct {
 	gauge    gauge
 	// rotating is the file whose rotation timed out. That statement still waits in the server, and is not repeated.
 	rotating string
+	binlogs  atomic.Pointer[protocol.Binlogs]
 }
 
 // Run purges until ctx ends.
@@ -147,11 +149,17 @@ func (p *Purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 		return false, err
 	}
 	facts, allowed, err := p.gather(ctx, c, usage, files)
-	if err != nil || !allowed {
+	var d archiver.Purged
+	defer func() { p.publish(files, facts.Expiry, d) }()
+	if err != nil {
 		return false, err
 	}
+	if !allowed {
+		d.KeptBy = protocol.HoldSettings
+		return false, nil
+	}
 	// The peers are asked only if there is something to purge without them.
-	d, err := log.Purgeable(facts)
+	d, err = log.Purgeable(facts)
 	if err == nil && d.Before != "" {
 		facts.Peers = p.holdings(ctx, c, facts.Server)
 		d, err = log.Purgeable(facts)
@@ -165,13 +173,21 @@ func (p *Purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 	// Recorded first: a statement that fails may have deleted some of the files.
 	p.recordUncovered(d.Uncovered, facts.Covered)
 	if err := p.Execute(ctx, p.Dialect.OrDefault().Replication.Purge(d.Before)); err != nil {
+		d = archiver.Purged{KeptBy: protocol.HoldServer}
 		return false, fmt.Errorf("purging the binary logs before %s: %w", d.Before, err)
 	}
 	// The statement succeeds even if the server keeps a file that a replica is reading.
 	left, err := log.Files()
-	if err != nil || len(left) == 0 || left[0].Name == files[0].Name {
+	if err != nil || len(left) == 0 {
 		return false, err
 	}
+	if left[0].Name != d.Before {
+		d.KeptBy, d.NeededBy = protocol.HoldServer, nil
+	}
+	if left[0].Name == files[0].Name {
+		return false, nil
+	}
+	files = left
 	switch before := left[0].Name; {
 	case !d.Uncovered.IsEmpty():
 		p.Log.Info("purged unarchived binary logs because the volume is full", "before", before, "gtids", branch.Text(d.Uncovered))

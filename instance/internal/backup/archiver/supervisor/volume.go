@@ -26,6 +26,8 @@ type gauge struct {
 	used     uint64
 	busy     bool
 	nextWalk time.Time
+	// unenforced is the requested size if used is the nominal usage, and otherwise 0.
+	unenforced uint64
 }
 
 // read returns the usage of the file system. If that is much larger than requested, as a node's disk is with local-path,
@@ -45,6 +47,7 @@ func (g *gauge) read(logDir string, requested uint64, now time.Time) ([]archiver
 		usages = append(usages, nominalUsage(requested, data, logs))
 	}
 	u := usages[len(usages)-1]
+	g.unenforced = min(requested, u.Nominal)
 	g.busy, g.used = max(u.Used, g.used)-min(u.Used, g.used) > u.Size()/200, u.Used
 	return usages, nil
 }

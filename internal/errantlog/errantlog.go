@@ -1,0 +1,17 @@
+// Package errantlog defines how the plugin reads errant transactions from an instance's Pod. "instance errant" takes a
+// GTID set on its standard input. It writes a Header as one line of JSON, and then a binary log with those of the
+// transactions that it finds.
+package errantlog
+
+// Command is the subcommand of the instance program.
+const Command = "errant"
+
+// MaxBytes is where the binary log is cut off, even inside an event.
+const MaxBytes = 64 << 20
+
+// Header precedes the binary log.
+type Header struct {
+	// Purged is the GTID set of the requested transactions that precede the oldest binary log, and PurgedCount its size.
+	Purged      string `json:"purged,omitempty"`
+	PurgedCount uint64 `json:"purgedCount,omitempty"`
+}
