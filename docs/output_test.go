@@ -99,6 +99,7 @@ func must(t *testing.T, err error) {
 
 func TestStatusExamplesAreCurrent(t *testing.T) {
 	generated(t, "plugin.md", "status", console("status demo", pluginOutput(t, demoOptions(t, demoSnapshot(t)), "status", "demo")))
+	generated(t, "troubleshooting.md", "lagging status", console("status c1", read(t, "../plugin/view/testdata/lagging-80.txt")))
 	generated(t, "plugin.md", "blocked status", console("status c1", read(t, "../plugin/view/testdata/blocked-80.txt")))
 }
 

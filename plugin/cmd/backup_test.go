@@ -365,8 +365,8 @@ func TestStatusShowsBackupsAndTakesAnUnforkedArchiveForHealthy(t *testing.T) {
 	c.Status.Conditions = []metav1.Condition{
 		{Type: api.ConditionContinuousArchiving, Status: metav1.ConditionTrue}, {Type: api.ConditionArchiveForked, Status: metav1.ConditionFalse},
 	}
-	out, err := newBackupWorld(t, c).line("status")
-	wantAll(t, out, err, "4h ago, never verified", "on, last upload 8s ago", "2026-04-01T08:00:00Z to now", "✓ ContinuousArchiving, not ArchiveForked")
+	out, err := newBackupWorld(t, c).line("status --all-conditions")
+	wantAll(t, out, err, "4h ago, never verified", "on, last upload 8s ago", "2026-04-01T08:00:00Z to now", "✓ ContinuousArchiving", "✓ ArchiveForked")
 }
 
 func TestDestroySaysWhatHappensToBackups(t *testing.T) {

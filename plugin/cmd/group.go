@@ -14,7 +14,7 @@ import (
 )
 
 func groupCommand(o Options) *cobra.Command {
-	status := statusVerb(o, fetchGroup, &cobra.Command{
+	status := (&statusVerb{read: fetchGroup}).command(o, &cobra.Command{
 		Use:   "status [CLUSTER]",
 		Short: "Show a replication group's quorum, primary and members",
 		Long: "Show the replication group as the operator last recorded it: its quorum, primary and members, and the instances " +

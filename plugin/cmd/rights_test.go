@@ -209,7 +209,7 @@ func everyVerb(t *testing.T, r rights) {
 		"restore c1 --databases app --wait --timeout 1ms",
 		"recover c1 c2 --wait --timeout 1ms", "metrics c1", "rollout status c1", "rollout retry c1", "rollout now c1 --wait --timeout 1ms", "reload c1 --wait --timeout 1ms",
 		"upgrade c1 --image mysql:9.8 --check --wait --timeout 1ms",
-		"upgrade c1 --image mysql:9.8 --yes", "resize c1 2Gi --wait --timeout 1ms", "maintenance set c1", "password rotate c1 app --yes",
+		"upgrade c1 --image mysql:9.8 --yes", "resize c1 2Gi --wait --timeout 1ms", "maintenance set c1", "errant c1", "hibernate off c1", "password rotate c1 app --yes",
 		"database create c1 shop", "database list c1", "database drop c1 scratch --yes", "user create c1 report", "user drop c1 legacy --yes",
 		"databaseuser create c1 ann", "databaseuser list c1", "databaseuser drop c1 bob --yes",
 		"proxy patch c1 --image operator", "replica check c1 --source west", "replica verify c1", "verify c1", "replica demote c1 --source west --yes", "replica promote c1 --wait --timeout 1ms",

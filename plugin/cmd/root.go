@@ -128,10 +128,10 @@ func New(o Options) *cobra.Command {
 	root.SetHelpFunc(o.help(root.HelpFunc()))
 	addGroup(root, "Read-only commands:",
 		statusCommand(o), topCommand(o), explainCommand(o), logsCommand(o), certificatesCommand(o), metricsCommand(o), verifyCommand(o),
-		debugCommand(o), clusterCommand(o), proxyCommand(o), versionCommand(o))
+		errantCommand(o), debugCommand(o), clusterCommand(o), proxyCommand(o), versionCommand(o))
 	addGroup(root, "Commands that change a Cluster:",
 		promoteCommand(o), restartCommand(o), fenceCommand(o), reinitCommand(o), acceptLossCommand(o), destroyCommand(o), mysqlCommand(o), groupCommand(o),
-		replicaCommand(o))
+		replicaCommand(o), hibernateCommand(o))
 	addGroup(root, "Update commands:", rolloutCommand(o), reloadCommand(o), upgradeCommand(o), resizeCommand(o), maintenanceCommand(o))
 	addGroup(root, "Database and account commands:", databaseCommand(o), databaseUserCommand(o), userCommand(o), passwordCommand(o))
 	addGroup(root, "Backup and recovery commands:", backupCommand(o), restoreCommand(o), recoverCommand(o))

@@ -28,6 +28,7 @@ type watching struct {
 	o         Options
 	c         client.WithWatch
 	read      fetcher
+	changed   <-chan struct{}
 	namespace string
 	name      string
 	// drawn is what is on the screen.
@@ -81,6 +82,8 @@ func (w *watching) once(ctx context.Context) error {
 		case _, open = <-clusters.ResultChan():
 			again = true
 		case _, open = <-changed:
+			again = true
+		case <-w.changed:
 			again = true
 		case <-ages.C:
 			again = false

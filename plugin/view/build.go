@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/explain"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/plugin/internal/diagnosis"
 )
 
 // unknown is the placeholder for a value that could not be determined.
@@ -30,6 +31,8 @@ type Input struct {
 	PodsProblem string
 	// Now is the clock for time-limited states.
 	Now time.Time
+	// Readings are the answers of the instances, if they were queried.
+	Readings diagnosis.Readings
 }
 
 // New builds the Status from the input.
@@ -46,7 +49,8 @@ func New(in Input) Status {
 		Primary: primary(c), Transition: transition(c), SemiSync: semiSync(c), Replica: replica(c),
 		Brake: core.Brake(in.Cluster, in.Now), Certificates: certificates(c),
 		Backup: backupSummary(c), Recovery: st.Recovery, Rollout: openRollout(in.Cluster), Resizing: st.ResizingPVC,
-		Wanted: c.Spec.Instances, Conditions: conditions(st), Notes: []string{}, NextMaintenanceWindow: st.NextMaintenanceWindow,
+		Wanted: c.Spec.Instances, Conditions: conditions(st), Notes: append([]string{}, in.Readings.Notes...),
+		NextMaintenanceWindow: st.NextMaintenanceWindow, FailoverDelaySeconds: c.Spec.FailoverDelay,
 	}
 	if at := st.GTIDExecutedUpdatedAt; at != nil {
 		s.RecordedAt = &at.Time
@@ -57,7 +61,13 @@ func New(in Input) Status {
 	pods := byInstance(in.Pods)
 	s.Lease = lease(c, pods, in.PodsProblem == "")
 	for _, name := range names(c, pods) {
-		s.Instances = append(s.Instances, instance(c, name, pods[name], in.PodsProblem == ""))
+		i := instance(c, name, pods[name], in.PodsProblem == "")
+		i.NeverPromote, i.Live = c.Spec.NeverPromotes(name), in.Readings.Live(c.Name, name)
+		// Without a report, only a current lag that has no known fault needs an explanation.
+		if i.Live != nil || !i.Stale && len(i.Trouble) == 0 {
+			i.Lag = in.Readings.Lag(c, name)
+		}
+		s.Instances = append(s.Instances, i)
 	}
 	if s.Group = NewGroupStatus(c); s.Group != nil {
 		s.inGroup(st)
@@ -282,6 +292,9 @@ func fromPod(i *Instance, pod *corev1.Pod) {
 	for _, container := range pod.Status.ContainerStatuses {
 		if container.Name == objects.ContainerMySQL {
 			i.Restarts = container.RestartCount
+			if last := container.LastTerminationState.Terminated; last != nil {
+				i.LastTermination = last.Reason
+			}
 		}
 	}
 	for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
@@ -336,7 +349,8 @@ func trouble(c *api.Cluster, name string) []string {
 	out = append(out, repairNotes(st.Repair(name))...)
 	for _, d := range st.Divergence {
 		if d.Instance == name {
-			out = append(out, fmt.Sprintf("diverged: it has %d errant transactions (%s); discard them and re-clone it with kubectl cnmsql reinit %s %s", d.Count, d.GTIDSet, c.Name, name))
+			out = append(out, fmt.Sprintf("diverged: it has %d errant transactions (%s); show them with kubectl cnmsql errant %[3]s %[4]s; "+
+				"discard them and re-clone it with kubectl cnmsql reinit %[3]s %[4]s", d.Count, d.GTIDSet, c.Name, name))
 		}
 	}
 	if slices.Contains(st.FencedInstances, name) {

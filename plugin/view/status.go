@@ -4,6 +4,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/plugin/internal/diagnosis"
 )
 
 // Status is everything that `kubectl cnmsql status` shows. Its JSON form is for programs. A nil pointer and the word
@@ -33,6 +34,8 @@ type Status struct {
 	Replica *Replica `json:"replica,omitempty"`
 	// Brake describes until when and why the failover cooldown blocks an automatic failover; empty if it does not.
 	Brake string `json:"brake"`
+	// FailoverDelaySeconds is spec.failoverDelay.
+	FailoverDelaySeconds int32 `json:"failoverDelaySeconds,omitempty"`
 	// Certificates are those that the Cluster uses, the next to expire first.
 	Certificates []Certificate `json:"certificates"`
 	// Backup is absent without spec.backup, Recovery unless the Cluster was created from a backup.
@@ -52,6 +55,8 @@ type Status struct {
 	RecordedAt *time.Time `json:"recordedAt"`
 
 	Conditions []Condition `json:"conditions"`
+	// AllConditions makes Text include those that need no attention.
+	AllConditions bool `json:"-"`
 	// Notes are what could not be read, and why.
 	Notes []string `json:"notes"`
 }
@@ -133,6 +138,12 @@ type Instance struct {
 	Restarts     int32      `json:"restarts"`
 	// Trouble describes its problems.
 	Trouble []string `json:"trouble"`
+	// LastTermination is the kubelet's reason for the container's last exit, such as OOMKilled.
+	LastTermination string `json:"lastTermination,omitempty"`
+	NeverPromote    bool   `json:"neverPromote,omitempty"`
+	// Lag is why it lags; absent if it is not known to. Live is absent unless its manager was queried.
+	Lag  *diagnosis.Lag  `json:"lag,omitempty"`
+	Live *diagnosis.Live `json:"live,omitempty"`
 }
 
 // Condition is one of the Cluster's conditions.

@@ -8,8 +8,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
@@ -33,14 +31,19 @@ func (s Status) Text(on Screen) string {
 	if s.Brake != "" && !s.hasReason(api.ReasonFailoverBraked, api.ReasonHistoryUnreadable) {
 		row("Failover", "%s", s.Brake)
 	}
+	if s.FailoverDelaySeconds > 0 {
+		row("Delay", "a failover waits for %ds (failoverDelay)", s.FailoverDelaySeconds)
+	}
 	s.changesText(row)
 	s.certificatesText(row, on.Now)
 	s.backupText(row, on.Now)
 	_ = head.Flush()
 	s.electionText(&b, on.Now)
 	s.instancesText(&b, on)
-	s.troublesText(&b)
+	s.section(&b, "Problems", Instance.problems)
+	s.section(&b, "Lag", Instance.whyLags)
 	s.conditionsText(&b, on.Now)
+	s.storageText(&b, on)
 	for _, n := range s.Notes {
 		fmt.Fprintf(&b, "\nNote: %s\n", n)
 	}
@@ -247,7 +250,7 @@ func (s Status) instancesText(b *strings.Builder, on Screen) {
 	}
 	tree := s.tree()
 	for n, i := range tree {
-		t.row(s.branch(n, tree)+i.Name, i.Role, yesNo(i.Ready), s.behindText(i), lagText(i), i.Member, s.podText(i), since(i.Created, on.Now), cmp.Or(i.Node, "-"))
+		t.row(s.branch(n, tree)+i.Name, i.Role, yesNo(i.Ready), s.behindText(i), lagText(i.LagMillis), i.Member, s.podText(i), since(i.Created, on.Now), cmp.Or(i.Node, "-"))
 	}
 	t.write(b, on.Width)
 	if s.RecordedAt != nil {
@@ -256,18 +259,24 @@ func (s Status) instancesText(b *strings.Builder, on Screen) {
 	if slices.ContainsFunc(tree, func(i Instance) bool { return i.Stale }) {
 		fmt.Fprint(b, "  (stale: this instance or the primary has stopped reporting)\n")
 	}
+	for _, i := range tree {
+		if remarks := i.remarks(); len(remarks) > 0 {
+			fmt.Fprintf(b, "  %s  %s\n", i.Name, strings.Join(remarks, "; "))
+		}
+	}
 }
 
-func (s Status) troublesText(b *strings.Builder) {
+// section lists lines about the instances, if there are any.
+func (s Status) section(b *strings.Builder, title string, lines func(Instance) []string) {
 	var rows strings.Builder
 	w := tabwriter.NewWriter(&rows, 0, 0, 2, ' ', 0)
 	for _, i := range s.tree() {
-		for _, t := range i.Trouble {
+		for _, t := range lines(i) {
 			_, _ = fmt.Fprintf(w, "  %s\t%s\n", i.Name, t)
 		}
 	}
 	if _ = w.Flush(); rows.Len() > 0 {
-		fmt.Fprintf(b, "\nProblems\n%s", rows.String())
+		fmt.Fprintf(b, "\n%s\n%s", title, rows.String())
 	}
 }
 
@@ -311,11 +320,11 @@ func (s Status) behindText(i Instance) string {
 	return fmt.Sprint(*i.Behind)
 }
 
-func lagText(i Instance) string {
-	if i.LagMillis == nil {
+func lagText(millis *int64) string {
+	if millis == nil {
 		return "-"
 	}
-	return (time.Duration(*i.LagMillis) * time.Millisecond).String()
+	return (time.Duration(*millis) * time.Millisecond).String()
 }
 
 func (s Status) podText(i Instance) string {
@@ -328,36 +337,25 @@ func (s Status) podText(i Instance) string {
 	return i.Pod
 }
 
-// conditionsText describes each condition that is unhealthy or in progress, and only names the others.
+// conditionsText describes each condition that is unhealthy or in progress.
 func (s Status) conditionsText(b *strings.Builder, now time.Time) {
-	fmt.Fprint(b, "\nConditions\n")
-	if len(s.Conditions) == 0 {
-		fmt.Fprintf(b, "  %s\n", unknown)
+	list := slices.DeleteFunc(slices.Clone(s.Conditions), func(c Condition) bool {
+		return !s.AllConditions && c.Good && c.Reason != api.ReasonReinitialising && c.Reason != api.ReasonRestarting
+	})
+	if len(list) == 0 {
 		return
 	}
-	list := slices.Clone(s.Conditions)
+	fmt.Fprint(b, "\nConditions\n")
 	slices.SortStableFunc(list, func(a, b Condition) int { return strings.Compare(a.Type, b.Type) })
 	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-	var are, areNot []string
 	for _, c := range list {
 		message := c.Message
-		switch {
-		case !c.Good && message == s.Reason:
+		if !c.Good && message == s.Reason {
 			message = "see State"
-		case !c.Good || c.Reason == api.ReasonReinitialising || c.Reason == api.ReasonRestarting:
-		case c.Status == string(metav1.ConditionFalse):
-			areNot = append(areNot, "not "+c.Type)
-			continue
-		default:
-			are = append(are, c.Type)
-			continue
 		}
 		_, _ = fmt.Fprintf(w, "  %s %s\t%s\t%s\t%s\n", c.mark(), c.Type, strings.ToLower(c.Status), age(now.Sub(c.Since)), join(c.Reason, message))
 	}
 	_ = w.Flush()
-	if good := slices.Concat(are, areNot); len(good) > 0 {
-		fmt.Fprintf(b, "  ✓ %s\n", strings.Join(good, ", "))
-	}
 }
 
 func (c Condition) mark() string {

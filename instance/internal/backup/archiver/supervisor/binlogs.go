@@ -18,8 +18,8 @@ func (p *Purger) publish(files []archiver.File, expiry time.Duration, d archiver
 	for _, f := range files {
 		b.Bytes += f.Size
 	}
-	if g := p.gauge; g.unenforced > 0 {
-		b.RequestedBytes, b.UsedBytes = g.unenforced, g.used
+	if u := p.gauge.unenforced.Load(); u != nil {
+		b.RequestedBytes, b.UsedBytes = u.Nominal, u.Used
 	}
 	p.binlogs.Store(b)
 }

@@ -3,6 +3,7 @@ package supervisor
 import (
 	"io/fs"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -26,8 +27,8 @@ type gauge struct {
 	used     uint64
 	busy     bool
 	nextWalk time.Time
-	// unenforced is the requested size if used is the nominal usage, and otherwise 0.
-	unenforced uint64
+	// unenforced is the last nominal usage, with the requested size; nil if the file system enforces that.
+	unenforced atomic.Pointer[archiver.Usage]
 }
 
 // read returns the usage of the file system. If that is much larger than requested, as a node's disk is with local-path,
@@ -45,9 +46,11 @@ func (g *gauge) read(logDir string, requested uint64, now time.Time) ([]archiver
 		data, logs, files := diskUsage(logDir)
 		g.nextWalk = now.Add(time.Duration(files) * pausePerFile)
 		usages = append(usages, nominalUsage(requested, data, logs))
+		g.unenforced.Store(&archiver.Usage{Used: data + logs, Nominal: requested})
+	} else {
+		g.unenforced.Store(nil)
 	}
 	u := usages[len(usages)-1]
-	g.unenforced = min(requested, u.Nominal)
 	g.busy, g.used = max(u.Used, g.used)-min(u.Used, g.used) > u.Size()/200, u.Used
 	return usages, nil
 }

@@ -1,0 +1,176 @@
+package cmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/activity"
+	"cnmsql.co/operator/plugin/internal/diagnosis"
+	"cnmsql.co/operator/plugin/internal/top/liveview"
+	"cnmsql.co/operator/plugin/view"
+)
+
+// The time limits of the two rounds of queries. The second one starts kubectl and a client.
+const reportsTimeout, sessionsTimeout = 3 * time.Second, 5 * time.Second
+
+// inspection reads what status shows beyond the Kubernetes objects. Whatever fails becomes a note.
+type inspection struct {
+	observer
+	flags   []string
+	cluster *api.Cluster
+}
+
+func (i *inspection) read(ctx context.Context, pods []corev1.Pod) (r diagnosis.Readings) {
+	running := map[string]*corev1.Pod{}
+	for n := range pods {
+		if pod := &pods[n]; pod.Status.PodIP != "" && serverRuns(pod) && slices.Contains(i.cluster.Status.InstanceNames, pod.Name) {
+			running[pod.Name] = pod
+		}
+	}
+	if len(running) == 0 {
+		return r
+	}
+	r.Reports = i.reports(ctx, running)
+	// An instance that is silent while others answer would only cost another timeout.
+	maps.DeleteFunc(running, func(name string, _ *corev1.Pod) bool {
+		return !r.NeedsSessions(i.cluster, name) || len(r.Reports) > 0 && r.Reports[name] == nil
+	})
+	r.Samples = queryAll(ctx, sessionsTimeout, running, i.sample, func(name string, err error) {
+		i.note(fmt.Sprintf("the sessions of %s were not read: %s", name, err))
+	})
+	r.Notes = slices.Sorted(slices.Values(i.notes))
+	return r
+}
+
+func (i *inspection) reports(ctx context.Context, pods map[string]*corev1.Pod) map[string]*protocol.Report {
+	failed := func(what string, err error) {
+		if queryForbidden(err) {
+			i.note(fmt.Sprintf("disk use, delays and mysqld restarts need permission to get the Secret %s and to create pods/portforward",
+				i.cluster.ClientTLSSecretName()))
+		} else {
+			i.note(fmt.Sprintf("%s could not be queried: %s", what, err))
+		}
+	}
+	identity, err := i.identity(ctx, i.cluster)
+	if err == nil {
+		i.dial, err = i.o.Dial()
+	}
+	if err != nil {
+		failed("the instances", err)
+		return nil
+	}
+	return queryAll(ctx, reportsTimeout, pods, func(ctx context.Context, pod *corev1.Pod) (*protocol.Report, error) {
+		return i.o.Ask(ctx, i.dial, identity, string(i.cluster.UID), pod)
+	}, failed)
+}
+
+func (i *inspection) sample(ctx context.Context, pod *corev1.Pod) (*activity.Sample, error) {
+	d, err := flavor.DialectOf(flavor.Flavor(i.cluster.Spec.Flavor))
+	if err != nil {
+		return nil, err
+	}
+	s := topSources{client: i.c, stream: i.o.stream, flags: i.flags, cluster: i.cluster, dialect: d}
+	r := liveview.Collector{Dialect: d, Client: s.runClient}.Sample(ctx, pod.Name, sessionsTimeout)
+	if r.Problem != nil {
+		return nil, errors.New(r.Problem.Message)
+	}
+	return &r.Sample, nil
+}
+
+// queryAll queries the Pods concurrently, and returns the answers by name.
+func queryAll[T any](ctx context.Context, timeout time.Duration, pods map[string]*corev1.Pod,
+	query func(context.Context, *corev1.Pod) (T, error), failed func(name string, err error),
+) map[string]T {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	var group sync.WaitGroup
+	var mu sync.Mutex
+	answers := map[string]T{}
+	for name, pod := range pods {
+		group.Go(func() {
+			answer, err := query(ctx, pod)
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
+			case err == nil:
+				answers[name] = answer
+			case ctx.Err() != nil:
+				failed(name, fmt.Errorf("no answer within %s", timeout))
+			default:
+				failed(name, err)
+			}
+		})
+	}
+	group.Wait()
+	return answers
+}
+
+// inspectEvery is the pause between the inspections of status --watch.
+const inspectEvery = 5 * time.Second
+
+// statusReader is the fetcher of status.
+type statusReader struct {
+	// flags are passed to kubectl, and contextFlags appear in suggested commands.
+	flags                   []string
+	contextFlags            string
+	allConditions, watching bool
+
+	// A watch inspects in the background, so that a hung instance delays no redraw. inspected signals new readings.
+	inspected chan struct{}
+	start     sync.Once
+	mu        sync.Mutex
+	latest    view.Input
+}
+
+func (r *statusReader) read(ctx context.Context, o Options, c client.Client, namespace, name string) (answer, string, error) {
+	in, err := statusInput(ctx, o, c, namespace, name)
+	if err != nil {
+		return nil, "", err
+	}
+	if r.watching {
+		r.mu.Lock()
+		in.Readings = r.latest.Readings
+		r.latest = in
+		r.mu.Unlock()
+		r.start.Do(func() { go r.follow(ctx, o, c) })
+	} else {
+		in.Readings = r.inspect(ctx, o, c, in)
+	}
+	in.Readings.ContextFlags = r.contextFlags
+	s := view.New(in)
+	s.AllConditions = r.allConditions
+	return s, s.Cluster, ctx.Err()
+}
+
+func (r *statusReader) inspect(ctx context.Context, o Options, c client.Client, in view.Input) diagnosis.Readings {
+	i := inspection{observer: observer{o: o, c: c}, flags: r.flags, cluster: in.Cluster}
+	return i.read(ctx, in.Pods)
+}
+
+func (r *statusReader) follow(ctx context.Context, o Options, c client.Client) {
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
+		r.mu.Lock()
+		in := r.latest
+		r.mu.Unlock()
+		readings := r.inspect(ctx, o, c, in)
+		r.mu.Lock()
+		r.latest.Readings = readings
+		r.mu.Unlock()
+		select {
+		case r.inspected <- struct{}{}:
+		default: // A signal is pending.
+		}
+	}, inspectEvery)
+}

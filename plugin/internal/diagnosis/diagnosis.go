@@ -1,0 +1,166 @@
+// Package diagnosis explains an instance's lag and disk use. It is pure, and works with whatever the user may read: the
+// Cluster's status, the managers' reports and the server's sessions. It names no cause without evidence.
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/activity"
+)
+
+// Readings are what the instances returned, by name. The zero value has none.
+type Readings struct {
+	Reports map[string]*protocol.Report
+	Samples map[string]*activity.Sample
+	// Notes are what could not be read.
+	Notes []string
+	// ContextFlags select the Kubernetes cluster, so that a suggested KILL reaches the same server.
+	ContextFlags string
+}
+
+// Live is what an instance's manager has just reported.
+type Live struct {
+	Hang protocol.Hang `json:"hang,omitempty"`
+	// Crashes counts the unexpected exits of mysqld in the current container.
+	Crashes      int               `json:"crashes"`
+	DelaySeconds int               `json:"delaySeconds,omitempty"`
+	Volumes      []Volume          `json:"volumes,omitempty"`
+	Binlogs      *protocol.Binlogs `json:"binlogs,omitempty"`
+	Problems     []string          `json:"problems,omitempty"`
+}
+
+// Volume is the use of a file system. Reserved blocks count as used.
+type Volume struct {
+	Name      string `json:"name"`
+	SizeBytes uint64 `json:"sizeBytes"`
+	Percent   uint64 `json:"percent"`
+}
+
+// almostFull is the percentage at which the manager starts to purge binary logs early.
+const almostFull = 85
+
+// Live returns nil without a report.
+func (r Readings) Live(cluster, instance string) *Live {
+	report := r.Reports[instance]
+	if report == nil {
+		return nil
+	}
+	l := &Live{Hang: report.Server.Hang, Crashes: report.Server.Restarts, Binlogs: report.Binlogs}
+	if m := report.MySQL; m != nil && m.Replication != nil {
+		l.DelaySeconds = m.Replication.DelaySeconds
+	}
+	if report.Hung() {
+		l.Problems = append(l.Problems, "mysqld hangs: "+l.Hang.Describe())
+	} else if report.Server.State == protocol.ServerRunning && report.MySQL == nil {
+		l.Problems = append(l.Problems, "mysqld runs, but does not answer its manager")
+	}
+	for _, v := range report.Volumes {
+		use := Volume{Name: v.Name, SizeBytes: v.SizeBytes}
+		if v.SizeBytes > 0 {
+			use.Percent = 100 - min(v.AvailableBytes, v.SizeBytes)*100/v.SizeBytes
+			l.Volumes = append(l.Volumes, use)
+		}
+		if why := v.Trouble(); why != "" && !v.Full {
+			l.Problems = append(l.Problems, why)
+		} else if use.Percent >= almostFull {
+			l.Problems = append(l.Problems, fmt.Sprintf("its %s volume is %d%% full; %s", v.Name, use.Percent, spaceRemedy(cluster, v, report)))
+		}
+	}
+	return l
+}
+
+func spaceRemedy(cluster string, v protocol.Volume, r *protocol.Report) string {
+	switch holdsLogs := v.Name == protocol.VolumeBinlog || len(r.Volumes) == 1; {
+	case holdsLogs && r.Binlogs != nil && r.Binlogs.RequestedBytes > 0:
+		return "free space on the file system that it shares"
+	case v.Name == protocol.VolumeBinlog:
+		return "raise spec.binlogStorage.size"
+	}
+	return "free space, or grow it with kubectl cnmsql resize " + cluster + " SIZE"
+}
+
+// LagsFrom is the least lag that is explained.
+const LagsFrom = 5 * time.Second
+
+// replica is the evidence about one instance. The channel and the group are zero if they are unknown.
+type replica struct {
+	cluster *api.Cluster
+	// client is the command that opens a SQL client on it.
+	client  string
+	server  *protocol.MySQL
+	channel protocol.Replication
+	group   protocol.Group
+	sample  *activity.Sample
+	// lag is 0 if it is not measured.
+	lag, delay time.Duration
+	// unreceived is known only if compared is true.
+	unapplied, unreceived uint64
+	compared              bool
+}
+
+// replica returns false for an instance that is not expected to replicate, or whose server does not answer.
+func (r Readings) replica(c *api.Cluster, name string) (replica, bool) {
+	st, report := &c.Status, r.Reports[name]
+	e := replica{cluster: c, sample: r.Samples[name], lag: lagOf(c, name, report)}
+	e.client = strings.TrimSpace(fmt.Sprintf("kubectl cnmsql mysql %s %s -n %s %s", c.Name, name, c.Namespace, r.ContextFlags))
+	switch {
+	case c.Hibernated(), report != nil && report.MySQL == nil, slices.Contains(slices.Concat(st.DivergedInstances, st.FencedInstances), name):
+		return e, false
+	case name == st.CurrentPrimary:
+		e.delay = c.Spec.ApplyDelay()
+		return e, st.FollowsSource()
+	case report == nil:
+		return e, true
+	}
+	timeline := protocol.TimelineOf(st)
+	e.server = report.MySQL.Resolved(timeline)
+	e.unapplied = e.server.Unapplied().Count()
+	if g := e.server.Group; g != nil {
+		e.group = *g
+	}
+	if channel := e.server.Replication; channel != nil {
+		e.channel, e.delay = *channel, time.Duration(channel.DelaySeconds)*time.Second
+	}
+	if primary := r.Reports[st.CurrentPrimary]; primary != nil && primary.MySQL != nil {
+		e.unreceived, e.compared = primary.MySQL.Resolved(timeline).Executed.Minus(e.server.Held()).Count(), true
+	}
+	return e, true
+}
+
+// lagOf prefers the report, which may be nil, to the status.
+func lagOf(c *api.Cluster, name string, r *protocol.Report) time.Duration {
+	switch lag, known := r.Lag(); {
+	case name == c.Status.CurrentPrimary:
+		if source := c.Status.Replica; source != nil && source.LagSeconds != nil {
+			return time.Duration(*source.LagSeconds) * time.Second
+		}
+	case known:
+		return lag
+	case r == nil:
+		return time.Duration(c.Status.ReplicationLagByInstance[name]) * time.Millisecond
+	case r.MySQL != nil && r.MySQL.Replication != nil && r.MySQL.Replication.SecondsBehind != nil:
+		return time.Duration(*r.MySQL.Replication.SecondsBehind) * time.Second
+	}
+	return 0
+}
+
+// noise is the apparent lag of a replica that keeps up.
+func (e replica) noise() time.Duration { return max(LagsFrom, 3*e.cluster.HeartbeatInterval()) }
+
+// groupBacklog is the number of transactions from which a group member, whose lag is not measured, counts as lagging.
+const groupBacklog = 1000
+
+func (e replica) lags() bool {
+	return e.lag >= e.noise() || e.group.Joined() && e.unapplied+e.unreceived >= groupBacklog
+}
+
+// NeedsSessions reports whether the server's sessions could explain an instance's lag.
+func (r Readings) NeedsSessions(c *api.Cluster, name string) bool {
+	e, replicates := r.replica(c, name)
+	return replicates && (e.lags() || e.group.Joined() && e.unapplied > 0) && e.first(reportRules) == nil
+}

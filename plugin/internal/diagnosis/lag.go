@@ -1,0 +1,119 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+// Cause classifies why a replica lags.
+type Cause string
+
+// The causes.
+const (
+	ApplierFailed    Cause = "ApplierFailed"
+	Paused           Cause = "Paused"
+	ApplierStopped   Cause = "ApplierStopped"
+	Disconnected     Cause = "Disconnected"
+	Delayed          Cause = "Delayed"
+	Locked           Cause = "Locked"
+	DDL              Cause = "DDL"
+	LargeTransaction Cause = "LargeTransaction"
+	SlowReceiver     Cause = "SlowReceiver"
+	Overloaded       Cause = "Overloaded"
+	Unknown          Cause = "Unknown"
+)
+
+// Lag is why a replica lags.
+type Lag struct {
+	Cause   Cause  `json:"cause"`
+	Message string `json:"message"`
+	// Seconds is absent if the lag is not measured, as in a group.
+	Seconds int64 `json:"seconds,omitempty"`
+	// Blockers are the sessions that hold the lock, or that may.
+	Blockers []int64 `json:"blockers,omitempty"`
+}
+
+func because(cause Cause, format string, args ...any) *Lag {
+	return &Lag{Cause: cause, Message: fmt.Sprintf(format, args...)}
+}
+
+// rule returns nil if it does not apply.
+type rule func(replica) *Lag
+
+// The first rule that applies names the cause. The reportRules need no sessions.
+var (
+	reportRules  = []rule{applierFailed, channelHeld}
+	sessionRules = []rule{locked, runsDDL, largeTransaction, backlog}
+)
+
+// Lag returns nil for an instance that does not lag.
+func (r Readings) Lag(c *api.Cluster, name string) *Lag {
+	if e, replicates := r.replica(c, name); replicates {
+		return e.first(slices.Concat(reportRules, sessionRules))
+	}
+	return nil
+}
+
+func (e replica) first(rules []rule) *Lag {
+	for _, applies := range rules {
+		if l := applies(e); l != nil {
+			l.Seconds = int64(e.lag.Seconds())
+			return l
+		}
+	}
+	return nil
+}
+
+func applierFailed(e replica) *Lag {
+	if fault := e.channel.Fault(); fault != nil && fault.Applier {
+		return because(ApplierFailed, "%s", fault)
+	}
+	if e.group.ApplierErrno != 0 {
+		return because(ApplierFailed, "its applier stopped with error %d", e.group.ApplierErrno)
+	}
+	return nil
+}
+
+func channelHeld(e replica) *Lag {
+	switch c, known := e.channel, e.server != nil && e.server.Replication != nil; {
+	case c.Paused:
+		return because(Paused, "its applier is paused for a snapshot backup or for verify, and resumes by itself")
+	case known && !c.SQLRunning:
+		return because(ApplierStopped, "its applier is stopped, without an error")
+	case known && c.Broken():
+		return because(Disconnected, "%s", c.Fault())
+	case known && !c.Connected && e.unapplied == 0:
+		return because(Disconnected, "its receiver is not connected to the primary: %s", cmp.Or(c.Unconnected(), "it is stopped or still connecting"))
+	case e.delay > 0 && e.lags() && e.lag <= e.delay+e.noise():
+		return because(Delayed, "it is configured to apply transactions %s late", e.delay)
+	}
+	return nil
+}
+
+// backlog judges by where the missing transactions are.
+func backlog(e replica) *Lag {
+	switch {
+	case !e.lags():
+		return nil
+	case e.channel.Queueing && e.channel.HeartbeatAgeMillis >= LagsFrom.Milliseconds():
+		return because(SlowReceiver, "it has been receiving one transaction for %ds: that is large, or the network is slow", e.channel.HeartbeatAgeMillis/1000)
+	case e.unreceived > e.unapplied:
+		return because(SlowReceiver, "its receiver is behind (transactions not received: %d, not applied: %d): a large transaction, a slow network or a slow disk",
+			e.unreceived, e.unapplied)
+	case e.sample == nil && e.unapplied > 0:
+		return because(Unknown, "its applier is behind (transactions not applied: %d); its sessions were not checked for a lock", e.unapplied)
+	case e.sample == nil:
+		return because(Unknown, "the cause is unknown, because its sessions were not read")
+	case len(e.sample.Notes) > 0:
+		return because(Unknown, "its sessions show no cause, but: %s", e.sample.Notes[0])
+	case e.unapplied > 0:
+		return because(Overloaded, "its applier does not keep up (transactions not applied: %d), with no lock or large transaction; "+
+			"check its CPU, disk and applier workers", e.unapplied)
+	case e.compared:
+		return because(Unknown, "it has all of the primary's transactions; check that the primary can commit, and the nodes' clocks")
+	}
+	return because(Unknown, "its applier has no lock wait or large transaction; check its source, the network and its load")
+}

@@ -1,0 +1,141 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cnmsql.co/operator/internal/activity"
+	"cnmsql.co/operator/internal/shortlist"
+	"cnmsql.co/operator/internal/sqltoken"
+)
+
+// largeRows is the number of changed rows from which a transaction is large, however young it is.
+const largeRows = 10000
+
+// appliers returns the busy applier threads. Unless the instance is known to lag, it leaves out brief work.
+func (e replica) appliers() []activity.Session {
+	if e.sample == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(e.sample.Sessions), func(s activity.Session) bool {
+		return s.Kind != activity.Applier || !e.lags() && s.Age() < int64(LagsFrom.Seconds())
+	})
+}
+
+func (e replica) session(id int64) activity.Session {
+	if n := slices.IndexFunc(e.sample.Sessions, func(s activity.Session) bool { return s.ID == id }); n >= 0 {
+		return e.sample.Sessions[n]
+	}
+	return activity.Session{ID: id}
+}
+
+// roots follows a session's waits to those whose blocker is no applier and does not wait itself.
+func (e replica) roots(id int64, seen map[int64]bool) (roots []activity.Wait) {
+	for _, w := range e.sample.Waits {
+		if w.Waiter != id || seen[w.Blocker] {
+			continue
+		}
+		seen[w.Blocker] = true
+		if slices.ContainsFunc(e.sample.Waits, func(next activity.Wait) bool { return next.Waiter == w.Blocker }) {
+			for _, root := range e.roots(w.Blocker, seen) {
+				root.Probable = root.Probable || w.Probable
+				roots = append(roots, root)
+			}
+		} else if e.session(w.Blocker).Kind != activity.Applier {
+			roots = append(roots, w)
+		}
+	}
+	return roots
+}
+
+func locked(e replica) *Lag {
+	var waits []activity.Wait
+	seen := map[int64]bool{}
+	for _, applier := range e.appliers() {
+		waits = append(waits, e.roots(applier.ID, seen)...)
+	}
+	if len(waits) == 0 {
+		return nil
+	}
+	named := slices.DeleteFunc(slices.Clone(waits), func(w activity.Wait) bool { return w.Blocker == 0 })
+	if len(named) == 0 {
+		return because(Locked, "its applier waits for %s (%s), and the server does not name the holder; "+
+			"look for LOCK TABLES, a backup or a prepared XA transaction", lockText(waits[0]), e.session(waits[0].Waiter).State)
+	}
+	first, held := named[0], "held"
+	if first.Probable {
+		held = "probably held"
+	}
+	holder := e.session(first.Blocker)
+	l := because(Locked, "its applier waits for %s, %s by %s", lockText(first), held, describe(holder))
+	for _, w := range named {
+		l.Blockers = append(l.Blockers, w.Blocker)
+	}
+	if len(named) > 1 {
+		l.Message += "; other blockers: " + shortlist.Of(l.Blockers[1:])
+	}
+	if holder.Kind == activity.Operator {
+		l.Cause, l.Message = Paused, l.Message+"; that session is the operator's, as for a backup or verify"
+	} else {
+		l.Message += fmt.Sprintf("; to stop that session: %s -- -e 'KILL %d'", e.client, holder.ID)
+	}
+	return l
+}
+
+func lockText(w activity.Wait) string {
+	if w.Object == "" {
+		return fmt.Sprintf("a %s lock", w.Lock)
+	}
+	return fmt.Sprintf("a %s lock on %s", w.Lock, excerpt(w.Object))
+}
+
+func describe(s activity.Session) string {
+	if s.User == "" {
+		return fmt.Sprint("session ", s.ID)
+	}
+	state, before := "running", ": "
+	if s.Idle {
+		state, before = "idle", " after: "
+	}
+	text := fmt.Sprintf("session %d (%s, %s for %ds", s.ID, excerpt(s.User+"@"+s.Host), state, s.Seconds)
+	if s.Statement != "" {
+		text += before + excerpt(s.Statement)
+	}
+	return text + ")"
+}
+
+// excerpt is the start of a text, on one line.
+func excerpt(text string) string {
+	text = strings.Join(strings.Fields(text), " ")
+	if short := fmt.Sprintf("%.100s", text); short != text {
+		return short + "…"
+	}
+	return text
+}
+
+func runsDDL(e replica) *Lag {
+	for _, s := range e.appliers() {
+		if (sqltoken.Mode{MariaDBComments: true}).Reader(s.Statement).TakeAny("ALTER", "CREATE", "DROP", "OPTIMIZE", "RENAME", "REPAIR", "TRUNCATE") {
+			return because(DDL, "its applier runs DDL, and later transactions wait for it: %s", excerpt(s.Statement))
+		}
+	}
+	return nil
+}
+
+// largeTransaction picks the one with the most rows, because those that wait to commit after it are as old.
+func largeTransaction(e replica) *Lag {
+	large := slices.DeleteFunc(e.appliers(), func(s activity.Session) bool {
+		t := s.Transaction
+		return t == nil || t.Seconds < int64(LagsFrom.Seconds()) && t.RowsModified < largeRows
+	})
+	if len(large) == 0 {
+		return nil
+	}
+	s := slices.MaxFunc(large, func(a, b activity.Session) int {
+		return cmp.Compare(a.Transaction.RowsModified, b.Transaction.RowsModified)
+	})
+	return because(LargeTransaction, "its applier has been in one transaction for %ds (rows changed so far: %d; %s); a restart would begin it again",
+		s.Transaction.Seconds, s.Transaction.RowsModified, excerpt(cmp.Or(s.Statement, s.State)))
+}
