@@ -47,6 +47,8 @@ type Session struct {
 	Host     string `json:"host,omitempty"`
 	Database string `json:"database,omitempty"`
 	Idle     bool   `json:"idle"`
+	// Committing includes the wait for a semi-sync acknowledgement, which KILL would skip.
+	Committing bool `json:"committing,omitempty"`
 	// Seconds is how long it has been idle, or running its statement.
 	Seconds int64  `json:"seconds"`
 	State   string `json:"state,omitempty"`

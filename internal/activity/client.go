@@ -3,6 +3,7 @@ package activity
 import (
 	"bufio"
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -87,5 +88,5 @@ func (c client) query(into *results, statements ...string) error {
 			into.rows[tag] = append(into.rows[tag], strings.Split(columns, "\t"))
 		}
 	}
-	return cmp.Or(last, c.out.Err(), io.ErrUnexpectedEOF)
+	return cmp.Or(last, c.out.Err(), errors.New("the connection to the Pod was closed"))
 }

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/internal/redact"
 )
 
-// routineSeconds is the age below which the operator's own sessions are left out.
+// routineSeconds is the age below which appliers and the operator's sessions are left out.
 const routineSeconds = 2
 
 func (r *results) transactions() (open []Transaction) {
@@ -30,7 +30,7 @@ func (r *results) sessions() (sessions []Session) {
 	for _, row := range r.rows["session"] {
 		s := Session{
 			ID: row.number(0), Kind: Client, User: row.text(2), Host: row.text(3), Database: row.text(4), Idle: row.number(5) == 1,
-			Seconds: max(0, row.number(6)), State: row.text(7), Statement: row.text(8), waitsForMetadata: row.number(9) == 1,
+			Seconds: max(0, row.number(6)), State: row.text(7), Statement: row.text(8), waitsForMetadata: row.number(9) == 1, Committing: row.number(10) == 1,
 		}
 		if s.Idle {
 			s.Statement = cmp.Or(last[s.ID], s.Statement)
@@ -88,4 +88,9 @@ func combine(sessions []Session, open []Transaction, waits []Wait) ([]Session, [
 	return slices.DeleteFunc(sessions, func(s Session) bool { return s.routine() && !involved[s.ID] }), waits
 }
 
-func (s Session) routine() bool { return s.Kind == Operator && s.Age() < routineSeconds }
+func (s Session) routine() bool {
+	if s.Kind == Applier && s.Transaction != nil { // its own time includes the lag
+		return s.Transaction.Seconds < routineSeconds
+	}
+	return s.Kind != Client && s.Age() < routineSeconds
+}

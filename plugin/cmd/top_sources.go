@@ -77,10 +77,11 @@ func (s topSources) runClient(ctx context.Context, instance string, in io.Reader
 	if _, _, err := server(ctx, s.client, s.cluster.Namespace, []string{s.cluster.Name, instance}); err != nil {
 		return err
 	}
-	// Errors join the rows inside the Pod, which keeps their order.
+	// Errors join the rows inside the Pod, which keeps their order. Descriptor 3 keeps the error stream open, because the
+	// container runtime closes the input when that stream ends.
 	err := s.stream(ctx, in, out, slices.Concat(s.flags, []string{
 		"exec", "--namespace", s.cluster.Namespace, "--quiet", "--stdin", instance, "--container", objects.ContainerMySQL,
-		"--", "sh", "-c", "exec 2>&1\n" + login(s.dialect), "mysql", accountRoot, "piped",
+		"--", "sh", "-c", "exec 3>&2 2>&1\n" + login(s.dialect), "mysql", accountRoot, "piped",
 	}, activity.ClientArguments())...)
 	if err != nil && s.execDenied(ctx, instance) {
 		return liveview.ForbiddenError("create pods/exec")

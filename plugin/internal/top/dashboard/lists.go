@@ -116,12 +116,14 @@ func (r Report) sessionDetails(flags string, i Instance, s activity.Session) []s
 	if t := s.Transaction; t != nil {
 		lines = append(lines, fmt.Sprintf("Transaction: open for %s; rows locked: %d, modified: %d", age(t.Seconds), t.RowsLocked, t.RowsModified))
 	}
-	switch s.Kind {
-	case activity.Client:
+	switch {
+	case s.Committing:
+		lines = append(lines, "", commitAdvice)
+	case s.Kind == activity.Client:
 		lines = append(lines, "", "To disconnect it and roll back its transaction:", r.killCommand(flags, i, s.ID))
-	case activity.Applier:
+	case s.Kind == activity.Applier:
 		lines = append(lines, "", "This is a replication applier: do not kill it.")
-	case activity.Operator:
+	case s.Kind == activity.Operator:
 		lines = append(lines, "", "This session is the operator's, for example a backup's.")
 	}
 	return append(lines, "", doing(s))

@@ -16,6 +16,7 @@ const (
 	maxTrees  = 20
 
 	probableAdvice = "? marks a probable blocker: check it before you kill it (docs/top.md)"
+	commitAdvice   = "Do not kill a session that commits: check semi-sync with kubectl cnmsql status"
 	unknownAdvice  = "Look for an idle session with LOCK TABLES, or run XA RECOVER (docs/top.md)"
 )
 
@@ -111,6 +112,8 @@ func (r Report) blocker(flags string, t tree) (row item, hint string) {
 		return item{cells: []string{on, "?", unknown, unknown, blocks, "the server names no session"}, details: []string{unknownAdvice}}, unknownAdvice
 	case !read:
 		return item{cells: []string{on, id, unknown, unknown, blocks, unknown}}, ""
+	case s.Committing:
+		hint = commitAdvice
 	case t.probable():
 		id, hint, details = id+"?", probableAdvice, slices.Insert(details, 1, probableAdvice)
 	case s.Kind == activity.Client:

@@ -74,7 +74,10 @@ func (m *Model) Report() Report {
 			Name: name, Role: api.RoleReplica, Figures: m.figures(name), Problem: state.problem(), SessionsRead: state.sql.hasCounters(),
 			Sessions: state.sql.Sample.Sessions, Waits: state.sql.Sample.Waits, Statements: state.recent.heaviest, history: state.history,
 		}
-		if name == t.Primary {
+		switch t.Primary {
+		case "":
+			i.Role = "none"
+		case name:
 			i.Role = api.RolePrimary
 		}
 		r.Instances = append(r.Instances, i)
