@@ -32,6 +32,16 @@ var zeros [blockSize]byte
 // ErrTooDifferent means that more data has changed than Comparison.Limit allows.
 var ErrTooDifferent = errors.New("too many pages differ")
 
+var emptyPageHash = sha256.Sum256(zeros[:PageSize])
+
+// hashPage is a page's SHA-256. Tablespaces and logs are allocated in advance, so many pages are empty.
+func hashPage(page []byte) [sha256.Size]byte {
+	if bytes.Equal(page, zeros[:PageSize]) {
+		return emptyPageHash
+	}
+	return sha256.Sum256(page)
+}
+
 // appendHashes appends a record with the hash of each page that a range of data touches. A page that several ranges
 // touch is listed for each, and one that is all hole for none.
 func appendHashes(list []byte, f *os.File, r record, data []byte) ([]byte, error) {
@@ -50,7 +60,7 @@ func appendHashes(list []byte, f *os.File, r record, data []byte) ([]byte, error
 			}
 			page = partial
 		}
-		sum := sha256.Sum256(page)
+		sum := hashPage(page)
 		list = append(list, sum[:]...)
 	}
 	return list, nil
@@ -140,7 +150,7 @@ func (c *comparer) page(path string, offset int64, page []byte) (verdict byte, e
 	empty := bytes.Equal(page, zeros[:len(page)])
 	same := empty // A page without a hash is a hole in the base, or beyond its end.
 	if r := c.hashes.current; found && r.offset <= offset {
-		sum := sha256.Sum256(page)
+		sum := hashPage(page)
 		same = bytes.HasPrefix(c.hashes.data[(offset-r.offset)/PageSize*sha256.Size:], sum[:])
 	}
 	if same {

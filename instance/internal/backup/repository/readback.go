@@ -59,8 +59,10 @@ func (r *Repository) checkParts(ctx context.Context, m format.Manifest) error {
 	if err := awaitListing(ctx, func() error { return r.listParts(ctx, m) }); err != nil {
 		return err
 	}
+	plain := r.parts.get(m.Parts[0].Size) // The upload has left its buffers idle.
+	defer r.parts.put(plain)
 	for _, n := range slices.Compact([]int{0, len(m.Parts) - 1}) {
-		if _, err := r.Part(ctx, nil, m.ID, n, m.Parts[n]); err != nil {
+		if _, err := r.Part(ctx, plain, m.ID, n, m.Parts[n]); err != nil {
 			return fmt.Errorf("reading the backup back: %w", err)
 		}
 	}

@@ -95,7 +95,13 @@ func parseIdentity(line string) (age.Identity, age.Recipient) {
 }
 
 // Encode compresses, then encrypts. It appends to dst[:0], which must not overlap plain.
-func (c *Codec) Encode(dst, plain []byte) ([]byte, error) { return c.encode(&standard, dst, plain) }
+func (c *Codec) Encode(dst, plain []byte) ([]byte, error) {
+	z, err := chooseLevel(plain)
+	if err != nil {
+		return nil, err
+	}
+	return c.encode(z, dst, plain)
+}
 
 // EncodeFast is Encode at zstd's level 1, for a process that shares its processors with a primary.
 func (c *Codec) EncodeFast(dst, plain []byte) ([]byte, error) { return c.encode(&fast, dst, plain) }
@@ -114,7 +120,8 @@ func (c *Codec) encode(z *compressor, dst, plain []byte) ([]byte, error) {
 	return out.data, err
 }
 
-func (z *compressor) compress(w io.Writer, plain []byte) error {
+// compress writes the pieces as one frame.
+func (z *compressor) compress(w io.Writer, pieces ...[]byte) error {
 	e, ok := z.encoders.Get().(*zstd.Encoder)
 	if !ok {
 		var err error
@@ -124,9 +131,17 @@ func (z *compressor) compress(w io.Writer, plain []byte) error {
 			return fmt.Errorf("compressing: %w", err)
 		}
 	}
-	e.ResetContentSize(w, int64(len(plain)))
-	_, err := e.Write(plain)
-	if err = errors.Join(err, e.Close()); err != nil {
+	size := 0
+	for _, piece := range pieces {
+		size += len(piece)
+	}
+	e.ResetContentSize(w, int64(size))
+	for _, piece := range pieces {
+		if _, err := e.Write(piece); err != nil {
+			return fmt.Errorf("compressing: %w", err)
+		}
+	}
+	if err := e.Close(); err != nil {
 		return fmt.Errorf("compressing: %w", err)
 	}
 	e.Reset(nil) // or the pool would keep the output alive
