@@ -335,12 +335,12 @@ bench-clients: build image bin/kubectl ## Measure five drivers and the proxy sid
 	@bin/bench-clients -flavor $(FLAVOR) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' $(BENCH)
 
 .PHONY: bench-backup
-bench-backup: ## Measure backup and restore (SIZE=2GiB LARGE=); needs zstd
+bench-backup: ## Measure backup and restore (SIZE=2GiB LARGE= BENCH=FullBackup); needs zstd
 	@command -v zstd >/dev/null || { echo "install zstd, which the backup is compared with" >&2; exit 1; }
-	@go build -o bin/bench-instance ./cmd/instance && go test -c -o bin/bench-backup ./instance/job
+	@$(if $(BENCH),,go build -o bin/bench-instance ./cmd/instance &&) go test -c -o bin/bench-backup ./instance/job
 	@root=$$($(if $(older-mysql),e2e/lab/versions/rootfs.sh $(older-mysql),$(LAB) mysql-root)) && minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh minio)} && \
 	CNMSQL_MYSQL_ROOT=$$root CNMSQL_MINIO=$$minio CNMSQL_BENCH_INSTANCE=$(CURDIR)/bin/bench-instance CNMSQL_BENCH_SIZE=$(patsubst %B,%,$(or $(SIZE),2GiB)) \
-	  CNMSQL_BENCH_LARGE=$(patsubst %B,%,$(LARGE)) bin/bench-backup -test.run '^TestBenchmark$$'
+	  CNMSQL_BENCH_LARGE=$(patsubst %B,%,$(LARGE)) bin/bench-backup -test.run '^TestBenchmark$(BENCH)$$'
 
 .PHONY: bench-seed
 bench-seed: ## Measure seeding a replica cluster by dump (SIZE=2GiB)

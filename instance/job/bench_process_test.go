@@ -197,23 +197,29 @@ func (b *bench) measureRestore(t *testing.T, to protocol.TargetKind) (*mysqltest
 }
 
 // cloneTarUpload is the backup's baseline. It uploads while it compresses, four pieces at a time.
-func (b *bench) cloneTarUpload(t *testing.T) time.Duration {
+func (b *bench) cloneTarUpload(t *testing.T) (c child, stored int64) {
 	t.Helper()
 	s, err := store.Open(b.destination.Store)
 	check(t, err)
 	dir := filepath.Join(t.TempDir(), "clone")
 	defer os.RemoveAll(dir)
+	for o, err := range s.List(t.Context(), "baseline/", store.Shallow) { // Replacing a piece would add to the time.
+		check(t, err)
+		check(t, s.Delete(t.Context(), o.Key))
+	}
 	in, out, err := os.Pipe()
 	check(t, err)
 	defer in.Close()
 	started := begin("CLONE LOCAL, tar | zstd -3, upload")
 	b.session(t, "CLONE LOCAL DATA DIRECTORY = "+flavor.Quote(dir))
+	cloned := time.Since(started)
 	var uploads errgroup.Group
 	uploads.SetLimit(5)
 	uploads.Go(func() error {
 		for n := 0; ; n++ {
 			piece := make([]byte, 16<<20)
 			size, err := io.ReadFull(in, piece)
+			stored += int64(size)
 			uploads.Go(func() error { return s.Put(t.Context(), fmt.Sprint("baseline/", n), piece[:size], store.PutOptions{}) })
 			if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 				return nil
@@ -225,7 +231,9 @@ func (b *bench) cloneTarUpload(t *testing.T) time.Duration {
 	})
 	shell(t, "tar -C "+quote(dir)+" -c . | zstd -3 >&3", out)
 	check(t, errors.Join(out.Close(), uploads.Wait()))
-	return time.Since(started)
+	c.total = time.Since(started)
+	c.took = map[string]time.Duration{protocol.StepCloning: cloned, protocol.StepUploading: c.total - cloned}
+	return c, stored
 }
 
 // archiverRun is "instance archive" with the part of the instance manager that it talks to.

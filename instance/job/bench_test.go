@@ -46,8 +46,9 @@ type bench struct {
 	store protocol.Store
 }
 
-// TestBenchmark is "make bench-backup".
-func TestBenchmark(t *testing.T) {
+// newBench starts the servers, with empty tables. It also returns the size of the rows to load.
+func newBench(t *testing.T) (*bench, int64) {
+	t.Helper()
 	mysqltest.OnlyMySQL(t, "CLONE")
 	if os.Getenv("CNMSQL_BENCH_SIZE") == "" {
 		t.Skip("run it with make bench-backup")
@@ -62,13 +63,18 @@ func TestBenchmark(t *testing.T) {
 		b.transactions, b.window = 2000, 2*time.Second
 	}
 	b.store = b.destination.Store
-	defer b.table.Flush()
+	t.Cleanup(func() { b.table.Flush() })
 	fmt.Fprintf(b.table, "\nMySQL %s and MinIO on loopback, %d cores, %d MiB of rows\nmeasure\tcnmsql\tbaseline\tratio\ttarget\tbaseline is\n",
 		mysqltest.Flavor(t).Version, runtime.NumCPU(), size>>20)
 	b.session(t, benchAccount, benchGrant, "CREATE DATABASE bench",
 		"CREATE TABLE bench.items (id int PRIMARY KEY, k int NOT NULL, payload varchar(1016) CHARACTER SET ascii NOT NULL, KEY (k))",
 		"CREATE TABLE bench.orders (id bigint AUTO_INCREMENT PRIMARY KEY, item int NOT NULL, note char(36) NOT NULL)")
+	return b, size
+}
 
+// TestBenchmark is "make bench-backup".
+func TestBenchmark(t *testing.T) {
+	b, size := newBench(t)
 	b.load(t, size/10)
 	b.destination.ArchiveID = "small"
 	smallBackup := b.measureBackup(t, "base", nil)
@@ -77,9 +83,7 @@ func TestBenchmark(t *testing.T) {
 
 	b.load(t, size)
 	b.destination.ArchiveID = "full"
-	backup, copied := b.measureBackup(t, "base", nil), b.cloneTarUpload(t)
-	b.row("backup", "s", (backup.took[protocol.StepCloning] + backup.took[protocol.StepUploading]).Seconds(), copied.Seconds(), "<= 1.2", "CLONE LOCAL, tar | zstd -3, upload")
-	b.row("  with server starts", "s", backup.total.Seconds(), copied.Seconds(), "", "the same")
+	backup := b.compareBackup(t)
 	t.Run("authentication", b.measureAuthentication)
 	t.Run("differential", b.compareDifferential)
 	t.Run("large", func(t *testing.T) { b.compareLarge(t, backup) })
