@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/internal/redact"
 )
 
-// routineSeconds is the age below which appliers and the operator's sessions are left out.
+// routineSeconds is the age below which the operator's own sessions are left out.
 const routineSeconds = 2
 
 func (r *results) transactions() (open []Transaction) {
@@ -88,9 +88,4 @@ func combine(sessions []Session, open []Transaction, waits []Wait) ([]Session, [
 	return slices.DeleteFunc(sessions, func(s Session) bool { return s.routine() && !involved[s.ID] }), waits
 }
 
-func (s Session) routine() bool {
-	if s.Kind == Applier && s.Transaction != nil { // its own time includes the lag
-		return s.Transaction.Seconds < routineSeconds
-	}
-	return s.Kind != Client && s.Age() < routineSeconds
-}
+func (s Session) routine() bool { return s.Kind == Operator && s.Age() < routineSeconds }

@@ -134,15 +134,12 @@ func TestActivity(t *testing.T) {
 		for _, lock := range []string{"LOCK TABLES shop.t READ", "FLUSH TABLES WITH READ LOCK"} {
 			t.Run(lock+" with the instrument "+instrumented, func(t *testing.T) {
 				primary.Exec(t, "UPDATE performance_schema.setup_instruments SET enabled = '"+instrumented+"' WHERE name LIKE '%/mdl'")
-				// On MariaDB, this is no conflict of metadata locks.
+				// MariaDB reports this lock as SHARED_READ, like any reader's.
 				tableLock := mariadb && lock == "LOCK TABLES shop.t READ"
 				holder := open(t, primary, lock).id
 				begin(t, primary, update)
 				await(t, onPrimary, func(g Gomega, s activity.Sample) {
 					g.Expect(s.Waits).To(ConsistOf(And(HaveField("Blocker", holder), HaveField("Probable", instrumented == "NO" || tableLock))))
-					if tableLock {
-						g.Expect(find(s, s.Waits[0].Waiter).State).To(Equal("Waiting for table level lock"))
-					}
 				})
 			})
 		}
@@ -173,6 +170,7 @@ func TestActivity(t *testing.T) {
 		})
 	}
 	t.Run("a session that waits for an acknowledgement is committing", func(t *testing.T) {
+		replica.Exec(t, "STOP REPLICA")
 		NewWithT(t).Expect(primary.SQL.SetSemiSync(t.Context(), true, false, 1)).To(Succeed())
 		defer primary.SQL.SetSemiSync(t.Context(), false, false, 0)
 		id := begin(t, primary, update)

@@ -70,6 +70,9 @@ func (r Report) sessions(flags string) list {
 	l := list{title: "Longest sessions", head: []string{"ON", "ID", "USER", "TIME", "TRX", "STATEMENT"}}
 	for _, i := range r.Instances {
 		for _, s := range i.Sessions {
+			if s.Kind == activity.Applier && s.Transaction != nil && s.Transaction.Seconds <= 1 {
+				continue // it only seems old, because its time includes the lag
+			}
 			open := unknown
 			if s.Transaction != nil {
 				open = age(s.Transaction.Seconds)
