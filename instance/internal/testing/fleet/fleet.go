@@ -10,6 +10,7 @@ import (
 	cmv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -40,6 +41,12 @@ func New(ctx context.Context, mgr ctrl.Manager) (*Fleet, error) {
 	f := &Fleet{
 		config: mgr.GetConfig(), client: mgr.GetClient(), log: mgr.GetLogger(),
 		address: netip.MustParseAddr("127.64.0.0"), managers: map[string]*manager{}, sets: map[string]*replicaSet{},
+	}
+	// The operator would ask the API server about a missing node in every pass.
+	for _, name := range []string{"node-1", "node-2", "node-3"} {
+		if err := f.client.Create(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}); err != nil {
+			return nil, err
+		}
 	}
 	syncPod := func(_ context.Context, pod *corev1.Pod) (ctrl.Result, error) { return f.syncPod(ctx, pod) }
 	return f, errors.Join(

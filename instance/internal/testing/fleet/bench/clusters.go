@@ -18,15 +18,13 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/fleet"
 )
 
-// fencings alternate among the Clusters.
-var fencings = [...]api.FencingMethod{api.FencingAcknowledgements, api.FencingLease}
-
 // starting is how many Clusters are created before the first of them must be Ready.
 const starting = 30
 
 func clusterName(n int) string { return fmt.Sprintf("tenant-%04d", n) }
 
-// grow creates Clusters up to a number, and waits until all are Ready.
+// grow creates Clusters up to a number, and waits until all are Ready. It stops early, and sets b.shortage, if the host
+// cannot hold more.
 func (b *bench) grow(ctx context.Context, size int) error {
 	log.Printf("growing to %d Clusters", size)
 	// With one worker for each controller, the API server gets fewer conflicting writes.
@@ -34,10 +32,20 @@ func (b *bench) grow(ctx context.Context, size int) error {
 		return err
 	}
 	for ; b.clusters < size; b.clusters++ {
+		if b.clusters > 0 && b.clusters%capacityStep == 0 {
+			l, err := b.measureLoad(ctx)
+			if err != nil {
+				return err
+			}
+			log.Printf("%d Clusters: %.0f%% busy, %d MiB available", b.clusters, l.busy*100, l.available/mebibyte)
+			if b.shortage = l.shortage(); b.shortage != "" {
+				return nil
+			}
+		}
 		if err := b.awaitReady(ctx, b.clusters-starting); err != nil {
 			return err
 		}
-		c, err := newCluster(b.clusters)
+		c, err := newCluster(b.clusters, b.fencings[b.clusters%len(b.fencings)])
 		if err != nil {
 			return err
 		}
@@ -49,7 +57,7 @@ func (b *bench) grow(ctx context.Context, size int) error {
 }
 
 // newCluster returns the quick start's Cluster as kubectl apply and the webhook would store it.
-func newCluster(n int) (*api.Cluster, error) {
+func newCluster(n int, fencing api.FencingMethod) (*api.Cluster, error) {
 	sample, err := os.ReadFile("config/samples/mysql_v1alpha1_cluster.yaml")
 	if err != nil {
 		return nil, err
@@ -58,7 +66,7 @@ func newCluster(n int) (*api.Cluster, error) {
 	if err := yaml.Unmarshal(sample, c); err != nil {
 		return nil, err
 	}
-	c.Namespace, c.Name, c.Spec.FailoverPolicy.Fencing = fleet.Namespace, clusterName(n), fencings[n%len(fencings)]
+	c.Namespace, c.Name, c.Spec.FailoverPolicy.Fencing = fleet.Namespace, clusterName(n), fencing
 	applied, err := json.Marshal(c)
 	c.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: string(applied)}
 	c.DefaultStored(nil)

@@ -53,7 +53,7 @@ func (b *bench) measureCost(ctx context.Context) (c cost, err error) {
 	c.rss, c.live = median(samples), after.sum("go_gc_heap_live_bytes")+after.sum("go_memstats_stack_inuse_bytes")
 	c.cores, c.requests = rate("process_cpu_seconds_total"), rate("rest_client_requests_total")
 	total := cpuTime(after.host) - cpuTime(before.host)
-	c.busy, c.steal = 1-(after.host.Idle-before.host.Idle)/total, (after.host.Steal-before.host.Steal)/total
+	c.busy, c.steal = busyShare(before.host, after.host), (after.host.Steal-before.host.Steal)/total
 	heap := filepath.Join(b.out, fmt.Sprintf("heap-%d.pprof", b.clusters))
 	return c, errors.Join(b.process.saveProfile(ctx, "heap?gc=1", heap), b.awaitReady(ctx, b.clusters), b.checkConditionsStayed())
 }

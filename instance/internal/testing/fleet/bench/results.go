@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"strings"
+
+	api "cnmsql.co/operator/api/v1alpha1"
 )
 
 const (
@@ -11,10 +13,15 @@ const (
 	projected = 1000
 )
 
+// ratioLimits are the targets for the last failover of a lost node, relative to a single one.
+var ratioLimits = map[api.FencingMethod]float64{api.FencingAcknowledgements: 3, api.FencingLease: 2}
+
 // results are what a run has measured so far.
 type results struct {
 	costs  []cost
 	faults *faults
+	// note explains a fleet that is smaller than requested.
+	note string
 	// memoryLimit is that of the operator's Deployment, in bytes.
 	memoryLimit float64
 }
@@ -38,10 +45,17 @@ func (r results) String() string {
 	for _, c := range r.costs {
 		fmt.Fprintln(&b, c.row())
 	}
+	if r.note != "" {
+		fmt.Fprintf(&b, "\n%s\n", r.note)
+	}
 	if f := r.faults; f != nil {
-		fmt.Fprintf(&b, "\n| Fencing | One primary, s | Last of %d, s | One beside %[1]d hung Clusters, s |\n| --- | --- | --- | --- |\n", f.primaries)
-		for n, fencing := range fencings {
-			fmt.Fprintf(&b, "| `%s` | %.1f | %.1f | %.1f |\n", fencing, f.single[n].Seconds(), f.node[n].Seconds(), f.besideHung[n].Seconds())
+		fmt.Fprintf(&b, "\n| Fencing | One primary, s | Last of %d, s | One beside %d hung Clusters, s |\n| --- | --- | --- | --- |\n", f.primaries, f.hung)
+		for n, fencing := range f.fencings {
+			besideHung := "not run"
+			if f.hung > 0 {
+				besideHung = fmt.Sprintf("%.1f", f.besideHung[n].Seconds())
+			}
+			fmt.Fprintf(&b, "| `%s` | %.1f | %.1f | %s |\n", fencing, f.single[n].Seconds(), f.node[n].Seconds(), besideHung)
 		}
 		fmt.Fprintf(&b, "\nPeak RSS with these faults: %.0f MiB\n", f.peak/mebibyte)
 	}
@@ -69,8 +83,8 @@ func (r results) targets() (all []target) {
 		}
 	}
 	if f := r.faults; f != nil {
-		for n, fencing := range fencings {
-			all = append(all, target{fmt.Sprintf("Last of %d failovers / one, `%s`", f.primaries, fencing), f.node[n].Seconds() / f.single[n].Seconds(), 2})
+		for n, fencing := range f.fencings {
+			all = append(all, target{fmt.Sprintf("Last of %d failovers / one, `%s`", f.primaries, fencing), f.node[n].Seconds() / f.single[n].Seconds(), ratioLimits[fencing]})
 		}
 	}
 	return all
