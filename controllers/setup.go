@@ -32,7 +32,9 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/leader"
 	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
 	"cnmsql.co/operator/controllers/internal/reconcile/observer"
+	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/surge"
 	"cnmsql.co/operator/controllers/internal/replicacluster/sourcesecrets"
 	"cnmsql.co/operator/controllers/internal/rollout/catalog"
 	"cnmsql.co/operator/controllers/internal/rollout/managers"
@@ -92,7 +94,8 @@ func Rights(ctx context.Context, live client.Reader, names ...string) (scope.Rig
 
 // SetupWithManager registers all controllers.
 func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error {
-	mgr, err := guard(scope.Indexed(mgr), o)
+	failovers := &surge.Tracker{}
+	mgr, err := guard(scope.Indexed(mgr), o, failovers)
 	if err != nil {
 		return err
 	}
@@ -113,56 +116,60 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 	if err := policies.SetupWithManager(mgr, o.Rights.Namespaces...); err != nil {
 		return err
 	}
-	n := o.MaxConcurrentReconciles
+	n, background := o.MaxConcurrentReconciles, register.Background(mgr, failovers)
 	for _, setup := range []func() error{
 		func() error {
 			return topology.SetupWithManager(mgr, topology.Options{
 				Instances: instances, Secrets: secrets, Nodes: o.Rights.Nodes, OperatorImage: o.OperatorImage, MaxConcurrentReconciles: n,
+				Failovers: failovers,
 			})
 		},
-		func() error { return services.SetupWithManager(mgr, services.Options{MaxConcurrentReconciles: n}) },
+		func() error {
+			return services.SetupWithManager(background, services.Options{MaxConcurrentReconciles: n})
+		},
 		func() error { return lease.SetupWithManager(mgr, lease.Options{MaxConcurrentReconciles: n}) },
 		func() error { return fencing.SetupWithManager(mgr, fencing.Options{MaxConcurrentReconciles: n}) },
 		func() error {
-			return certificates.SetupWithManager(ctx, mgr, certificates.Options{
+			return certificates.SetupWithManager(ctx, background, certificates.Options{
 				Instances: instances, Changes: instances.CertificateChanges(), Secrets: secrets, MaxConcurrentReconciles: n,
 			})
 		},
 		func() error {
-			return credentials.SetupWithManager(ctx, mgr, credentials.Options{Secrets: secrets, Record: passwords.RecordReader{Live: mgr.GetAPIReader()}, MaxConcurrentReconciles: n})
+			return credentials.SetupWithManager(ctx, background, credentials.Options{Secrets: secrets, Record: passwords.RecordReader{Live: mgr.GetAPIReader()}, MaxConcurrentReconciles: n})
 		},
-		func() error { return setupSecrets(ctx, mgr, n, instances, secrets) },
+		func() error { return setupSecrets(ctx, background, n, instances, secrets) },
 		func() error {
 			return semisync.SetupWithManager(mgr, semisync.Options{
 				Instances: instances, Events: instances.Changes(), MaxConcurrentReconciles: n,
 			})
 		},
 		func() error {
-			return settings.SetupWithManager(mgr, settings.Options{Instances: instances, Changes: instances.Changes(), MaxConcurrentReconciles: n})
+			return settings.SetupWithManager(background, settings.Options{Instances: instances, Changes: instances.Changes(), MaxConcurrentReconciles: n})
 		},
 		func() error {
+			// Not in the background: it records the new primary on the PVCs, and an adoption relies on that.
 			return volumes.SetupWithManager(mgr, volumes.Options{Instances: instances, MaxConcurrentReconciles: n})
 		},
 		func() error {
-			return monitoring.SetupWithManager(mgr, monitoring.Options{Instances: instances, Changes: instances.Changes(), MaxConcurrentReconciles: n})
+			return monitoring.SetupWithManager(background, monitoring.Options{Instances: instances, Changes: instances.Changes(), MaxConcurrentReconciles: n})
 		},
 		func() error {
-			return rollout.SetupWithManager(ctx, mgr, rollout.Options{
+			return rollout.SetupWithManager(ctx, background, rollout.Options{
 				Instances: instances, Definitions: instances.Definitions, Changes: instances.Changes(), OperatorImage: o.OperatorImage,
 				Backups: o.Rights.NoBackups == nil, MaxConcurrentReconciles: n,
 			})
 		},
 		func() error {
 			shared := catalog.Shared{Turns: o.FleetWideUpgrades || !o.CatalogLimitPerNamespace, Failures: o.FleetWideUpgrades}
-			return catalog.SetupWithManager(mgr, catalog.Options{Rights: o.Rights, MaxConcurrentUpdates: o.MaxConcurrentCatalogUpdates, Shared: shared})
+			return catalog.SetupWithManager(background, catalog.Options{Rights: o.Rights, MaxConcurrentUpdates: o.MaxConcurrentCatalogUpdates, Shared: shared})
 		},
 		func() error {
-			return declared.SetupWithManager(ctx, mgr, declared.Options{
+			return declared.SetupWithManager(ctx, background, declared.Options{
 				Instances: instances, Changes: instances.Changes(), Secrets: secrets, Unavailable: o.Rights.NoAccounts, MaxConcurrentReconciles: n,
 			})
 		},
 		func() error { return crashes.SetupWithManager(mgr, instances) },
-		func() error { return setupManagers(ctx, mgr, o, instances) },
+		func() error { return setupManagers(ctx, background, o, instances) },
 		func() error { return setupBackups(ctx, mgr, o, instances, secrets) },
 	} {
 		if err := setup(); err != nil {
@@ -173,8 +180,8 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 }
 
 // guard returns mgr with a client that writes only as the leader, and creates nothing in a terminating namespace.
-func guard(mgr manager.Manager, o Options) (manager.Manager, error) {
-	mgr, err := namespaces.Guard(mgr)
+func guard(mgr manager.Manager, o Options, failovers *surge.Tracker) (manager.Manager, error) {
+	mgr, err := namespaces.Guard(mgr, failovers)
 	if err != nil || o.LeaderLease.Name == "" {
 		return mgr, err
 	}

@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/observer"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
+	"cnmsql.co/operator/controllers/internal/reconcile/surge"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/internal/execute"
@@ -59,8 +60,10 @@ type Reconciler struct {
 	refusals    refusals
 	nextPods    memo.Map[nextPods]
 	// written is each Cluster's resourceVersion after this reconciler's last write.
-	written   memo.Map[string]
-	shutdowns memo.Map[shutdown]
+	written    memo.Map[string]
+	shutdowns  memo.Map[shutdown]
+	failovers  *surge.Tracker
+	promotions memo.Map[postponedPromotion]
 }
 
 func newAttempt() string { return uuid.NewString() }
@@ -77,7 +80,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	}
 	d, err := r.decide(ctx, read)
 	if err == nil {
+		r.postpone(read, &d)
 		err = r.carryOut(ctx, read, d)
+	}
+	if err == nil {
+		r.failovers.Set(req.NamespacedName, awaitsPrimary(read, &d))
 	}
 	if err == nil && !d.FirstOnly {
 		err = r.budget(ctx, read, &d.Status)
@@ -158,5 +165,7 @@ func (r *Reconciler) forget(cluster types.NamespacedName) {
 	r.written.Delete(cluster)
 	r.shutdowns.Delete(cluster)
 	r.credentials.Delete(cluster)
+	r.promotions.Delete(cluster)
+	r.failovers.Set(cluster, false)
 	unmeasure(cluster)
 }

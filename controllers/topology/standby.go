@@ -45,6 +45,7 @@ func (r *Reconciler) standby(ctx context.Context, req ctrl.Request) (ctrl.Result
 func (r *Reconciler) resign() {
 	r.refusals.of.Clear()
 	r.nextPods.Clear()
+	r.failovers.Clear()
 	for _, m := range measures {
 		m.Reset()
 	}

@@ -25,6 +25,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/observer"
 	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/surge"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/facts"
@@ -43,6 +44,8 @@ type Options struct {
 	OperatorImage string
 	// MaxConcurrentReconciles is how many Clusters are reconciled at once; 0 means one.
 	MaxConcurrentReconciles int
+	// Failovers receives the failovers in progress; nil to postpone nothing.
+	Failovers *surge.Tracker
 }
 
 // SetupWithManager registers the reconciler. Every Cluster is reconciled once when the operator starts to lead.
@@ -51,9 +54,12 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Secrets: o.Secrets,
 		Instances: o.Instances, Events: mgr.GetEventRecorder(Manager),
 		Objects: objects.Options{OperatorImage: o.OperatorImage},
-		Decide:  core.Decide, Now: time.Now, NewAttempt: newAttempt,
+		Decide:  core.Decide, Now: time.Now, NewAttempt: newAttempt, failovers: o.Failovers,
 	}
 	b := register.Controller(mgr, "topology", o.MaxConcurrentReconciles).QueriesInstances(r.urgent)
+	if o.Failovers != nil {
+		b.Source(o.Failovers)
+	}
 	if o.Nodes {
 		r.Nodes = mgr.GetClient()
 		b.Watches(&corev1.Node{}, handler.EnqueueRequestsFromMapFunc(r.clustersOn), cordoned)

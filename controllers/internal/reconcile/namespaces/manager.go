@@ -11,11 +11,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/recorder"
+
+	"cnmsql.co/operator/controllers/internal/reconcile/surge"
 )
 
 // Guard returns mgr with a client that stops creating objects in a terminating namespace, and with event recorders
-// that drop the events which such a namespace refuses. They merge only events with the same note.
-func Guard(mgr manager.Manager) (manager.Manager, error) {
+// that drop the events which such a namespace refuses. They merge only events with the same note. A new event
+// keeps its time, but is stored only after a surge of failovers.
+func Guard(mgr manager.Manager, failovers *surge.Tracker) (manager.Manager, error) {
 	eventsAPI, err := eventsclient.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return nil, fmt.Errorf("creating the client for events: %w", err)
@@ -23,7 +26,7 @@ func Guard(mgr manager.Manager) (manager.Manager, error) {
 	g := &guardedManager{
 		Manager: mgr,
 		client:  &guardedClient{Client: mgr.GetClient(), now: time.Now, refusals: map[string]refusal{}},
-		events:  broadcaster{events.NewBroadcaster(sink{&events.EventSinkImpl{Interface: eventsAPI}})},
+		events:  broadcaster{events.NewBroadcaster(sink{&events.EventSinkImpl{Interface: eventsAPI}, failovers})},
 	}
 	if err := mgr.Add(g.events); err != nil {
 		return nil, fmt.Errorf("adding the event broadcaster: %w", err)
@@ -60,10 +63,14 @@ func (b broadcaster) Start(ctx context.Context) error {
 	return nil
 }
 
-type sink struct{ events.EventSink }
+type sink struct {
+	events.EventSink
+	failovers *surge.Tracker
+}
 
 // Create reports an event that a terminating namespace refuses as stored.
 func (s sink) Create(ctx context.Context, event *eventsv1.Event) (*eventsv1.Event, error) {
+	s.failovers.Wait(ctx) // each event has its own goroutine
 	stored, err := s.EventSink.Create(ctx, withoutChecksum(event))
 	if Refused(err) {
 		return event, nil

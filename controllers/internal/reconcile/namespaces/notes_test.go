@@ -36,7 +36,7 @@ func (schemeManager) GetScheme() *runtime.Scheme { return scheme.Scheme }
 
 func TestOnlyEventsWithTheSameNoteAreMerged(t *testing.T) {
 	g, server := NewWithT(t), eventServer{writes: make(chan string, 3)}
-	mgr := &guardedManager{Manager: schemeManager{}, events: broadcaster{events.NewBroadcaster(sink{server})}}
+	mgr := &guardedManager{Manager: schemeManager{}, events: broadcaster{events.NewBroadcaster(sink{EventSink: server})}}
 	g.Expect(mgr.events.StartRecordingToSinkWithContext(t.Context())).To(Succeed())
 	about := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1"}}
 	for _, name := range []string{"c1-2", "c1-3", "c1-3"} {

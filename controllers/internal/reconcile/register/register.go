@@ -26,6 +26,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
 	"cnmsql.co/operator/controllers/internal/reconcile/queue"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/internal/reconcile/surge"
 )
 
 // Builder collects the watches and indexes of one controller. Build and Complete return its errors.
@@ -39,13 +40,18 @@ type Builder struct {
 	// concurrency is how many passes run at once. queue is nil without QueriesInstances, and until the controller starts.
 	concurrency int
 	queue       *queue.Queue
+	failovers   *surge.Tracker // nil without Background
 	err         error
 }
 
 // Controller starts the registration of a controller. name appears in its metrics and logs. concurrency is how many
 // objects it reconciles at once; 0 means one.
 func Controller(mgr manager.Manager, name string, concurrency int) *Builder {
-	return &Builder{mgr: mgr, name: name, concurrency: max(concurrency, 1), builder: builder.ControllerManagedBy(mgr).Named(name).WithOptions(options(concurrency))}
+	b := &Builder{mgr: mgr, name: name, concurrency: max(concurrency, 1), builder: builder.ControllerManagedBy(mgr).Named(name).WithOptions(options(concurrency))}
+	if background, ok := mgr.(backgroundManager); ok {
+		b.mgr, b.failovers = background.Manager, background.failovers
+	}
+	return b
 }
 
 func options(concurrency int) controller.Options {
@@ -71,9 +77,10 @@ func (b *Builder) QueriesInstances(urgent func(reconcile.Request) bool) *Builder
 	return b
 }
 
-// yielding lets the passes of r call queue.Yield.
+// yielding lets the passes of r call queue.Yield, and makes those of a background controller wait during a surge.
 func (b *Builder) yielding(r reconcile.Reconciler) reconcile.Func {
 	return func(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+		b.failovers.Wait(ctx)
 		if b.queue != nil {
 			ctx = b.queue.WithPass(ctx, req)
 		}

@@ -45,6 +45,12 @@ func NewRule(code, name string, apply func(*plan.Plan) bool, does string, phases
 	return Rule{Code: code, Name: name, Does: does, Phases: phases, apply: apply}
 }
 
+// The codes of the rules that follow a promotion.
+const (
+	CodeOpening = "PrimaryOpening"
+	CodeHealthy = "PrimaryHealthy"
+)
+
 // Rules is in priority order: the first rule that applies decides.
 var Rules = []Rule{
 	// No empty primary is created when volumes, a Lease or failover annotations show that there was one. An instance
@@ -144,7 +150,7 @@ var Rules = []Rule{
 	},
 	// Waits until the promoted instance is writable. A requested switchover waits too.
 	{
-		Code: "PrimaryOpening", Name: "the primary is not writable yet", apply: primaryNotWritable,
+		Code: CodeOpening, Name: "the primary is not writable yet", apply: primaryNotWritable,
 		Does:   "Waits until the primary is writable.",
 		Phases: []api.Phase{api.PhaseFailingOver, api.PhaseSwitchover, api.PhaseProvisioning, api.PhaseDegraded},
 	},
@@ -209,7 +215,7 @@ var Rules = []Rule{
 		Phases: []api.Phase{api.PhaseSwitchover},
 	},
 	{
-		Code: "PrimaryHealthy", Name: "the primary is healthy", apply: primaryHealthy,
+		Code: CodeHealthy, Name: "the primary is healthy", apply: primaryHealthy,
 		Does:   "Nothing.",
 		Phases: []api.Phase{api.PhaseReady, api.PhaseDegraded, api.PhaseProvisioning, api.PhaseUpgrading, api.PhaseWaitingForUser},
 	},
