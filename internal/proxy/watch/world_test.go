@@ -110,6 +110,7 @@ func (w *world) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	relay := func(to, from net.Conn) {
 		_, _ = io.Copy(to, from)
 		_ = to.Close()
+		_, _ = io.Copy(io.Discard, from) // a write to a closed peer must not block
 	}
 	go relay(near, far)
 	go relay(far, near)
