@@ -29,6 +29,7 @@ var modeReaders = strings.Fields(`
 	controllers/topology/internal/plan/plan.go
 	controllers/topology/internal/quorum/recover.go
 	controllers/topology/observe.go
+	controllers/topology/postpone.go
 	instance/internal/config/input.go
 	instance/protocol/executable.go
 	plugin/cmd/accept_loss.go
