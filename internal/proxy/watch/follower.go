@@ -18,7 +18,7 @@ const (
 	// resolvePause follows each lookup of a disconnected instance.
 	resolvePause = time.Second
 	// A manager is outdated once its control port has answered outdatedAfter probes in a row, probePause apart, while the
-	// stream's port refused. A current manager opens and closes both at about the same time.
+	// stream's port refused.
 	probePause    = 2 * time.Second
 	outdatedAfter = 4
 )
@@ -41,6 +41,8 @@ type follower struct {
 	// These belong to run.
 	probedAt time.Time
 	answered int
+	// streamed rules out an outdated manager. One that restarts opens the port only once it can read the Cluster.
+	streamed bool
 }
 
 func (f *follower) run(ctx context.Context) {
@@ -132,7 +134,7 @@ func (f *follower) explain(p problem) problem {
 }
 
 func (f *follower) provesOutdated(ctx context.Context, a attempt) bool {
-	if a.problem != refused {
+	if f.streamed = f.streamed || a.stream != nil; f.streamed || a.problem != refused {
 		f.answered = 0
 		return false
 	}
