@@ -25,6 +25,7 @@ func TestIncidents(t *testing.T) {
 	e := environment(t)
 	framework.InstallCSI(t)
 	c := newCluster("incidents", 3)
+	delete(c.Spec.MySQL.Parameters, "performance_schema_max_sql_text_length") // top reads an idle session's last statement
 	c.Spec.Storage = growthStorage(framework.CSIStorageClass, "640Mi", "")
 	key := growthCluster(t, e, c)
 	explainFailure(t, e, key)

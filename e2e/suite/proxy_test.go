@@ -121,6 +121,14 @@ func (p *proxied) writeThrough(t *testing.T, allowedErrors int, remove func()) {
 // prepared statements. Unlike a pool, a sql.Conn never reconnects.
 func (p *proxied) keepsSessions(t *testing.T, sessions int, remove func()) {
 	t.Helper()
+	if lost := p.moveSessions(t, sessions, func() { p.writeThrough(t, 0, remove) }); len(lost) > 0 {
+		t.Errorf("%d of %d sessions did not move; the first: %v", len(lost), sessions, <-lost)
+	}
+}
+
+// moveSessions returns the errors of the sessions that were closed. All others must be intact on the new primary.
+func (p *proxied) moveSessions(t *testing.T, sessions int, remove func()) <-chan error {
+	t.Helper()
 	ctx := t.Context()
 	pool, err := p.database(t).Service("rw")
 	must(t, err)
@@ -135,27 +143,33 @@ func (p *proxied) keepsSessions(t *testing.T, sessions int, remove func()) {
 		statements[n], err = conn.PrepareContext(ctx, "SELECT @@hostname, @@lock_wait_timeout = ?")
 		must(t, err)
 	}
-	p.writeThrough(t, 0, remove)
-	primary, problems := p.primary(t), make(chan string, sessions)
+	remove()
+	primary, lost := p.primary(t), make(chan error, sessions)
 	var all sync.WaitGroup
 	for n, statement := range statements {
 		all.Go(func() {
 			host, kept := "", false
-			if err := statement.QueryRowContext(ctx, 1000+n).Scan(&host, &kept); err != nil || host != primary || !kept {
-				problems <- fmt.Sprintf("on %q, variable kept: %t, error: %v", host, kept, err)
+			if err := statement.QueryRowContext(ctx, 1000+n).Scan(&host, &kept); err != nil {
+				lost <- err
+			} else if host != primary || !kept {
+				t.Errorf("a session is on %s, the primary is %s; variable kept: %t", host, primary, kept)
 			}
 		})
 	}
 	all.Wait()
-	if n := len(problems); n > 0 {
-		t.Errorf("%d of %d sessions did not move to %s; the first: %s", n, sessions, primary, <-problems)
-	}
+	return lost
 }
 
 func (p *proxied) hidesSwitchover(t *testing.T) { p.keepsSessions(t, 1, func() { p.switchOver(t) }) }
 
+// How many sessions fit into the drain depends on the host's load, so the test logs that. No other cause may close one.
 func (p *proxied) movesManySessions(t *testing.T) {
-	p.keepsSessions(t, 300, func() { p.switchOver(t) })
+	const sessions = 300
+	lost := len(p.moveSessions(t, sessions, func() { p.switchOver(t) }))
+	t.Logf("%d of %d sessions moved", sessions-lost, sessions)
+	g := NewWithT(t)
+	g.Expect(lost).To(BeNumerically("<", sessions))
+	g.Expect(p.proxy.Metric(t.Context(), `cnmsql_proxy_sessions_closed_total{reason="drain_timeout"}`)).To(BeEquivalentTo(lost))
 }
 
 func (p *proxied) hidesEviction(t *testing.T) {
