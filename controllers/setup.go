@@ -103,11 +103,8 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 	if err != nil {
 		return err
 	}
-	if err := mgr.Add(scope.AwaitNamespaces{Live: mgr.GetAPIReader(), Refused: o.Rights.Refused}); err != nil {
-		return fmt.Errorf("adding the check for namespaces that become readable: %w", err)
-	}
-	if err := mgr.Add(scope.AwaitFeatures{Live: mgr.GetAPIReader(), Rights: o.Rights}); err != nil {
-		return fmt.Errorf("adding the check for missing CRDs: %w", err)
+	if err := awaitRights(mgr, o); err != nil {
+		return err
 	}
 	instances := newObserver(mgr)
 	if err := mgr.Add(instances); err != nil {
@@ -175,6 +172,17 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 		if err := setup(); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// awaitRights adds the checks for what the operator could not use when it started.
+func awaitRights(mgr manager.Manager, o Options) error {
+	if err := mgr.Add(scope.AwaitNamespaces{Live: mgr.GetAPIReader(), Refused: o.Rights.Refused}); err != nil {
+		return fmt.Errorf("adding the check for namespaces that become readable: %w", err)
+	}
+	if err := mgr.Add(scope.AwaitFeatures{Live: mgr.GetAPIReader(), Rights: o.Rights}); err != nil {
+		return fmt.Errorf("adding the check for missing CRDs: %w", err)
 	}
 	return nil
 }

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// Port is where each manager serves the stream.
-const Port = 13366
-
+// Constants that both ends must agree on.
 const (
+	// Port is where each manager serves the stream.
+	Port = 13366
 	// Heartbeat is the longest pause between two messages. After Timeout without one, either side disconnects.
 	Heartbeat = 2 * time.Second
 	Timeout   = 3 * Heartbeat
