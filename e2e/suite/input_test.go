@@ -11,6 +11,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -43,10 +44,12 @@ func patch(content string) func(*testing.T, *framework.Environment, client.Objec
 // tryPatch is patch, but returns the refusal. It also works in a test's cleanup.
 func tryPatch(t *testing.T, e *framework.Environment, key client.ObjectKey, content string) (refused error) {
 	t.Helper()
-	// On a saturated host, a call of the webhook can time out.
+	c := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+	// On a saturated host, the request or its call of a webhook can time out. A merge patch is safe to repeat.
 	NewWithT(t).Eventually(func() error {
-		_, refused = e.Kubectl(context.WithoutCancel(t.Context()), "-n", key.Namespace, "patch", "mysql", key.Name, "--type=merge", "-p", content)
-		if refused != nil && strings.Contains(refused.Error(), "failed calling webhook") {
+		refused = e.Client.Patch(context.WithoutCancel(t.Context()), c, client.RawPatch(client.Merge.Type(), []byte(content)))
+		if apierrors.IsInternalError(refused) || apierrors.IsTimeout(refused) {
+			t.Logf("repeating the patch: %v", refused)
 			return refused
 		}
 		return nil

@@ -94,6 +94,15 @@ func delegate(dir string) error {
 	return nil
 }
 
+// WeighCgroup gives the cgroup name a multiple of the default CPU weight.
+func WeighCgroup(name string, multiple int) error {
+	file, normal := filepath.Join(cgroupMount, "cpu", name, "cpu.shares"), 1024
+	if unified() {
+		file, normal = filepath.Join(cgroupMount, name, "cpu.weight"), 100
+	}
+	return os.WriteFile(file, []byte(strconv.Itoa(multiple*normal)), 0o644)
+}
+
 // JoinCgroup moves this process into the cgroup name.
 func JoinCgroup(name string) error {
 	var errs []error

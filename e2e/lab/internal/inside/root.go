@@ -79,6 +79,8 @@ func (c *root) settle() error {
 	if err := errors.Join(
 		syscall.Sethostname([]byte("cp")),
 		host.MakeCgroup(SystemCgroup),
+		// A real control plane has processors of its own, so busy Pods must not starve this one.
+		host.WeighCgroup(SystemCgroup, 3),
 		host.JoinCgroup(SystemCgroup),
 	); err != nil {
 		return fmt.Errorf("settle in: %w", err)
