@@ -3,6 +3,7 @@ package framework
 import (
 	"context"
 	"os"
+	"sync"
 	"testing"
 )
 
@@ -18,9 +19,14 @@ const (
 	CSISnapshotClass = "lab-csi"
 )
 
+// installingCSI makes parallel tests take turns.
+var installingCSI sync.Mutex
+
 // InstallCSI installs the CSI driver, the snapshot controller and their classes, unless the lab has them. The first call on
 // a machine compiles them.
 func (l Lab) InstallCSI(ctx context.Context) error {
+	installingCSI.Lock()
+	defer installingCSI.Unlock()
 	_, err := run(ctx, nil, l.Script, "csi")
 	return err
 }

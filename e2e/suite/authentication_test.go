@@ -17,7 +17,7 @@ import (
 )
 
 func TestAnUnauthenticatedManifestIsRefused(t *testing.T) {
-	extended(featureBackup).require(t)
+	extended(featureBackup).parallel(t)
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	bucket, source := newBucket(t, namespace, "signed"), newCluster("signed", 1)
 	source.Spec.Backup = framework.Archiving(bucket.Store())

@@ -42,7 +42,7 @@ func accountsCluster(t *testing.T, e *framework.Environment, name string, instan
 }
 
 func TestDeclaredAccounts(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	e := environment(t)
 	key := accountsCluster(t, e, "accounts", 2)
 	for _, test := range []struct {

@@ -13,7 +13,7 @@ import (
 )
 
 func TestGroupBackupsAndAccounts(t *testing.T) {
-	extended(featureGroup).require(t)
+	extended(featureGroup).parallel(t)
 	e := environment(t)
 	c := newGroup(t, "archived", 3)
 	c.Spec.PasswordGracePeriod = &metav1.Duration{Duration: time.Second}

@@ -14,7 +14,7 @@ import (
 )
 
 func TestGroupOperations(t *testing.T) {
-	extended(featureGroup).require(t)
+	extended(featureGroup).parallel(t)
 	e := environment(t)
 	key := createReady(t, e, newGroup(t, "managed", 3))
 	groupSteps(t, e, key,
@@ -120,7 +120,7 @@ func groupRollsOutAStaticParameter(t *testing.T, e *framework.Environment, key c
 
 // The members that keep running joined under the former CA. They must still connect to the one that rejoins.
 func TestGroupRejoinsWithRenewedCertificates(t *testing.T) {
-	extended(featureGroup).require(t)
+	extended(featureGroup).parallel(t)
 	e, g := environment(t), NewWithT(t)
 	key := createReady(t, e, newGroup(t, "renewed", 3))
 	groupSurvives(t, e, key, 0, func() {

@@ -14,7 +14,7 @@ import (
 
 // Partitioned Pods stand in for lost machines. Each is isolated from the others too, so none of them has a majority.
 func TestGroupRecoversFromLostQuorum(t *testing.T) {
-	extended(featureGroup).require(t)
+	extended(featureGroup).parallel(t)
 	e := environment(t)
 	key := createReady(t, e, newGroup(t, "quorum", 3))
 	groupSteps(t, e, key,

@@ -41,7 +41,7 @@ func aGroupSwitchesOverAndFailsOver(t *testing.T) {
 }
 
 func TestGroupScales(t *testing.T) {
-	extended(featureGroup).require(t)
+	extended(featureGroup).parallel(t)
 	e := environment(t)
 	key := createReady(t, e, newGroup(t, "scaled", 3))
 	groupSteps(t, e, key,
@@ -67,7 +67,7 @@ func groupScalesTo(n int) func(*testing.T, *framework.Environment, client.Object
 
 // A client on the primary's node still reaches it during the partition, and gets no commit acknowledged.
 func TestGroupReplacesAPartitionedPrimary(t *testing.T) {
-	extended(featureGroup).require(t)
+	extended(featureGroup).parallel(t)
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	key := createReady(t, e, newGroup(t, "parted", 3))
 	old := pod(t, e, key, status(t, e, key).Status.CurrentPrimary)
@@ -108,7 +108,7 @@ func TestGroupReplacesAPartitionedPrimary(t *testing.T) {
 
 // No step needs a user: the group restarts once all members answer.
 func TestGroupRestartsAfterACompleteOutage(t *testing.T) {
-	extended(featureGroup).require(t)
+	extended(featureGroup).parallel(t)
 	e := environment(t)
 	key := createReady(t, e, newGroup(t, "outage", 3))
 	groupSteps(t, e, key,

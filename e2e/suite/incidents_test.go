@@ -21,7 +21,7 @@ import (
 
 // Each incident is diagnosed from the plugin alone, and the log has what the user would see.
 func TestIncidents(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	e := environment(t)
 	framework.InstallCSI(t)
 	c := newCluster("incidents", 3)

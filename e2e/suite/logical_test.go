@@ -15,7 +15,7 @@ import (
 
 // A logical backup skips a series, which an upgrade cannot.
 func TestLogicalBackupOfAnOlderSeriesIsImported(t *testing.T) {
-	extended(featureBackup).require(t)
+	extended(featureBackup).parallel(t)
 	onlyMySQL(t, "the real-server tests import into and from MariaDB")
 	e, g, older := environment(t), NewWithT(t), framework.MySQLSeries("8.0")
 	must(t, loadServer(e, older))

@@ -14,7 +14,7 @@ import (
 )
 
 func TestSlowQueriesAreShownAndLogFilesStayBounded(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	t.Run("async", func(t *testing.T) { queryLogs(t, newCluster("logs", 1)) })
 	t.Run("group", func(t *testing.T) { queryLogs(t, newGroup(t, "logs-group", 1)) })
 }

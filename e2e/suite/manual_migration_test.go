@@ -19,7 +19,7 @@ import (
 
 // Each case runs the migration page on a plain server, under writes.
 func TestMigration(t *testing.T) {
-	extended(featureReplica).require(t)
+	extended(featureReplica).parallel(t)
 	mysql80, oldMariaDB := framework.MySQLSeries("8.0"), framework.MariaDB(framework.OldestMariaDB)
 	for _, m := range []*migration{
 		{name: "clone", source: mysql80, target: mysql80, seed: api.SeedClone, back: true},

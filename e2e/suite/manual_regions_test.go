@@ -34,7 +34,7 @@ const (
 
 func runRegions(t *testing.T, part regionsPart) {
 	t.Helper()
-	extended(featureReplica).require(t)
+	extended(featureReplica).parallel(t)
 	bothFlavors(t, func(t *testing.T, e *framework.Environment, f framework.Flavor) {
 		(&regions{part: part, flavor: f}).page("regions-"+string(part)+"-"+string(f.Name)).run(t, e)
 	})

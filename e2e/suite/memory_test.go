@@ -34,7 +34,7 @@ func largeDump() string {
 }
 
 func TestALoadNearTheMemoryLimit(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	e, g, c := environment(t), NewWithT(t), newCluster("tight", 1)
 	c.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("768Mi")}
 	// Those of the sample, which need more memory than the other tests' parameters.

@@ -49,7 +49,7 @@ type monitoringCase struct {
 }
 
 func TestMonitoringAndSidecars(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	e, c := environment(t), newCluster("monitored", 2)
 	c.Spec.MinReadySeconds = new(int32(0))
 	c.Spec.MySQL.Parameters["slow_query_log"], c.Spec.MySQL.Parameters["slow_query_log_file"] = "ON", "/var/log/shipped/slow.log"
@@ -80,7 +80,7 @@ func TestMonitoringAndSidecars(t *testing.T) {
 }
 
 func TestMissingSidecarImageIsReportedAndCorrectable(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	e, g, c := environment(t), NewWithT(t), newCluster("sidecar", 2)
 	c.Spec.MinReadySeconds, c.Spec.MaxStopDelay, c.Spec.EnableSwitchoverOnDrain = new(int32(0)), 60, new(false)
 	c.Spec.Sidecars = []corev1.Container{{Name: "agent", Image: "lab.local/missing:1", ImagePullPolicy: corev1.PullNever, Command: []string{"sleep", "1d"}}}

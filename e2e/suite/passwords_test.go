@@ -32,7 +32,7 @@ type passwordsCluster struct {
 }
 
 func TestPasswordsFollowTheirSecrets(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	e := environment(t)
 	c := newCluster("passwords", 2)
 	c.Spec.PasswordGracePeriod = &metav1.Duration{Duration: time.Hour}

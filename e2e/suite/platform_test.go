@@ -84,7 +84,7 @@ func setOperatorIDs(ctx context.Context, e *framework.Environment, ids string) e
 // The primary's Pod gets a new address and stays the primary, and commits wait until the only replica reconnects. The
 // logged write gaps show what the DNS cache costs with a headless Service.
 func TestAReplicaFindsARecreatedPrimary(t *testing.T) {
-	extended(featureFailover).require(t)
+	extended(featureFailover).parallel(t)
 	for _, kind := range []api.InstanceServiceKind{api.InstanceServiceHeadless, api.InstanceServiceClusterIP} {
 		t.Run(string(kind), func(t *testing.T) {
 			e, g := environment(t), NewWithT(t)

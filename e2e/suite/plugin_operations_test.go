@@ -11,7 +11,7 @@ import (
 
 // The plugin's day-two commands, typed in the order in which a user would need them.
 func TestPluginOperatesACluster(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	e := environment(t)
 	c := newCluster("operated", 1)
 	c.Spec.PrimaryUpdateStrategy = api.UpdateManual

@@ -27,7 +27,7 @@ type proxied struct {
 }
 
 func TestProxy(t *testing.T) {
-	extended(featureFailover).require(t)
+	extended(featureFailover).parallel(t)
 	c := newCluster("proxied", 3)
 	c.Spec.MinReadySeconds = new(int32(1))
 	c.Spec.MySQL.Parameters["max_connections"] = "400"
@@ -43,7 +43,7 @@ func TestProxy(t *testing.T) {
 }
 
 func TestProxyInAGroup(t *testing.T) {
-	extended(featureGroup).require(t)
+	extended(featureGroup).parallel(t)
 	p := newProxied(t, newGroup(t, "proxied-group", 3))
 	p.run(t, "switchover", p.hidesSwitchover)
 	p.run(t, "eviction", p.hidesEviction)

@@ -12,7 +12,7 @@ import (
 )
 
 func TestUpgradeRehearsal(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	onlyMySQL(t, "MariaDB has kept MD5()")
 	const table = "`app`.`hashes`"
 	g, e, old := NewWithT(t), environment(t), framework.MySQLSeries("8.4")

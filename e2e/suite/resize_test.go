@@ -16,7 +16,7 @@ import (
 )
 
 func TestResizeInPlace(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	e := environment(t)
 	key := createReady(t, e, resizable(newCluster("resize", 2)))
 	_ = t.Run("up", func(t *testing.T) { withoutRestart(t, e, key, func() { resizeTo(t, e, key, "150m", "2.1Gi", 768) }) }) &&
@@ -26,7 +26,7 @@ func TestResizeInPlace(t *testing.T) {
 }
 
 func TestGroupResize(t *testing.T) {
-	extended(featureGroup).require(t)
+	extended(featureGroup).parallel(t)
 	e := environment(t)
 	key := createReady(t, e, resizable(newGroup(t, "resize-group", 3)))
 	withoutRestart(t, e, key, func() {

@@ -17,7 +17,7 @@ import (
 )
 
 func TestRestoreSurvivesAFailoverAndRunsOnce(t *testing.T) {
-	extended(featureBackup).require(t)
+	extended(featureBackup).parallel(t)
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	c := newCluster("restore", 2)
 	c.Spec.Backup = framework.Archiving(newBucket(t, c.Namespace, "restore").Store())

@@ -48,7 +48,7 @@ func rolloutSwitchesOverOnce(t *testing.T, e *framework.Environment, key client.
 
 // The subtests share one Cluster, and each leaves it up to date.
 func TestRolloutGuardsAndStrategies(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	e := environment(t)
 	c := newCluster("rollout", 3)
 	c.Spec.MinReadySeconds = new(int32(1))

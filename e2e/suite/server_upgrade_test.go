@@ -20,7 +20,7 @@ INSERT INTO app.kept WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FR
 
 // One Cluster goes from 8.0 to 9.7. Each step needs what the one before leaves.
 func TestServerUpgrade(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	onlyMySQL(t, "the feature mariadb has its upgrade")
 	e := environment(t)
 	for _, series := range []string{"8.0", "8.4"} {

@@ -16,7 +16,7 @@ import (
 
 // The only replica is both the donor and the acker of every commit, and has its logs on a second volume.
 func TestASnapshotBackupUnderLoadRecoversToAPointInTime(t *testing.T) {
-	extended(featureBackup).require(t)
+	extended(featureBackup).parallel(t)
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	framework.InstallCSI(t)
 	bucket := newBucket(t, namespace, "snapshot")

@@ -23,7 +23,7 @@ import (
 // No storage driver of the lab expands volumes. The data volumes have a copy of the default class that allows expansion,
 // and the test plays the driver by writing the PVCs' status. The binary log volumes have the default class, which refuses.
 func TestVolumesGrow(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	e := environment(t)
 	c := newCluster("grow", 2)
 	c.Spec.Storage.StorageClass = new(storageExpandableClass(t, e))
@@ -91,7 +91,7 @@ func storageGrowthIsRefused(t *testing.T, e *framework.Environment, key client.O
 
 // Each subtest deletes the Cluster under writes, and a new Cluster must have every acknowledged one.
 func TestVolumesAreAdopted(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	e := environment(t)
 	c := newCluster("adopt", 2)
 	t.Cleanup(func() {

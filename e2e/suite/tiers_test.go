@@ -46,6 +46,19 @@ func (r tier) require(t *testing.T) {
 	}
 }
 
+// parallelTests limits the top-level tests that run at once.
+var parallelTests = make(chan struct{}, atOnce)
+
+// parallel is require for a top-level test that affects only its own Clusters. It runs beside others of its kind, after
+// the tests that affect the shared Cluster, the operator, the nodes or the API server.
+func (r tier) parallel(t *testing.T) {
+	t.Helper()
+	r.require(t)
+	t.Parallel()
+	parallelTests <- struct{}{}
+	t.Cleanup(func() { <-parallelTests })
+}
+
 // of puts a test in the tier.
 func (r tier) of(test func(*testing.T)) func(*testing.T) {
 	return func(t *testing.T) {

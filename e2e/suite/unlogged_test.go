@@ -20,7 +20,7 @@ import (
 
 // By default, myloader turns sql_log_bin off.
 func TestDatabaseFromMyloaderIsReportedAndSurvivesASwitchover(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	bothFlavors(t, func(t *testing.T, e *framework.Environment, f framework.Flavor) {
 		g := NewWithT(t)
 		c := f.SmallCluster(client.ObjectKey{Namespace: namespace, Name: "unlogged-" + string(f.Name)}, 2)

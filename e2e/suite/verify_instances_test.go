@@ -13,7 +13,7 @@ import (
 )
 
 func TestVerifyComparesTheInstancesUnderWrites(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	bothFlavors(t, func(t *testing.T, e *framework.Environment, f framework.Flavor) {
 		verifyInstances(t, e, f.SmallCluster(client.ObjectKey{Namespace: namespace, Name: "verify-" + string(f.Name)}, 2))
 	})

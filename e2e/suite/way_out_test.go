@@ -23,7 +23,7 @@ import (
 // An external replica, a CDC reader and an instance that is never promoted follow a Cluster across a failover. This
 // runs the migration page's way out.
 func TestWayOut(t *testing.T) {
-	extended(featureReplica).require(t)
+	extended(featureReplica).parallel(t)
 	bothFlavors(t, func(t *testing.T, e *framework.Environment, f framework.Flavor) {
 		(&migration{target: f}).page("way-out-"+string(f.Name)).run(t, e)
 	})

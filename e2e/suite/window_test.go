@@ -22,7 +22,7 @@ func dailyWindow(opens time.Time) []api.MaintenanceWindow {
 }
 
 func TestRolloutWaitsForItsWindow(t *testing.T) {
-	extended(featureOperations).require(t)
+	extended(featureOperations).parallel(t)
 	t.Run("async", func(t *testing.T) { rolloutWaitsForItsWindow(t, newCluster("window", 2)) })
 	t.Run("group", func(t *testing.T) { rolloutWaitsForItsWindow(t, newGroup(t, "window-group", 3)) })
 }

@@ -23,7 +23,7 @@ import (
 
 // The site logs in as the service's administrator. On Aurora, that account has only a role, and bypasses read_only.
 func TestWordPressMovesFromAHostedService(t *testing.T) {
-	extended(featureReplica).require(t)
+	extended(featureReplica).parallel(t)
 	for _, m := range []*blogMove{
 		{service: hostedtest.Aurora(), source: framework.MySQLSeries("8.0"), target: framework.MySQL(), bypasses: true},
 		{service: hostedtest.RDSMariaDB(), source: framework.MariaDB(framework.OldestMariaDB), target: framework.MariaDB(framework.NewestMariaDB)},
