@@ -152,10 +152,10 @@ func shortfalls(p *plan.Plan) (why []string, scalingOnly bool) {
 	return why, scalingOnly
 }
 
-// firstStart reports whether a replica of a new Cluster runs without a known fault. The first replicas are created
+// firstStart reports whether an instance of a new Cluster runs without a known fault. The first instances are created
 // together, so any of them may be the last to become Ready.
 func firstStart(p *plan.Plan, i *snapshot.Instance) bool {
-	if p.Status.EstablishedAt != nil || p.Cluster.Status.Phase != api.PhaseProvisioning || !i.Running() || i.Name == p.Status.CurrentPrimary {
+	if p.Status.EstablishedAt != nil || p.Cluster.Status.Phase != api.PhaseProvisioning || !i.Running() {
 		return false
 	}
 	problem := firstProblem(p)

@@ -61,8 +61,8 @@ func TestACorrectedSpecReachesAReplicaThatAwaitsTheFirstPrimary(t *testing.T) {
 	}
 }
 
-func TestFirstReplicasMayBecomeReadyInAnyOrder(t *testing.T) {
-	for _, late := range []int{2, 3} {
+func TestFirstInstancesMayBecomeReadyInAnyOrder(t *testing.T) {
+	for _, late := range []int{1, 2, 3} {
 		w := Healthy()
 		w.Cluster.Status.EstablishedAt, w.Cluster.Status.Phase = nil, api.PhaseProvisioning
 		w.Inst(late).Pod.Ready = false
