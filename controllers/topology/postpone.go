@@ -53,6 +53,11 @@ func completesFailover(read *api.Cluster, d *core.Decision) bool {
 	return d.Promoted != nil && t != nil && t.Kind == api.TransitionFailover && read.Status.PendingTransition() == nil
 }
 
+// routesAfterFailover reports whether a decision points the Services to a primary that a failover has promoted.
+func routesAfterFailover(read *api.Cluster, d *core.Decision) bool {
+	return completesFailover(read, d) && len(d.First) > 0
+}
+
 // stillPromoting reports whether a decision keeps waiting for the elected instance, and has found no obstacle.
 func stillPromoting(read *api.Cluster, d *core.Decision) bool {
 	t, ready := read.Status.PendingTransition(), meta.FindStatusCondition(d.Status.Conditions, api.ConditionReady)

@@ -16,6 +16,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/observer"
+	"cnmsql.co/operator/controllers/internal/reconcile/queue"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/controllers/internal/reconcile/surge"
 	"cnmsql.co/operator/controllers/objects"
@@ -81,6 +82,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	d, err := r.decide(ctx, read)
 	if err == nil {
 		r.postpone(read, &d)
+		if routesAfterFailover(read, &d) {
+			// This takes three requests in turn. With a busy API server, the clients of other Clusters would wait for a slot.
+			queue.Yield(ctx)
+		}
 		err = r.carryOut(ctx, read, d)
 	}
 	if err == nil {

@@ -3,7 +3,7 @@
 // Invariants:
 //   - An urgent request starts before every routine one.
 //   - A limited number of passes run at once. A pass stops counting when it begins to wait for an instance, which may
-//     hang until a timeout. Spare workers continue meanwhile.
+//     hang until a timeout, or to route clients after a failover. Spare workers continue meanwhile.
 package queue
 
 import (
@@ -95,7 +95,7 @@ func (q *Queue) WithPass(ctx context.Context, r reconcile.Request) context.Conte
 	return context.WithValue(ctx, releaseKey{}, func() { q.release(r) })
 }
 
-// Yield lets another pass start, because the pass of ctx is about to wait for an instance. It does nothing outside a pass.
+// Yield lets another pass start, because the pass of ctx is about to wait. It does nothing outside a pass.
 func Yield(ctx context.Context) {
 	if release, ok := ctx.Value(releaseKey{}).(func()); ok {
 		release()
