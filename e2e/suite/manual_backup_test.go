@@ -140,6 +140,7 @@ func orphanPrimaryVolume(t *testing.T, r *pageRun) {
 	must(t, err)
 	r.kubectlAtEnd(t, setPolicy("Delete")...)
 	remove(t, r.e, r.key("demo"))
+	must(t, r.e.Client.Delete(t.Context(), claim))
 	NewWithT(t).Eventually(func() (corev1.PersistentVolumePhase, error) {
 		volume := &corev1.PersistentVolume{}
 		err := r.e.Client.Get(t.Context(), client.ObjectKey{Name: name}, volume)

@@ -74,9 +74,9 @@ func TestManualPagesHaveAStepForEachBlock(t *testing.T) {
 }
 
 func TestManualPagesRunAsWritten(t *testing.T) {
+	extended(featureBackup).parallel(t)
 	for _, p := range manualPages() {
 		t.Run(p.file, func(t *testing.T) {
-			extended(featureBackup).require(t)
 			onlyMySQL(t, "the page describes MySQL")
 			e := environment(t)
 			t.Parallel()
