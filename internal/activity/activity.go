@@ -100,7 +100,7 @@ type Wait struct {
 
 // Digest sums the statements that differ only in their values.
 type Digest struct {
-	// Text is empty for the statements that did not fit in the server's digest table.
+	// Text is empty for the statements that did not fit in the server's digest table, and for MariaDB's prepared ones.
 	Database, Text                    string
 	Calls, Microseconds, RowsExamined int64
 }

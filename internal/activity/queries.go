@@ -17,6 +17,10 @@ const (
 // queries are the statements that differ between the flavors.
 type queries struct {
 	timeout, executed, processes, rowWaits string
+	// idleWorkers counts the applier workers that have no work, but are in Threads_running.
+	idleWorkers string
+	// undigested read the totals of the statements that get no digest.
+	undigested []string
 }
 
 var queriesOf = map[flavor.Flavor]queries{
@@ -28,14 +32,18 @@ var queriesOf = map[flavor.Flavor]queries{
 			processlist_host host, processlist_db db, processlist_command command, processlist_time time, processlist_state state,
 			processlist_info info FROM performance_schema.threads`,
 		// data_locks would name the table, but reading it visits every locked row.
-		rowWaits: "SELECT 'rowWait', requesting_engine_transaction_id, blocking_engine_transaction_id FROM performance_schema.data_lock_waits",
+		rowWaits:    "SELECT 'rowWait', requesting_engine_transaction_id, blocking_engine_transaction_id FROM performance_schema.data_lock_waits",
+		idleWorkers: "0",
 	},
 	flavor.MariaDB: {
 		timeout:  "max_statement_time = 2",
 		executed: "''",
 		processes: `SELECT id, command IN ('Slave_SQL', 'Slave_worker') applier, user, host, db, command, time, state, info
 			FROM information_schema.processlist`,
-		rowWaits: "SELECT 'rowWait', requesting_trx_id, blocking_trx_id FROM information_schema.innodb_lock_waits",
+		rowWaits:    "SELECT 'rowWait', requesting_trx_id, blocking_trx_id FROM information_schema.innodb_lock_waits",
+		idleWorkers: "(SELECT COUNT(*) FROM information_schema.processlist WHERE state = 'Waiting for work from SQL thread')",
+		undigested: []string{`SELECT 'digest', 'prepared', '', '', count_star, sum_timer_wait DIV 1000000, sum_rows_examined
+			FROM performance_schema.events_statements_summary_global_by_event_name WHERE event_name = 'statement/com/Execute'`},
 	},
 }
 
@@ -49,7 +57,7 @@ func (q queries) setup() []string {
 }
 
 func (q queries) server() string {
-	return "SELECT 'server', FLOOR(@@timestamp * 1000), @@max_connections, " + q.executed
+	return "SELECT 'server', FLOOR(@@timestamp * 1000), @@max_connections, " + q.executed + ", " + q.idleWorkers
 }
 
 const (

@@ -72,6 +72,7 @@ func (r *Reader) overview() (statements []string) {
 	if !r.ready {
 		statements = q.setup()
 	}
+	statements = append(statements, q.undigested...)
 	return append(statements, q.server(), status, limited(transactions, maxRows), limited(q.sessions(busy), maxSessions), digests(r.totalsAt.Unix()))
 }
 
@@ -108,6 +109,6 @@ func (r *results) counters() (Counters, error) {
 	return Counters{
 		At: time.UnixMilli(server.number(0)), MaxConnections: server.number(1),
 		Commits:     cmp.Or(r.first("Binlog_commits").number(0), int64(executed.Count())),
-		Connections: connected.number(0), Running: r.first("Threads_running").number(0),
+		Connections: connected.number(0), Running: max(0, r.first("Threads_running").number(0)-server.number(3)),
 	}, nil
 }

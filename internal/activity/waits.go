@@ -2,6 +2,7 @@ package activity
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -137,7 +138,10 @@ func probableWaits(sessions []Session, known []Wait) (waits []Wait) {
 		if !s.waitsForMetadata || slices.ContainsFunc(known, func(w Wait) bool { return w.Waiter == s.ID }) {
 			continue
 		}
-		ids := suspects(s, sessions)
+		ids := suspects(s, onSameTable(s, sessions))
+		if ids == nil {
+			ids = suspects(s, sessions)
+		}
 		if ids == nil {
 			ids = []int64{0}
 		}
@@ -146,6 +150,21 @@ func probableWaits(sessions []Session, known []Wait) (waits []Wait) {
 		}
 	}
 	return waits
+}
+
+// tableName matches where a statement usually names a table, and captures the name without its database.
+var tableName = regexp.MustCompile("(?i)\\b(?:FROM|JOIN|INTO|UPDATE|TABLES?)\\s+(?:[\\w$`]+\\.)?`?([\\w$]+)")
+
+// onSameTable returns the sessions whose statement seems to use the waiter's first table.
+func onSameTable(waiter Session, sessions []Session) (same []Session) {
+	wanted := tableName.FindStringSubmatch(waiter.Statement)
+	for _, s := range sessions {
+		if wanted != nil && !s.waitsForMetadata &&
+			slices.ContainsFunc(tableName.FindAllStringSubmatch(s.Statement, -1), func(used []string) bool { return used[1] == wanted[1] }) {
+			same = append(same, s)
+		}
+	}
+	return same
 }
 
 // suspects returns the oldest sessions whose statement or transaction began before the wait, give or take the rounding.

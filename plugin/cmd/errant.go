@@ -79,7 +79,9 @@ func exportErrant(cmd *cobra.Command, o Options, c *api.Cluster, d api.Divergenc
 		"exec", "--namespace", c.Namespace, "--quiet", "--stdin", d.Instance, "--container", objects.ContainerMySQL,
 		"--", objects.PathController + "/instance", errantlog.Command,
 	})...)
-	if err != nil {
+	if err != nil && c.Hibernated() {
+		return nil, fmt.Errorf("the Cluster is hibernated; wake it with kubectl cnmsql hibernate off %s -n %s", c.Name, c.Namespace)
+	} else if err != nil {
 		return nil, fmt.Errorf("%w; this needs permission to create pods/exec, and a running Pod that this version of the operator created", err)
 	}
 	return out, nil

@@ -43,6 +43,10 @@ func (i *inspection) read(ctx context.Context, pods []corev1.Pod) (r diagnosis.R
 		return r
 	}
 	r.Reports = i.reports(ctx, running)
+	if primary := i.cluster.Status.CurrentPrimary; i.dial != nil && r.Reports[primary] != nil && r.Reports[primary].MySQL != nil {
+		s := topSources{client: i.c, dial: i.o.Dial, cluster: i.cluster}
+		r.Counters = map[string]activity.Counters{primary: liveview.Collector{Scrape: s.scrape}.Counters(ctx, primary, reportsTimeout)}
+	}
 	// An instance that is silent while others answer would only cost another timeout.
 	maps.DeleteFunc(running, func(name string, _ *corev1.Pod) bool {
 		return !r.NeedsSessions(i.cluster, name) || len(r.Reports) > 0 && r.Reports[name] == nil

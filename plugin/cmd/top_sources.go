@@ -62,7 +62,7 @@ func (s topSources) topology(ctx context.Context) (dashboard.Topology, error) {
 func (s topSources) topologyOf(c *api.Cluster) dashboard.Topology {
 	t := dashboard.Topology{
 		Namespace: c.Namespace, Cluster: c.Name, Phase: string(c.Status.Phase), Primary: c.Status.CurrentPrimary,
-		Instances: c.Status.InstanceNames, Lag: map[string]time.Duration{},
+		Instances: c.Status.InstanceNames, Diverged: c.Status.DivergedInstances, Lag: map[string]time.Duration{},
 	}
 	if len(s.only) > 0 {
 		t.Instances = s.only

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/portforward"
@@ -44,7 +45,8 @@ func upgrade(config *rest.Config, request *rest.Request) (httpstream.Dialer, err
 	if err != nil {
 		return nil, fmt.Errorf("connecting: %w", err)
 	}
-	older := spdy.NewDialerForStreaming(upgrader, &http.Client{Transport: transport}, http.MethodPost, request.URL())
+	older := &spdyDialer{transport: transport}
+	older.dialer = spdy.NewDialerForStreaming(upgrader, &http.Client{Transport: older}, http.MethodPost, request.URL())
 	newer, err := portforward.NewSPDYOverWebsocketDialerForStreaming(request.URL(), config)
 	if err != nil {
 		return nil, fmt.Errorf("connecting: %w", err)
@@ -52,6 +54,29 @@ func upgrade(config *rest.Config, request *rest.Request) (httpstream.Dialer, err
 	return portforward.NewFallbackDialerForStreaming(newer, older, func(err error) bool {
 		return httpstream.IsUpgradeFailure(err) || httpstream.IsHTTPSProxyError(err)
 	}), nil
+}
+
+// spdyDialer keeps the status code of a refusal, which client-go reduces to text. It serves one attempt.
+type spdyDialer struct {
+	dialer    httpstream.Dialer
+	transport http.RoundTripper
+	code      int
+}
+
+func (d *spdyDialer) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := d.transport.RoundTrip(request)
+	if err == nil {
+		d.code = response.StatusCode
+	}
+	return response, err
+}
+
+func (d *spdyDialer) Dial(protocols ...string) (httpstream.Connection, string, error) {
+	connection, protocol, err := d.dialer.Dial(protocols...)
+	if err != nil && (d.code == http.StatusForbidden || d.code == http.StatusUnauthorized) {
+		err = apierrors.NewGenericServerResponse(d.code, http.MethodPost, corev1.Resource("pods/portforward"), "", err.Error(), 0, false)
+	}
+	return connection, protocol, err
 }
 
 // open connects to a port, or returns when ctx ends. The dialer itself takes no context.

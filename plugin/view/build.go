@@ -63,6 +63,9 @@ func New(in Input) Status {
 	for _, name := range names(c, pods) {
 		i := instance(c, name, pods[name], in.PodsProblem == "")
 		i.NeverPromote, i.Live = c.Spec.NeverPromotes(name), in.Readings.Live(c.Name, name)
+		if behind, lag, known := in.Readings.Position(c, name); known && i.Behind != nil {
+			i.Behind, i.LagMillis, i.Stale, i.current = &behind, lag, false, true
+		}
 		// Without a report, only a current lag that has no known fault needs an explanation.
 		if i.Live != nil || !i.Stale && len(i.Trouble) == 0 {
 			i.Lag = in.Readings.Lag(c, name)
@@ -355,7 +358,7 @@ func trouble(c *api.Cluster, name string) []string {
 	}
 	if slices.Contains(st.FencedInstances, name) {
 		server := "is stopping"
-		if slices.Contains(st.StoppedInstances, name) {
+		if slices.Contains(st.StoppedInstances, name) || st.Phase == api.PhaseHibernated {
 			server = "has stopped"
 		}
 		out = append(out, fmt.Sprintf("fenced: removed from all Services, mysqld %s; unfence it with kubectl cnmsql fence off %s %s", server, c.Name, name))

@@ -144,6 +144,9 @@ type Instance struct {
 	// Lag is why it lags; absent if it is not known to. Live is absent unless its manager was queried.
 	Lag  *diagnosis.Lag  `json:"lag,omitempty"`
 	Live *diagnosis.Live `json:"live,omitempty"`
+
+	// current is true if Behind and LagMillis were just read from the instances instead.
+	current bool
 }
 
 // Condition is one of the Cluster's conditions.

@@ -253,7 +253,10 @@ func (s Status) instancesText(b *strings.Builder, on Screen) {
 		t.row(s.branch(n, tree)+i.Name, i.Role, yesNo(i.Ready), s.behindText(i), lagText(i.LagMillis), i.Member, s.podText(i), since(i.Created, on.Now), cmp.Or(i.Node, "-"))
 	}
 	t.write(b, on.Width)
-	if s.RecordedAt != nil {
+	recorded := func(i Instance) bool { return i.Behind != nil && !i.current }
+	if slices.ContainsFunc(tree, func(i Instance) bool { return i.current }) && !slices.ContainsFunc(tree, recorded) {
+		fmt.Fprint(b, "  (BEHIND counts transactions)\n")
+	} else if s.RecordedAt != nil {
 		fmt.Fprintf(b, "  (BEHIND counts transactions; %s last changed %s ago)\n", values, since(s.RecordedAt, on.Now))
 	}
 	if slices.ContainsFunc(tree, func(i Instance) bool { return i.Stale }) {

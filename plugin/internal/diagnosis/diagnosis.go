@@ -17,6 +17,8 @@ import (
 type Readings struct {
 	Reports map[string]*protocol.Report
 	Samples map[string]*activity.Sample
+	// Counters are read only from the primary.
+	Counters map[string]activity.Counters
 	// Notes are what could not be read.
 	Notes []string
 	// ContextFlags select the Kubernetes cluster, so that a suggested KILL reaches the same server.
@@ -58,6 +60,9 @@ func (r Readings) Live(cluster, instance string) *Live {
 		l.Problems = append(l.Problems, "mysqld hangs: "+l.Hang.Describe())
 	} else if report.Server.State == protocol.ServerRunning && report.MySQL == nil {
 		l.Problems = append(l.Problems, "mysqld runs, but does not answer its manager")
+	}
+	if c := r.Counters[instance]; c.Full() {
+		l.Problems = append(l.Problems, fmt.Sprintf("it refuses new clients: all %d of max_connections are in use; see kubectl cnmsql top %s", c.MaxConnections, cluster))
 	}
 	for _, v := range report.Volumes {
 		use := Volume{Name: v.Name, SizeBytes: v.SizeBytes}
@@ -130,6 +135,19 @@ func (r Readings) replica(c *api.Cluster, name string) (replica, bool) {
 		e.unreceived, e.compared = primary.MySQL.Resolved(timeline).Executed.Minus(e.server.Held()).Count(), true
 	}
 	return e, true
+}
+
+// Position returns how many transactions a replica lacks now, and its lag; nil if that is not measured. It needs the
+// reports of the replica and the primary.
+func (r Readings) Position(c *api.Cluster, name string) (behind uint64, lagMillis *int64, known bool) {
+	e, _ := r.replica(c, name)
+	if lag, measured := r.Reports[name].Lag(); measured {
+		if lag <= c.HeartbeatInterval() {
+			lag = 0
+		}
+		lagMillis = new(lag.Milliseconds())
+	}
+	return e.unapplied + e.unreceived, lagMillis, e.compared
 }
 
 // lagOf prefers the report, which may be nil, to the status.

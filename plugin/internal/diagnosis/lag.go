@@ -109,9 +109,12 @@ func backlog(e replica) *Lag {
 		return because(Unknown, "the cause is unknown, because its sessions were not read")
 	case len(e.sample.Notes) > 0:
 		return because(Unknown, "its sessions show no cause, but: %s", e.sample.Notes[0])
+	case e.delay > 0:
+		return because(Delayed, "it is configured to apply transactions %s late; the rest is a pause in the primary's writes, "+
+			"as during a restart, or an applier that does not keep up", e.delay)
 	case e.unapplied > 0:
-		return because(Overloaded, "its applier does not keep up (transactions not applied: %d), with no lock or large transaction; "+
-			"check its CPU, disk and applier workers", e.unapplied)
+		return because(Overloaded, "its applier is behind (transactions not applied: %d), and waits for no lock or large transaction now; "+
+			"unless the lag is falling, check its CPU, disk and applier workers", e.unapplied)
 	case e.compared:
 		return because(Unknown, "it has all of the primary's transactions; check that the primary can commit, and the nodes' clocks")
 	}

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -74,6 +75,7 @@ func TestWhyAReplicaLags(t *testing.T) {
 		"disconnected":           {func(s *scene) { s.channel.Connected, s.channel.Received = false, s.upTo(10) }, Disconnected, false, nil},
 		"delay":                  {func(s *scene) { s.channel.DelaySeconds = 44 }, Delayed, false, nil},
 		"more than the delay":    {func(s *scene) { s.channel.DelaySeconds = 10; s.waits(1, 7) }, Locked, true, []int64{7}},
+		"delay after a pause":    {func(s *scene) { s.channel.DelaySeconds = 10 }, Delayed, true, nil},
 		"chain of locks":         {func(s *scene) { s.waits(2, 1, 7, 8) }, Locked, true, []int64{8}},
 		"lock during a failover": {func(s *scene) { s.channel.Connected = false; s.waits(1, 7) }, Locked, true, []int64{7}},
 		"lock without reports":   {func(s *scene) { s.Reports = nil; s.waits(1, 7) }, Locked, true, []int64{7}},
@@ -111,5 +113,36 @@ func TestMariaDBPositionsAreCountedByTheirDistance(t *testing.T) {
 	s.cluster.Status.CurrentPrimaryServerUUID, s.channel.Received = "1", s.upTo(98)
 	if e, _ := s.replica(s.cluster, "r"); e.unapplied != 88 || e.unreceived != 2 {
 		t.Errorf("%d unapplied, %d unreceived", e.unapplied, e.unreceived)
+	}
+}
+
+func TestOnlyACertainBlockerGetsAKillCommand(t *testing.T) {
+	for _, probable := range []bool{false, true} {
+		s := newScene(t, mysqlSet)
+		s.sample.Waits = []activity.Wait{{Waiter: 1, Blocker: 7, Probable: probable}}
+		if text := s.Lag(s.cluster, "r").Message; strings.Contains(text, "KILL 7") == probable {
+			t.Errorf("probable %t: %s", probable, text)
+		}
+	}
+}
+
+func TestThePositionComesFromTheReports(t *testing.T) {
+	s := newScene(t, mysqlSet)
+	if behind, lag, known := s.Position(s.cluster, "r"); behind != 90 || *lag != 45000 || !known {
+		t.Errorf("%d transactions and %d ms behind, known: %t", behind, *lag, known)
+	}
+	delete(s.Reports, "p")
+	if _, _, known := s.Position(s.cluster, "r"); known {
+		t.Error("known without the primary's report")
+	}
+}
+
+func TestAFullServerIsAProblem(t *testing.T) {
+	for used, want := range map[int64]int{39: 0, 40: 1} {
+		s := newScene(t, mysqlSet)
+		s.Counters = map[string]activity.Counters{"p": {Connections: used, MaxConnections: 40}}
+		if got := s.Live("c1", "p").Problems; len(got) != want {
+			t.Errorf("%d connections: %q", used, got)
+		}
 	}
 }

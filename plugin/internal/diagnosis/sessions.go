@@ -64,9 +64,9 @@ func locked(e replica) *Lag {
 		return because(Locked, "its applier waits for %s (%s), and the server does not name the holder; "+
 			"look for LOCK TABLES, a backup or a prepared XA transaction", lockText(waits[0]), e.session(waits[0].Waiter).State)
 	}
-	first, held := named[0], "held"
+	first, held, others := named[0], "held", "blockers"
 	if first.Probable {
-		held = "probably held"
+		held, others = "probably held", "candidates"
 	}
 	holder := e.session(first.Blocker)
 	l := because(Locked, "its applier waits for %s, %s by %s", lockText(first), held, describe(holder))
@@ -74,11 +74,14 @@ func locked(e replica) *Lag {
 		l.Blockers = append(l.Blockers, w.Blocker)
 	}
 	if len(named) > 1 {
-		l.Message += "; other blockers: " + shortlist.Of(l.Blockers[1:])
+		l.Message += "; other " + others + ": " + shortlist.Of(l.Blockers[1:])
 	}
-	if holder.Kind == activity.Operator {
+	switch {
+	case holder.Kind == activity.Operator:
 		l.Cause, l.Message = Paused, l.Message+"; that session is the operator's, as for a backup or verify"
-	} else {
+	case first.Probable:
+		l.Message += "; the server does not name the holder, so check the session before you kill it"
+	default:
 		l.Message += fmt.Sprintf("; to stop that session: %s -- -e 'KILL %d'", e.client, holder.ID)
 	}
 	return l
@@ -136,6 +139,7 @@ func largeTransaction(e replica) *Lag {
 	s := slices.MaxFunc(large, func(a, b activity.Session) int {
 		return cmp.Compare(a.Transaction.RowsModified, b.Transaction.RowsModified)
 	})
-	return because(LargeTransaction, "its applier has been in one transaction for %ds (rows changed so far: %d; %s); a restart would begin it again",
+	return because(LargeTransaction, "its applier has been in one transaction for %ds (rows changed so far: %d; %s); "+
+		"a table without a primary key makes that slow, and a restart would begin it again",
 		s.Transaction.Seconds, s.Transaction.RowsModified, excerpt(cmp.Or(s.Statement, s.State)))
 }

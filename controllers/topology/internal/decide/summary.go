@@ -183,7 +183,8 @@ func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) stri
 	case p.Fenced(name):
 		return name + " is fenced"
 	case p.Diverged(name):
-		return fmt.Sprintf("%s has diverged from the primary (%s); kubectl cnmsql reinit %s %s discards its data and re-clones it", name, p.Divergence(name).GTIDSet, p.Cluster.Name, name)
+		return fmt.Sprintf("%s has diverged from the primary (%s); kubectl cnmsql errant shows these transactions, and "+
+			"kubectl cnmsql reinit %s %s discards its data and re-clones it", name, p.Divergence(name).GTIDSet, p.Cluster.Name, name)
 	case slices.Contains(p.Status.ReplicationBrokenInstances, name):
 		return name + " " + p.Standing(name).Problem()
 	case i.StorageProblem() != "":

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os/exec"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -112,6 +113,25 @@ func TestActivity(t *testing.T) {
 		g.Expect(after.Finished).To(ContainElement(And(HaveField("Text", HavePrefix("UPDATE")), HaveField("Calls", int64(2)))))
 		g.Expect(after.Finished).NotTo(ContainElement(HaveField("Text", ContainSubstring("innodb_trx"))))
 		g.Expect(await(t, newReader(t, primary), idle).Counters.Commits).To(Equal(before.Counters.Commits + 2))
+	})
+	t.Run("a prepared statement is counted once", func(t *testing.T) {
+		g := NewWithT(t)
+		statement, err := open(t, primary).PrepareContext(t.Context(), "SELECT SLEEP(?)")
+		g.Expect(err).NotTo(HaveOccurred())
+		defer statement.Close()
+		await(t, onPrimary, idle)
+		for range 7 {
+			g.Expect(statement.ExecContext(t.Context(), 0)).Error().NotTo(HaveOccurred())
+		}
+		var calls int64
+		await(t, onPrimary, func(g Gomega, s activity.Sample) {
+			for _, d := range s.Finished {
+				if d.Text == "" || strings.Contains(d.Text, "SLEEP") {
+					calls += d.Calls
+				}
+			}
+			g.Expect(calls).To(BeEquivalentTo(7))
+		})
 	})
 	for _, holding := range []string{update, "SELECT * FROM shop.t LOCK IN SHARE MODE"} {
 		t.Run("a row's queue waits for the idle holder", func(t *testing.T) {

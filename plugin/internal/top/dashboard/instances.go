@@ -3,6 +3,7 @@ package dashboard
 import (
 	"fmt"
 	"math"
+	"strings"
 )
 
 // chart draws a history in a number of columns, the newest value last.
@@ -74,7 +75,7 @@ func (r Report) instanceTable(c chart) []string {
 func (r Report) warnings() (lines []string) {
 	for _, i := range r.Instances {
 		if i.Problem != nil {
-			lines = append(lines, escaped("! "+i.Name+": "+i.Problem.Message))
+			lines = append(lines, escaped("! "+i.Name+": "+strings.TrimPrefix(i.Problem.Message, i.Name+" ")))
 		}
 	}
 	for _, note := range r.Notes {

@@ -17,6 +17,7 @@ const (
 
 	probableAdvice = "? marks a probable blocker: check it before you kill it (docs/top.md)"
 	commitAdvice   = "Do not kill a session that commits: check semi-sync with kubectl cnmsql status"
+	preparedAdvice = "A prepared XA transaction keeps its row locks until XA COMMIT or XA ROLLBACK"
 	unknownAdvice  = "Look for an idle session with LOCK TABLES, or run XA RECOVER (docs/top.md)"
 )
 
@@ -93,6 +94,9 @@ func (r Report) locks(flags string) list {
 		for _, w := range t.waiters {
 			if s, read := t.sessions[w.Waiter]; read {
 				id, lock := fmt.Sprintf("%s└ %d", strings.Repeat(" ", min(w.depth, maxIndent)), s.ID), strings.TrimSpace(string(w.Lock)+" "+w.Object)
+				if w.Probable && w.depth > 0 {
+					lock += "?" // the root's ID has the mark otherwise
+				}
 				l.items = append(l.items, item{
 					cells: []string{r.number(t.instance), id, user(s), age(s.Seconds), lock, doing(s)}, details: r.sessionDetails(flags, t.instance, s),
 				})
@@ -108,6 +112,8 @@ func (r Report) blocker(flags string, t tree) (row item, hint string) {
 	s, read := t.sessions[t.root]
 	details := r.sessionDetails(flags, t.instance, s)
 	switch {
+	case t.root == 0 && !slices.ContainsFunc(t.blocked[0], func(w activity.Wait) bool { return w.Lock != activity.RowLock }):
+		return item{cells: []string{on, "?", unknown, unknown, blocks, "no session: run XA RECOVER"}, details: []string{preparedAdvice}}, preparedAdvice
 	case t.root == 0:
 		return item{cells: []string{on, "?", unknown, unknown, blocks, "the server names no session"}, details: []string{unknownAdvice}}, unknownAdvice
 	case !read:

@@ -17,7 +17,7 @@ type Event interface{ apply(*Model) }
 // Topology is what the Cluster's status reports.
 type Topology struct {
 	Namespace, Cluster, Phase, Primary string
-	Instances                          []string
+	Instances, Diverged                []string
 	Lag                                map[string]time.Duration
 	// Failure is why the Cluster could not be read again.
 	Failure string

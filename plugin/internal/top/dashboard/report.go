@@ -81,6 +81,9 @@ func (m *Model) Report() Report {
 			i.Role = api.RolePrimary
 		}
 		r.Instances = append(r.Instances, i)
+		if slices.Contains(t.Diverged, name) {
+			r.Notes = append(r.Notes, name+" has diverged, and may disconnect clients: see kubectl cnmsql errant")
+		}
 		for _, note := range state.notes(name) {
 			if !slices.Contains(r.Notes, note) {
 				r.Notes = append(r.Notes, note)

@@ -53,9 +53,9 @@ func (w window) with(s activity.Sample) window {
 		}
 	}
 	w.steps = append(slices.DeleteFunc(w.steps, func(old step) bool { return next.at.Sub(old.at).Abs() >= windowLength }), next)
-	all := w.measured()
-	if all == nil {
-		all = w.sampled()
+	all, named := w.measured()
+	if estimated := w.sampled(); !named && estimated != nil {
+		all = estimated
 	}
 	slices.SortFunc(all, func(a, b Statement) int {
 		return cmp.Or(cmp.Compare(b.Load, a.Load), cmp.Compare(a.Text, b.Text), cmp.Compare(a.Database, b.Database))
@@ -64,8 +64,8 @@ func (w window) with(s activity.Sample) window {
 	return w
 }
 
-// measured returns nil without digests, or if most of the time belongs to statements that the full digest table omits.
-func (w window) measured() (all []Statement) {
+// measured returns the statements by digest, and whether most of the time belongs to statements that have one.
+func (w window) measured() (all []Statement, named bool) {
 	sums, seconds := map[statementKey]activity.Digest{}, 0.0
 	var total, unnamed int64
 	for _, step := range w.steps {
@@ -74,22 +74,22 @@ func (w window) measured() (all []Statement) {
 			if total += d.Microseconds; d.Text == "" {
 				unnamed += d.Microseconds
 			}
-			key := statementKey{d.Database, cmp.Or(d.Text, "(others: the digest table is full)")}
+			key := statementKey{d.Database, cmp.Or(d.Text, "(no digest: prepared, or the table is full)")}
 			sum := sums[key]
 			sums[key] = activity.Digest{Calls: sum.Calls + d.Calls, Microseconds: sum.Microseconds + d.Microseconds, RowsExamined: sum.RowsExamined + d.RowsExamined}
 		}
 	}
-	if seconds <= 0 || 2*unnamed >= total {
-		return nil
+	if seconds <= 0 {
+		return nil, false
 	}
 	for key, sum := range sums {
 		calls, spent := float64(sum.Calls), float64(sum.Microseconds)/1e6
 		all = append(all, Statement{
-			Database: key.database, Text: key.text, Load: spent / seconds,
+			Database: key.database, Text: key.text, Load: min(spent/seconds, calls), // a call may have begun before the window
 			CallsPerSecond: calls / seconds, MeanSeconds: spent / calls, MeanRowsExamined: float64(sum.RowsExamined) / calls,
 		})
 	}
-	return all
+	return all, 2*unnamed < total
 }
 
 func (w window) sampled() (all []Statement) {

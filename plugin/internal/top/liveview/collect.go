@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/activity"
 	"cnmsql.co/operator/plugin/internal/top/dashboard"
 )
 
@@ -60,6 +61,11 @@ func (c Collector) Sample(ctx context.Context, instance string, timeout time.Dur
 	s := &sqlSource{Collector: c, instance: instance}
 	defer s.close()
 	return readWithin(ctx, s, timeout)
+}
+
+// Counters reads one instance's totals from its metrics. They are zero if that fails.
+func (c Collector) Counters(ctx context.Context, instance string, timeout time.Duration) activity.Counters {
+	return readWithin(ctx, metricsSource{c, instance}, timeout).Sample.Counters
 }
 
 // Once reads every instance twice, an interval apart, which rates need.
