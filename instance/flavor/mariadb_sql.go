@@ -11,6 +11,15 @@ const mariadbReadFacts = `SELECT @@global.server_id AS uuid, @@global.read_only 
  @@global.gtid_binlog_pos AS logged, @@global.gtid_slave_pos AS applied;
 SHOW ALL SLAVES STATUS`
 
+// mariadbStatus uses LIKE where it can. With WHERE, the server computes every variable, and the Acl counters need the
+// grant lock. CREATE USER holds that while it waits for a semi-sync acknowledgement, and KILL does not end the query.
+func mariadbStatus(names ...string) string {
+	if len(names) == 1 {
+		return "SHOW GLOBAL STATUS LIKE " + Quote(names[0])
+	}
+	return mysqlVariables.Status(names...)
+}
+
 // readOnlyAdmin is the bit of READ ONLY ADMIN in mysql.global_priv. SUPER does not imply it in a supported version.
 const readOnlyAdmin = "8589934592"
 
@@ -18,7 +27,7 @@ var mariadbFacts = FactsSQL{
 	Version:        mysqlFacts.Version,
 	ServerUUID:     "SELECT @@global.server_id",
 	Read:           mariadbReadFacts,
-	SemiSyncStatus: mysqlFacts.SemiSyncStatus,
+	SemiSyncStatus: `SHOW GLOBAL STATUS LIKE 'Rpl\_semi\_sync\_%'`,
 	Executed:       "SELECT @@global.gtid_binlog_pos",
 	Positions: &PositionSQL{
 		Read:          "SELECT @@global.gtid_binlog_pos, @@global.gtid_slave_pos",
@@ -45,7 +54,7 @@ const noRows = "SELECT '', '' LIMIT 0"
 var mariadbVariables = VariablesSQL{
 	Select:         selectVariables,
 	Show:           mysqlVariables.Show,
-	Status:         mysqlVariables.Status,
+	Status:         mariadbStatus,
 	SQLMode:        mysqlVariables.SQLMode,
 	BinlogSettings: mysqlVariables.BinlogSettings,
 	All:            "SELECT LOWER(VARIABLE_NAME), IFNULL(VARIABLE_VALUE, '') FROM information_schema.GLOBAL_VARIABLES" + allRows,

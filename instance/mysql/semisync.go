@@ -70,11 +70,14 @@ func (s *Server) Acknowledgements(ctx context.Context) (Acknowledgements, error)
 		return a, err
 	}
 	n := server.SemiSync
-	status, err := readPairs(ctx, s.reader, s.d.Variables.Status(n.StatusWaiting, n.StatusYes, n.StatusNo))
+	status, err := readPairs(ctx, s.reader, s.d.Facts.SemiSyncStatus)
 	if err != nil {
 		return a, fmt.Errorf("reading the acknowledgements: %w", err)
 	}
 	for name, text := range status {
+		if name != n.StatusWaiting && name != n.StatusYes && name != n.StatusNo {
+			continue
+		}
 		count, err := strconv.ParseUint(text, 10, 64)
 		if err != nil {
 			return Acknowledgements{}, fmt.Errorf("reading the acknowledgements: %s: %w", name, err)

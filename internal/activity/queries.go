@@ -61,7 +61,8 @@ func (q queries) server() string {
 }
 
 const (
-	status = "SHOW GLOBAL STATUS WHERE Variable_name IN ('Threads_connected', 'Threads_running', 'Binlog_commits')"
+	// With WHERE, MariaDB waits for the grant lock.
+	status = "SHOW GLOBAL STATUS LIKE 'Threads_%';\nSHOW GLOBAL STATUS LIKE 'Binlog_commits'"
 
 	transactions = `SELECT 'transaction', trx_id, trx_mysql_thread_id, trx_state = 'LOCK WAIT', TIMESTAMPDIFF(SECOND, trx_started, NOW()),
 		trx_rows_locked, trx_rows_modified FROM information_schema.innodb_trx ORDER BY trx_started`

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -185,14 +186,18 @@ func (s Server) executed(ctx context.Context, conn *sql.Conn) (gtid.Set, error) 
 	return s.Dialect.ParseGTIDs(text)
 }
 
+var ddlCounter = regexp.MustCompile(`^Com_(create|drop|alter|rename)_`)
+
 // readActivity counts first, so that a statement is either seen running, or has ended, or changes the next count.
 func readActivity(ctx context.Context, conn *sql.Conn) (a activity, err error) {
-	const counters = "SHOW GLOBAL STATUS WHERE Variable_name REGEXP '^Com_(create|drop|alter|rename)_' AND Variable_name NOT LIKE '%temporary%'"
+	const counters = "SHOW GLOBAL STATUS LIKE 'Com_%'" // with WHERE, MariaDB waits for the grant lock
 	err = sqlconn.Each(ctx, conn, counters, func(rows *sql.Rows) error {
 		var name string
 		var count uint64
 		err := rows.Scan(&name, &count)
-		a.started += count
+		if ddlCounter.MatchString(name) && !strings.Contains(name, "temporary") {
+			a.started += count
+		}
 		return err
 	})
 	if err != nil {

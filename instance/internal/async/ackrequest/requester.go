@@ -144,14 +144,14 @@ func (r *Requester) read(ctx context.Context) (s sample, err error) {
 		n.StatusWaiting: &s.waiting, n.StatusClients: &s.replicas, n.StatusYes: &s.done, n.StatusNo: &s.done, connects: &s.connects,
 	}
 	var invalid error
-	query := d.Variables.Status(n.StatusWaiting, n.StatusClients, n.StatusYes, n.StatusNo, connects)
-	err = r.o.Server.Ask(ctx, query, func(_ []string, row []sql.RawBytes) {
+	add := func(_ []string, row []sql.RawBytes) {
 		if counter := counters[string(row[0])]; counter != nil {
 			value, err := strconv.ParseUint(string(row[1]), 10, 64)
 			invalid = errors.Join(invalid, err)
 			*counter += value
 		}
-	})
+	}
+	err = errors.Join(r.o.Server.Ask(ctx, d.Facts.SemiSyncStatus, add), r.o.Server.Ask(ctx, d.Variables.Status(connects), add))
 	if err = errors.Join(err, invalid); err != nil {
 		return s, fmt.Errorf("reading the semi-sync counters: %w", err)
 	}

@@ -195,6 +195,11 @@ func TestActivity(t *testing.T) {
 		defer primary.SQL.SetSemiSync(t.Context(), false, false, 0)
 		id := begin(t, primary, update)
 		await(t, onPrimary, func(g Gomega, s activity.Sample) { g.Expect(find(s, id)).To(HaveField("Committing", true)) })
+
+		// An account statement keeps the grant lock while it waits. That must block neither top nor the manager.
+		id = begin(t, primary, "CREATE USER waiting")
+		await(t, onPrimary, func(g Gomega, s activity.Sample) { g.Expect(find(s, id).Seconds).To(BeNumerically(">=", 2)) })
+		NewWithT(t).Expect(primary.SQL.Read(t.Context())).To(HaveField("SemiSync.Waiting", 1))
 	})
 	t.Run("a full server refuses a new reader with its error", func(t *testing.T) {
 		primary.Exec(t, "SET GLOBAL max_connections = 10")
