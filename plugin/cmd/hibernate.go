@@ -99,6 +99,8 @@ func (r *request) awake(ctx context.Context) (bool, string, error) {
 		return false, "", fmt.Errorf("the hibernation of %s was requested again", c.Name)
 	case c.Hibernated():
 		return false, "waiting for the operator", nil
+	case c.Status.Phase == api.PhaseReady:
+		return true, c.Name + " is Ready", nil
 	}
-	return c.Status.Phase == api.PhaseReady, fmt.Sprintf("%s: %s", c.Status.Phase, c.Status.PhaseReason), nil
+	return false, fmt.Sprintf("%s: %s", c.Status.Phase, c.Status.PhaseReason), nil
 }

@@ -76,7 +76,7 @@ func containerExits(pod *corev1.Pod) (exits int32, last *corev1.ContainerStateTe
 }
 
 func containerMessage(pod *corev1.Pod, exits int32, last *corev1.ContainerStateTerminated) string {
-	text := fmt.Sprintf("the container of %s exited unexpectedly (exit %d of this Pod)", pod.Name, exits)
+	text := fmt.Sprintf("the container of %s exited unexpectedly (crash %d of this Pod)", pod.Name, exits)
 	if last == nil {
 		return text + "; the kubelet reports no cause, as after a reboot of the node"
 	}
@@ -91,7 +91,7 @@ func containerMessage(pod *corev1.Pod, exits int32, last *corev1.ContainerStateT
 }
 
 func serverMessage(pod *corev1.Pod, s protocol.Server) string {
-	text := fmt.Sprintf("mysqld of %s exited unexpectedly (exit %d in this container); last exit: %s", pod.Name, s.Restarts, s.LastExit)
+	text := fmt.Sprintf("mysqld of %s exited unexpectedly (crash %d in this container); last exit: %s", pod.Name, s.Restarts, s.LastExit)
 	if s.LastSignal == sigkill {
 		text += ", as when it runs out of memory, or its manager kills it for a hang or a lost lease"
 	}

@@ -53,7 +53,8 @@ func Hibernation(p *plan.Plan) {
 
 // reportHibernation reports the progress of stopping the instances.
 func reportHibernation(p *plan.Plan) {
-	reason, text := api.ReasonHibernated, fmt.Sprintf("all instances are stopped and their volumes are kept; to wake the Cluster: kubectl annotate mysql %s %s-", p.Cluster.Name, api.AnnotationHibernation)
+	reason, text := api.ReasonHibernated, fmt.Sprintf("all instances are stopped and their volumes are kept; to wake the Cluster: "+
+		"kubectl cnmsql hibernate off %[1]s, or kubectl annotate mysql %[1]s %[2]s-", p.Cluster.Name, api.AnnotationHibernation)
 	if left := p.Names(func(i *snapshot.Instance) bool { return i.Pod != nil }); len(left) > 0 {
 		reason, text = api.ReasonHibernating, "stopping, primary first: "+strings.Join(left, ", ")
 	}

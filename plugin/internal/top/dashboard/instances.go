@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -40,7 +41,14 @@ func (c chart) draw(history []Figures, value func(Figures) *float64) string {
 }
 
 func (f Figures) commits() *float64 { return f.CommitsPerSecond }
-func (f Figures) lag() *float64     { return f.LagSeconds }
+func (f Figures) lag() *float64     { return cmp.Or(f.LagSeconds, f.Backlog) }
+
+func (f Figures) lagText() string {
+	if f.LagSeconds == nil && f.Backlog != nil {
+		return count(*f.Backlog) + "tx"
+	}
+	return optional(f.LagSeconds, duration)
+}
 
 func (f Figures) connections() *float64 {
 	if f.Connections == 0 {
@@ -64,7 +72,7 @@ func (r Report) instanceTable(c chart) []string {
 		rows = append(rows, []string{
 			i.Name, i.Role,
 			pad(optional(i.CommitsPerSecond, count), 4) + c.draw(i.history, Figures.commits),
-			pad(optional(i.LagSeconds, duration), 6) + c.draw(i.history, Figures.lag),
+			pad(i.lagText(), 6) + c.draw(i.history, Figures.lag),
 			pad(used, widest) + c.draw(i.history, Figures.connections), running,
 		})
 	}

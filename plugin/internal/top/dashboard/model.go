@@ -38,6 +38,7 @@ type Reading struct {
 	Source     Source
 	Sample     activity.Sample
 	LagSeconds *float64
+	Backlog    *float64
 	Problem    *Problem
 }
 
@@ -102,7 +103,7 @@ func (Tick) apply(m *Model) {
 
 func (m *Model) figures(name string) Figures {
 	i := m.instances[name]
-	f := Figures{LagSeconds: i.metrics.LagSeconds, CommitsPerSecond: cmp.Or(i.sql.commitRate, i.metrics.commitRate)}
+	f := Figures{LagSeconds: i.metrics.LagSeconds, Backlog: i.metrics.Backlog, CommitsPerSecond: cmp.Or(i.sql.commitRate, i.metrics.commitRate)}
 	if lag, known := m.topology.Lag[name]; known && i.metrics.Problem.Is(Forbidden) && name != m.topology.Primary {
 		f.LagSeconds = new(lag.Seconds())
 	}

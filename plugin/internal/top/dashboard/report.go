@@ -39,6 +39,8 @@ type Figures struct {
 	Connections      int64    `json:"connections,omitempty"`
 	MaxConnections   int64    `json:"maxConnections,omitempty"`
 	Running          int64    `json:"running,omitempty"`
+	// Backlog counts the transactions that a group member has yet to apply. Its lag is not measured.
+	Backlog *float64 `json:"backlog,omitempty"`
 }
 
 // Reason classifies a Problem.

@@ -33,6 +33,9 @@ func (s metricsSource) read(ctx context.Context) dashboard.Reading {
 			r.LagSeconds = &lag
 		}
 	}
+	if backlog, known := values["cnmsql_instance_gr_backlog_transactions"]; known {
+		r.Backlog = &backlog
+	}
 	status := func(name string) int64 { return int64(values["mysql_global_status_"+name]) }
 	if status("threads_connected") > 0 {
 		r.Sample.Counters = activity.Counters{
