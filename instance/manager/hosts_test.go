@@ -23,7 +23,7 @@ const beWatchdog = "CNMSQL_TEST_WATCHDOG"
 const hostsVariable = "CNMSQL_TEST_HOSTS"
 
 // Host names exist for this many Clusters, with this many instances each.
-const clusters, instances = 52, 3
+const clusters, instances = 100, 3
 
 func namespace(cluster int) string { return fmt.Sprintf("test%d", cluster) }
 
