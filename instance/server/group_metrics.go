@@ -13,8 +13,9 @@ var (
 	memberBacklog  = description("gr_backlog_transactions", "Transactions that this member has yet to certify or apply. Absent without Group Replication.")
 )
 
-// collectGroup sends the metrics of a group member; g is nil in other modes and while the server does not respond.
-func collectGroup(g *protocol.Group, gauge func(*prometheus.Desc, float64, ...string)) {
+// collectGroup sends the metrics of a group member. It sends none in other modes and while the server does not respond.
+func collectGroup(r *protocol.Report, gauge func(*prometheus.Desc, float64, ...string)) {
+	g := r.Group()
 	if g == nil {
 		return
 	}
@@ -22,5 +23,6 @@ func collectGroup(g *protocol.Group, gauge func(*prometheus.Desc, float64, ...st
 		gauge(memberState, number(g.State == state), string(state))
 	}
 	gauge(memberMajority, number(g.HasMajority()))
-	gauge(memberBacklog, float64(g.Backlog))
+	// The server's queue counters can be 0 while its applier waits for a lock.
+	gauge(memberBacklog, max(float64(g.Backlog), float64(r.MySQL.Unapplied().Count())))
 }

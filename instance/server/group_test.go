@@ -6,6 +6,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/server"
 )
@@ -53,5 +54,17 @@ func TestOnlyAMemberHasTheMetricsOfAGroup(t *testing.T) {
 	}
 	if strings.Contains(scrape(t, replica()), "cnmsql_instance_gr_") {
 		t.Error("a replica has them")
+	}
+}
+
+func TestTheBacklogIncludesWhatTheQueuesOmit(t *testing.T) {
+	received, err := gtid.Parse("99999999-0000-0000-0000-000000000009:1-48")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := groupMember()
+	r.MySQL.Group.Backlog, r.MySQL.Group.Received = 0, received
+	if text := scrape(t, r); !strings.Contains(text, "\ncnmsql_instance_gr_backlog_transactions 48\n") {
+		t.Error(text)
 	}
 }

@@ -106,7 +106,7 @@ func (c instance) Collect(ch chan<- prometheus.Metric) {
 		// The difference of two MariaDB positions is a position, which counts its whole history.
 		gauge(unapplied, float64(r.MySQL.Held().Count()-r.MySQL.Executed.Count()))
 	}
-	collectGroup(r.Group(), gauge)
+	collectGroup(&r, gauge)
 	collectSource(r.Following, gauge)
 	if behind, known := r.Lag(); known {
 		gauge(lag, behind.Seconds())
