@@ -116,7 +116,7 @@ func (l *loadBench) measureFlavor(ctx context.Context, name string) (err error) 
 		return fmt.Errorf("setting up: %w", err)
 	}
 	l.onEachDisk(ctx, l.measureRates)
-	archived := l.b.e.AwaitArchived(ctx, l.ours.db, time.Minute)
+	archived := l.b.e.AwaitArchived(ctx, l.ours.db, time.Minute+time.Duration(l.rpo)*time.Second)
 	if l.wants(partExtras) {
 		if err := l.measureEveryEvent(ctx); err != nil {
 			return errors.Join(archived, err)
