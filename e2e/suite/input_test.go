@@ -2,6 +2,7 @@ package suite
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -205,6 +206,9 @@ func deletedSecretIsRecreated(t *testing.T, e *framework.Environment, key client
 	shell, err := e.Shell(t.Context(), key.Namespace, t.TempDir())
 	must(t, err)
 	lines := strings.Split(strings.ReplaceAll(strings.Join(commands(t, "docs/troubleshooting.md"), "\n"), "demo", key.Name), "\n")
+	start := slices.IndexFunc(lines, func(line string) bool { return strings.Contains(line, " mysql -S ") })
+	g.Expect(start).NotTo(Equal(-1), "the page's login command")
+	lines = lines[start:]
 	g.Eventually(func() error { return e.Client.Get(t.Context(), secret, again) }, readyWithin, "500ms").Should(Succeed())
 	g.Expect(again.Data).To(And(HaveKeyWithValue("username", lost.Data["username"]), HaveKeyWithValue("password", lost.Data["password"])))
 	g.Eventually(func() string { return conditionMessage(status(t, e, key), api.ConditionCredentialsReady) }, readyWithin, "500ms").Should(BeEmpty())
