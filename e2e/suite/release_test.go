@@ -109,7 +109,7 @@ func (u *releaseUser) checkFiles(t *testing.T) {
 	sbom := "cnmsql-" + releaseVersion + ".spdx.json"
 	g.Expect(strings.Fields(u.run(t, "sha256sum --check --quiet checksums.txt && awk '{print $2}' checksums.txt"))).To(ConsistOf(
 		"cnmsql-operator-"+releaseVersion+".oci.tar", "cnmsql-"+releaseChart+".tgz", "install.yaml", releasePlugin, "cnmsql.yaml", sbom))
-	g.Expect(u.run(t, "cat install.yaml")).To(And(ContainSubstring("image: "+u.image), ContainSubstring("value: "+u.image)))
+	g.Expect(u.run(t, "cat install.yaml")).To(And(ContainSubstring("image: "+u.image), MatchRegexp(`name: OPERATOR_IMAGE\s+value: ""`)))
 	g.Expect(u.run(t, "cat cnmsql.yaml")).To(ContainSubstring("uri: " + releaseRepository + "/releases/download/" + releaseVersion + "/" + releasePlugin))
 
 	var document struct{ Packages []struct{ Name string } }
