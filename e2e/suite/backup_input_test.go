@@ -21,7 +21,7 @@ import (
 // Every mistake is named by a condition and an event, no client write fails, and once all is corrected a recovery has
 // every write. It stops the S3 server, so no other test runs beside it.
 func TestBackupMistakesAreNamedAndCorrected(t *testing.T) {
-	extended(featureBackup).parallel(t)
+	extended(featureBackup).require(t)
 	e := environment(t)
 	bucket := newBucket(t, namespace, "mistakes")
 	otherKey, err := framework.NewEncryptionKey()
