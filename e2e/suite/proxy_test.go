@@ -27,7 +27,7 @@ type proxied struct {
 }
 
 func TestProxy(t *testing.T) {
-	extended(featureFailover).parallel(t)
+	extended(featureFailover).require(t) // beside other tests, sessions would miss the 2 s drain
 	c := newCluster("proxied", 3)
 	c.Spec.MinReadySeconds = new(int32(1))
 	c.Spec.MySQL.Parameters["max_connections"] = "400"

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"sync"
 )
 
 // Install installs the packages that are missing.
@@ -36,7 +37,12 @@ func Unpack(ctx context.Context, dir string, packages ...string) error {
 	return err
 }
 
+// usingApt makes parallel tests take turns, because apt-get update does not wait for its lock.
+var usingApt sync.Mutex
+
 func apt(ctx context.Context, dir string, args []string) error {
+	usingApt.Lock()
+	defer usingApt.Unlock()
 	if err := run(ctx, dir, "apt-get", "-q", "update"); err != nil {
 		return err
 	}
