@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	poolSize = "innodb_buffer_pool_size"
+	poolSize  = "innodb_buffer_pool_size"
+	poolChunk = "innodb_buffer_pool_chunk_size"
 	// poolTimeout bounds a resize of the buffer pool. Shrinking waits for the transactions that use the affected pages.
 	poolTimeout = 10 * time.Minute
 	poolPoll    = 250 * time.Millisecond
@@ -51,9 +52,11 @@ func (p plan) planPool() uint64 {
 	}
 	size, limit := unsigned(p.will.Values[poolSize]), unsigned(p.running["innodb_buffer_pool_size_max"])
 	instances, unit := max(unsigned(p.running["innodb_buffer_pool_instances"]), 1), uint64(1<<20)
+	unitAtStart := unit
 	if limit == 0 {
-		// Only a server without that limit allocates its pool in chunks.
-		unit = max(unit, instances*unsigned(p.running["innodb_buffer_pool_chunk_size"]))
+		// Only a server without that limit allocates its pool in chunks. At startup, it shrinks them to fit a small pool.
+		unit = max(unit, instances*unsigned(p.running[poolChunk]))
+		unitAtStart = max(unitAtStart, min(size, instances*unsigned(p.will.Values[poolChunk])))
 	}
 	switch {
 	case !changed:
@@ -65,6 +68,8 @@ func (p plan) planPool() uint64 {
 		p.obstacles[poolSize] = fmt.Sprintf("cannot exceed innodb_buffer_pool_size_max (%d MiB) at run time", limit>>20)
 	case size%unit != 0:
 		p.obstacles[poolSize] = fmt.Sprintf("can change only to a multiple of %d MiB at run time", unit>>20)
+	case size%unitAtStart != 0:
+		p.obstacles[poolSize] = fmt.Sprintf("is rounded up to a multiple of %d MiB at startup", unitAtStart>>20)
 	case instances > 1 && size < 1<<30:
 		p.obstacles[poolSize] = "cannot fall below 1 GiB at run time with several innodb_buffer_pool_instances"
 	}

@@ -18,6 +18,7 @@ import (
 func TestAPoolSizeThatTheServerWouldAdjustNeedsARestart(t *testing.T) {
 	mib := func(n int) string { return strconv.Itoa(n << 20) }
 	chunked := values{"innodb_buffer_pool_chunk_size": mib(128), "innodb_buffer_pool_instances": "2"}
+	shrunk := values{poolChunk: mib(32)}
 	reserved := values{"innodb_buffer_pool_size_max": mib(4096)}
 	for name, c := range map[string]struct {
 		running values
@@ -28,10 +29,14 @@ func TestAPoolSizeThatTheServerWouldAdjustNeedsARestart(t *testing.T) {
 		"half a chunk each":      {chunked, 2176, false},
 		"too small to divide":    {chunked, 512, false},
 		"beyond the Pod's limit": {chunked, 8192, false},
+		"still below one chunk":  {shrunk, 96, true},
+		"whole default chunks":   {shrunk, 256, true},
+		"larger after a restart": {shrunk, 160, false},
 		"within the reservation": {reserved, 4001, true},
 		"beyond the reservation": {reserved, 4097, false},
 	} {
-		p := newPlan(facts{was: Listing{Values: values{poolSize: mib(2048)}}, will: Listing{Values: values{poolSize: mib(c.size)}}, running: c.running, memoryLimit: 8 << 30})
+		listed := func(size int) Listing { return Listing{Values: values{poolSize: mib(size), poolChunk: mib(128)}} }
+		p := newPlan(facts{was: listed(2048), will: listed(c.size), running: c.running, memoryLimit: 8 << 30})
 		if online := len(p.obstacles) == 0 && p.pool == unsigned(mib(c.size)); online != c.online {
 			t.Errorf("%s: size %d, obstacles %v", name, p.pool, p.obstacles)
 		}

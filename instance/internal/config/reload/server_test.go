@@ -125,7 +125,9 @@ func (i *instance) expectFresh() {
 	live := i.globals()
 	NewWithT(i.t).Expect(i.Supervisor.Stop(i.t.Context())).To(Succeed())
 	i.Run(i.t)
-	if found := differences(live, i.globals()); len(found) > 0 {
+	fresh := i.globals()
+	delete(fresh, poolChunk) // a resized pool keeps the chunks that it started with
+	if found := differences(live, fresh); len(found) > 0 {
 		i.t.Errorf("a restart changes:\n%s", strings.Join(found, "\n"))
 	}
 }
