@@ -37,7 +37,7 @@ var (
 	bothFlavors = []string{
 		"TestMigration", "TestRegionsMoveAndMoveBack", "TestRegionIsLost", "TestStandbyFollowsTheArchive", "TestWayOut",
 		"TestWordPressMovesFromAHostedService", "TestVerifyComparesTheInstancesUnderWrites",
-		"TestDatabaseFromMyloaderIsReportedAndSurvivesASwitchover",
+		"TestDatabaseFromMyloaderIsReportedAndSurvivesASwitchover", "TestNoFalseFailover",
 	}
 )
 
