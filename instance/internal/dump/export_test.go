@@ -214,7 +214,7 @@ func refusesByName(t *testing.T, source, target plain) {
 			{"CREATE TABLE t (c text DEFAULT ('é'))", "table `odd`.`t`"},
 			{"CREATE TABLE t (c point NOT NULL SRID 4326)", "SRID 4326"},
 			{"CREATE TABLE t (c int, KEY ((c + 1)))", "table `odd`.`t`"},
-			{"CREATE TABLE t (c int, d varchar(99) AS (JSON_OBJECT('bb', c, 'a', c)) STORED); INSERT INTO t (c) VALUES (1)", "its 1 rows differ"},
+			{"CREATE TABLE t (c int, d varchar(99) AS (JSON_OBJECT('bb', c, 'a', c)) STORED); INSERT INTO t (c) VALUES (1)", "table `odd`.`t`: it has a generated column"},
 		}
 	}
 	for _, tc := range cases {
