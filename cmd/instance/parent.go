@@ -102,11 +102,28 @@ func stopSignals() (<-chan os.Signal, []*os.File) {
 		syscall.CloseOnExec(fd)
 		pipes = append(pipes, os.NewFile(uintptr(fd), "stop"))
 	}
+	parentDied := watchParent()
 	go func() {
 		for _, pipe := range pipes {
 			_, _ = pipe.Read(make([]byte, 1)) // nothing is ever written
+			if parentDied() {
+				// The container is being killed. Reporting a stop would start a switchover, which skips failoverDelay.
+				os.Exit(128 + int(syscall.SIGKILL))
+			}
 			signals <- syscall.SIGTERM
 		}
 	}()
 	return signals, pipes
+}
+
+// watchParent returns a check whether the parent has died. Linux releases a process's executable before it closes its
+// pipes, and only then kills or reparents its children.
+func watchParent() (died func() bool) {
+	executable := fmt.Sprintf("/proc/%d/exe", os.Getppid())
+	readable := func() bool {
+		_, err := os.Readlink(executable)
+		return err == nil
+	}
+	wasReadable := readable()
+	return func() bool { return wasReadable && !readable() }
 }

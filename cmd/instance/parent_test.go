@@ -48,6 +48,10 @@ func playManager(arg string) {
 		server = reaper.Adopt(child, nil)
 	}
 	_, _ = fmt.Fprintln(os.Stdout, "started")
+	if arg == "report" {
+		_, _ = fmt.Fprintln(os.Stdout, <-signals)
+		os.Exit(0)
+	}
 	go func() {
 		if arg == "hang" {
 			return
@@ -106,5 +110,23 @@ func TestTheServerAndASIGTERMSurviveRepeatedExecs(t *testing.T) {
 func TestAManagerThatHangsInItsTakeoverIsKilled(t *testing.T) {
 	if code := stopParent(t, "hang", 1, 0); code != 128+int(syscall.SIGKILL) {
 		t.Errorf("exit code %d", code)
+	}
+}
+
+func TestAKilledParentIsNoRequestToStop(t *testing.T) {
+	for signal, stops := range map[syscall.Signal]bool{syscall.SIGTERM: true, syscall.SIGKILL: false} {
+		c := exec.CommandContext(t.Context(), os.Args[0], "parent", "report")
+		out, err := c.StdoutPipe()
+		if err = errors.Join(err, c.Start()); err != nil {
+			t.Fatal(err)
+		}
+		lines := bufio.NewScanner(out)
+		if !lines.Scan() || c.Process.Signal(signal) != nil {
+			t.Fatal("the manager did not start")
+		}
+		if reported := lines.Scan(); reported != stops {
+			t.Errorf("the parent was %s, and the manager reported a stop: %t", signal, reported)
+		}
+		_ = c.Wait() // it reports the kill
 	}
 }
