@@ -54,7 +54,7 @@ var awkwardScripts = []string{
 	"use mysql\n§;\nUSE mysql; §",
 	"§\\G §\\g § \\N; §",
 	"§ LANGUAGE JAVASCRIPT AS $$ §; § $$; §",
-	"§ AS\n$a$ §;\n $$ ' § $a$; §",
+	"§ LANGUAGE JAVASCRIPT AS\n$a$ §;\n $$ ' § $a$; §",
 	"§ a$$ §; § b$c$; §",
 	"SET sql_mode = 'NO_BACKSLASH_ESCAPES';\n§ '\\'; §;\nSET sql_mode = DEFAULT;\n§ '\\';§'; §",
 	"SET sql_mode = 'ANSI_QUOTES';\n§ \"\\\"; § \"; §",
