@@ -5,13 +5,11 @@ import (
 	"os"
 	"os/signal"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/go-logr/logr"
-
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysqld"
 )
 
@@ -87,8 +85,8 @@ func child(part string) {
 	}
 }
 
-// reaper is this process's only Reaper.
-var reaper = sync.OnceValue(func() *mysqld.Reaper { return mysqld.NewReaper(logr.Discard()) })
+// reaper is this process's only Reaper. A second one would reap its children.
+var reaper = mysqltest.Reaper
 
 func command(part string) mysqld.Command {
 	return mysqld.Command{Args: []string{"/proc/self/exe"}, Env: append(os.Environ(), partVariable+"="+part)}
