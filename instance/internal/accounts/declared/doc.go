@@ -10,7 +10,7 @@
 //     nothing in memory that a failover or a restart would need.
 //   - Passwords are verified against the server's own hashes. They appear in no error, result or log line.
 //
-// An account statement keeps the grant tables locked while it waits for its semi-sync acknowledgement. That blocks the
-// manager's queries and, on MySQL, every login, including that of the replica that would acknowledge. So a probe commit
+// An account statement keeps the grant tables locked while it waits for its semi-sync acknowledgement. On MySQL that
+// blocks the manager's queries and every login, including that of the replica that would acknowledge. So a probe commit
 // must be acknowledged first. If the replica is lost in between and the manager stays locked out, the server is killed.
 package declared

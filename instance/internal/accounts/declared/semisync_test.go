@@ -118,10 +118,49 @@ func TestAChangeThatWaitsForItsAcknowledgementDoesNotBlockAStepDown(t *testing.T
 
 func TestAnAccountStatementThatLocksTheManagerOutEndsWithTheServer(t *testing.T) {
 	mysqltest.Extended(t)
+	if !mysqltest.IsMySQL(t) {
+		t.Skip("MariaDB does not lock the manager out")
+	}
 	t.Parallel()
 	c, outcome := unacknowledged(t, 2, time.Second)
 	eventually(t, "the server is killed", func() bool { return c.primary.kills.Load() == 1 })
 	if got := <-outcome; got != protocol.ItemBusy {
 		t.Errorf("the outcome is %q", got)
+	}
+}
+
+// MariaDB accepts logins during a GRANT, so its server need not be killed.
+func TestAWaitingGrantDoesNotDeadlockMariaDB(t *testing.T) {
+	mysqltest.Extended(t)
+	if mysqltest.IsMySQL(t) {
+		t.Skip("MySQL locks the manager out")
+	}
+	t.Parallel()
+	for name, release := range map[string]func(context.Context, *testing.T, *cluster) error{
+		"the replica returns": func(ctx context.Context, t *testing.T, c *cluster) error {
+			must(t, c.replica.SQL.SetSemiSync(ctx, false, true, 0))
+			eventually(t, "the replica is connected", func() bool { return c.primary.facts(t).SemiSync.Clients > 0 })
+			// It already has the GRANT, so it needs a later commit to acknowledge. Package ackrequest writes that.
+			return mysql.RequestAck(ctx, c.primary.SQL)
+		},
+		"semi-sync is suspended": func(ctx context.Context, _ *testing.T, c *cluster) error {
+			return c.primary.SQL.SetSemiSync(ctx, false, false, 0)
+		},
+		"the primary steps down": func(ctx context.Context, _ *testing.T, c *cluster) error {
+			if err := c.primary.SQL.Demote(ctx, mysql.DemoteOptions{}); !errors.Is(err, mysql.ErrCommitsInFlight) {
+				return err
+			}
+			return nil
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, outcome := unacknowledged(t, 2, timeout)
+			eventually(t, "the GRANT waits", func() bool { return c.primary.facts(t).SemiSync.Waiting > 0 })
+			must(t, c.primary.SQL.Login(t.Context()))
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
+			defer cancel()
+			must(t, release(ctx, t, c))
+			eventually(t, "the GRANT ends", func() bool { return len(outcome) > 0 })
+		})
 	}
 }
