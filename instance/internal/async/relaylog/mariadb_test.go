@@ -151,8 +151,10 @@ func TestALossIsReportedUntilTheReplicaHasCaughtUp(t *testing.T) {
 				left, err := os.ReadDir(replica.Layout.State)
 				return err == nil && len(left) == 0
 			})
-			if m := replica.read(t); m.RelayLogLost || replica.rows(t) != "6" {
-				t.Errorf("caught up: %s rows, lost: %t", replica.rows(t), m.RelayLogLost)
+			// The report changes only after the file is gone.
+			eventually(t, "no loss is reported", func() bool { return !replica.read(t).RelayLogLost })
+			if rows := replica.rows(t); rows != "6" {
+				t.Errorf("caught up: %s rows", rows)
 			}
 		})
 	}
