@@ -212,9 +212,12 @@ func rolloutServerPIDs(t *testing.T, e *framework.Environment, key client.Object
 	ids := map[string]string{}
 	for _, name := range status(t, e, key).Status.InstanceNames {
 		container := framework.Container{Node: pod(t, e, key, name).Spec.NodeName, Namespace: key.Namespace, Name: "mysql", Pod: name}
-		out, err := e.Lab.Signal(t.Context(), container, framework.Server, "0") // signal 0 only finds the process
-		must(t, err)
-		ids[name] = strings.TrimSpace(out)
+		// A second mysqld runs while the manager validates a configuration.
+		NewWithT(t).Eventually(func() (string, error) {
+			out, err := e.Lab.Signal(t.Context(), container, framework.Server, "0") // signal 0 only finds the process
+			ids[name] = strings.TrimSpace(out)
+			return ids[name], err
+		}, "1m", "200ms").Should(MatchRegexp(`^process \d+$`))
 	}
 	return ids
 }
