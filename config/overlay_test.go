@@ -338,3 +338,12 @@ func TestOperatorFindsThePoliciesByLabel(t *testing.T) {
 		}
 	})
 }
+
+func TestBusyServersDoNotStarveTheOperator(t *testing.T) {
+	inEach(t, func(t *testing.T, o overlay) {
+		container := named[*appsv1.Deployment](t, o, "operator").Spec.Template.Spec.Containers[0]
+		if cpu := container.Resources.Requests.Cpu(); cpu.MilliValue() < 100 {
+			t.Errorf("it requests only %s CPU", cpu)
+		}
+	})
+}

@@ -96,7 +96,8 @@ spec:
               seconds: 6
         resources:
           requests:
-            cpu: 10m
+            # Its share of a busy node. With much less, it misses its probes and loses its leader lease.
+            cpu: 100m
             memory: 64Mi
           limits:
             memory: 512Mi

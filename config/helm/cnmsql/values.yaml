@@ -33,7 +33,7 @@ fleetWideUpgrades: false
 
 resources:
   requests:
-    cpu: 10m
+    cpu: 100m
     memory: 64Mi
   limits:
     memory: 512Mi
