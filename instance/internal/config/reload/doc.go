@@ -1,8 +1,8 @@
 // Package reload applies a changed my.cnf to a running server.
 //
 // After a reload, the server's global variables equal those of a server that starts with the new file, except that a
-// resized buffer pool keeps its chunk size. Where that is uncertain, nothing changes and the outcome is that a restart is
-// needed.
+// resized buffer pool keeps the sizes of its chunks and its adaptive hash index. Where that is uncertain, nothing changes
+// and the outcome is that a restart is needed.
 //
 // mysqld itself interprets both files: `mysqld --verbose --help` lists each option's value after reading a file. The
 // difference between the two listings covers units, rounding, aliases, removed options and most derived values. What

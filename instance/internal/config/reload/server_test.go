@@ -126,7 +126,11 @@ func (i *instance) expectFresh() {
 	NewWithT(i.t).Expect(i.Supervisor.Stop(i.t.Context())).To(Succeed())
 	i.Run(i.t)
 	fresh := i.globals()
-	delete(fresh, poolChunk) // a resized pool keeps the chunks that it started with
+	for _, name := range []string{poolChunk, "innodb_adaptive_hash_index_cells"} {
+		if !strings.Contains(i.wanted.Running, name) {
+			delete(fresh, name) // it follows the pool's size only at startup
+		}
+	}
 	if found := differences(live, fresh); len(found) > 0 {
 		i.t.Errorf("a restart changes:\n%s", strings.Join(found, "\n"))
 	}
