@@ -8,6 +8,7 @@ import (
 	"hash/fnv"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
@@ -192,12 +193,12 @@ var ddlCounter = regexp.MustCompile(`^Com_(create|drop|alter|rename)_`)
 func readActivity(ctx context.Context, conn *sql.Conn) (a activity, err error) {
 	const counters = "SHOW GLOBAL STATUS LIKE 'Com_%'" // with WHERE, MariaDB waits for the grant lock
 	err = sqlconn.Each(ctx, conn, counters, func(rows *sql.Rows) error {
-		var name string
-		var count uint64
-		err := rows.Scan(&name, &count)
-		if ddlCounter.MatchString(name) && !strings.Contains(name, "temporary") {
-			a.started += count
+		var name, value string // the pattern also matches Compression, which is no number
+		if err := rows.Scan(&name, &value); err != nil || !ddlCounter.MatchString(name) || strings.Contains(name, "temporary") {
+			return err
 		}
+		count, err := strconv.ParseUint(value, 10, 64)
+		a.started += count
 		return err
 	})
 	if err != nil {
