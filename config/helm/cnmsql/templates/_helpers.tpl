@@ -27,3 +27,14 @@ matchExpressions:
   operator: In
   values: {{ toYaml .Values.watchNamespaces | nindent 2 }}
 {{- end }}
+
+{{/* The operator's resources. A CPU limit below the default request lowers it, or the Deployment would be invalid. */}}
+{{- define "cnmsql.resources" -}}
+{{- $resources := deepCopy (.Values.resources | default dict) }}
+{{- $limit := toString ($resources.limits).cpu }}
+{{- $millicores := mulf (trimSuffix "m" $limit) (ternary 1 1000 (hasSuffix "m" $limit)) }}
+{{- if and (eq (toString ($resources.requests).cpu) "100m") (gt $millicores 0.0) (lt $millicores 100.0) }}
+{{- $_ := set $resources.requests "cpu" $resources.limits.cpu }}
+{{- end }}
+{{- toYaml $resources }}
+{{- end }}

@@ -135,7 +135,7 @@ spec:
             sleep:
               seconds: 6
         resources:
-          {{- toYaml .Values.resources | nindent 10 }}
+          {{- include "cnmsql.resources" . | nindent 10 }}
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
