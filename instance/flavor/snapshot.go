@@ -14,6 +14,9 @@ type Snapshot struct {
 	BlockDDL []string
 	// Flush makes the data directory of a paused server recoverable without the binary log.
 	Flush []string
+	// RedoPositions returns the end of the redo log, and how much of it is on disk. It is empty if Flush always writes all
+	// of it.
+	RedoPositions string
 	// Position returns the transactions of a running server that has a binary log.
 	Position string
 	// Recover are the options of the crash recovery, besides those of the binary log.
@@ -45,6 +48,9 @@ var mariadbSnapshot = Snapshot{
 	Lock:     []string{"SET SESSION lock_wait_timeout = 1", "BACKUP STAGE START", "BACKUP STAGE BLOCK_COMMIT"},
 	BlockDDL: []string{"SET SESSION lock_wait_timeout = 1", "BACKUP STAGE START", "BACKUP STAGE BLOCK_DDL"},
 	Flush:    []string{"FLUSH LOCAL ENGINE LOGS"},
+	// In 10.11, that statement obeys innodb_flush_log_at_trx_commit: with 0 it does nothing.
+	RedoPositions: `SELECT MAX(IF(VARIABLE_NAME = 'INNODB_LSN_CURRENT', VARIABLE_VALUE, NULL)),
+ MAX(IF(VARIABLE_NAME = 'INNODB_LSN_FLUSHED', VARIABLE_VALUE, NULL)) FROM information_schema.GLOBAL_STATUS`,
 	Position: "SELECT @@global.gtid_binlog_pos",
 	// As a semi-sync replica, some versions would truncate the binary log and others would not.
 	Recover:  []string{"--innodb-doublewrite=ON", "--rpl-semi-sync-slave-enabled=OFF"},

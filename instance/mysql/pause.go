@@ -5,11 +5,15 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/sqlconn"
 )
+
+const redoCheckEvery = 20 * time.Millisecond
 
 // Pause keeps transactions, or only DDL statements, from committing. It belongs to one session, so it never acts on a restarted server.
 type Pause struct {
@@ -90,7 +94,28 @@ func (p *Pause) Flush(ctx context.Context) error {
 	if err := run(ctx, p.conn, p.s.d.Snapshot().Flush...); err != nil {
 		return fmt.Errorf("flushing the logs: %w", err)
 	}
+	if err := p.awaitRedoLog(ctx); err != nil {
+		return fmt.Errorf("waiting for the redo log (lower innodb_flush_log_at_timeout if it is above 1): %w", err)
+	}
 	return nil
+}
+
+// awaitRedoLog waits until InnoDB's periodic flush has covered all commits. Changing innodb_flush_log_at_trx_commit
+// instead could undo a concurrent change of it.
+func (p *Pause) awaitRedoLog(ctx context.Context) error {
+	query := p.s.d.Snapshot().RedoPositions
+	if query == "" {
+		return nil
+	}
+	var needed, flushed uint64
+	err := p.conn.QueryRowContext(ctx, query).Scan(&needed, &flushed)
+	for err == nil && flushed < needed {
+		if !clock.Sleep(ctx, redoCheckEvery) {
+			return ctx.Err()
+		}
+		err = p.conn.QueryRowContext(ctx, query).Scan(new(uint64), &flushed)
+	}
+	return err
 }
 
 // End lets transactions commit again. After an error the applier is reported as stopped, so the role loop starts it.
