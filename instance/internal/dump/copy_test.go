@@ -51,6 +51,7 @@ func commonData() []string {
 		"CREATE TABLE words (k varchar(9) CHARACTER SET utf8mb4 PRIMARY KEY)", fill("words", 1000, "CONCAT(IF(n % 2, 'a', 'B'), n)"),
 		"CREATE TABLE hashes (k binary(4) PRIMARY KEY)", fill("hashes", 700, "UNHEX(LPAD(HEX(n * 6000000), 8, '0'))"),
 		"CREATE TABLE child (id int PRIMARY KEY, parent int, FOREIGN KEY (parent) REFERENCES numbers (id))", "INSERT INTO child VALUES (1, 0)",
+		"CREATE TABLE quoted (`p``` int, CONSTRAINT `f``k` FOREIGN KEY (`p```) REFERENCES " + awkward + " (`a,``b`) ON DELETE CASCADE)",
 		"CREATE TABLE documents (id int PRIMARY KEY, j json, note varchar(9) DEFAULT 'é', e enum('a') DEFAULT 'a', f float DEFAULT 1.5, at datetime DEFAULT '2020-01-01')",
 		`INSERT INTO documents (id, j) VALUES (1, '{"a": [1, 2.5, "é😀\\n", null], "": {}}'), (2, 'null'), (3, NULL), (4, '"text"'),
 			(5, JSON_OBJECT('price', 10.50, 'n', JSON_ARRAY(JSON_OBJECT('d', DATE '2020-01-02', 'e', JSON_ARRAY(1.0, true)), 'x', NULL, TIME '01:02:03'),

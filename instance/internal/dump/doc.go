@@ -11,9 +11,9 @@
 //
 //	Sessions      session.go, dialect.go
 //	Definitions   catalog.go, table.go, objects.go, definers.go, owned.go (the operator's), create.go (for all loads)
-//	Exactness     exact.go, exact_programs.go and exact_times.go (what SHOW CREATE gets wrong), expressions.go, settings.go
-//	              and index_entries.go (generated values, and the session that reproduces them), sample.go (generated values
-//	              in another version), mysql57.go
+//	Exactness     exact.go and exact_*.go (what SHOW CREATE gets wrong), expressions.go, settings.go and index_entries.go
+//	              (generated values, and the session that reproduces them), sample.go (generated values in another version),
+//	              mysql57.go
 //	Accounts      accounts.go, grants.go
 //	Reading rows  snapshot.go and synchronize.go (one position), scan.go (parts of a table), fields.go (what is read of
 //	              each column), checksum.go, meter.go (progress)

@@ -143,7 +143,7 @@ func (t *table) showCreate(ctx context.Context, s *session) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return row[1], nil
+	return t.escapeForeignKeys(ctx, s, row[1])
 }
 
 var autoIncrement = sqltoken.MustCompile(`(?m)^(\).*?) AUTO_INCREMENT=\d+`)
