@@ -58,11 +58,17 @@ func TestReceiverConnectingToDeadSourceIsInterrupted(t *testing.T) {
 	g.Expect(read(t, s).Replication.IORunning).To(gomega.BeTrue(), "nothing but the statement stops it")
 
 	s.Interrupts.Store(0)
-	g.Eventually(func() int64 { // on a busy machine the server's own 2 s may pass first
+	stop := func() int64 {
 		connectToDeadSource(t, s)
 		must(t, s.SQL.StopReplicaIO(t.Context()))
 		return s.Interrupts.Load()
-	}).WithTimeout(waitTimeout).ShouldNot(gomega.BeZero(), "a stop interrupts it")
+	}
+	if mysqltest.IsMySQL(t) || mysqltest.Flavor(t).Version.AtLeast(11, 0, 0) {
+		// On a busy machine the server's own 2 s may pass first.
+		g.Eventually(stop).WithTimeout(waitTimeout).ShouldNot(gomega.BeZero(), "a stop interrupts it")
+	} else {
+		stop() // MariaDB 10.11 ends the wait with its own first signal
+	}
 	g.Expect(read(t, s).Replication).To(gomega.And(gomega.HaveField("IORunning", false), gomega.HaveField("SQLRunning", true)))
 	g.Expect(s.Supervisor.State().Restarts).To(gomega.BeZero())
 }

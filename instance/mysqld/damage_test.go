@@ -75,6 +75,9 @@ func TestOnlyDamagedFilesCountAsDamage(t *testing.T) {
 		"redo directory":    {option("innodb_log_group_home_dir=/no/such/directory"), false},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "undo pages" && !mysqltest.IsMySQL(t) && !mysqltest.Flavor(t).Version.AtLeast(11, 0, 0) {
+				t.Skip("MariaDB 10.11 keeps its undo logs in the system tablespace")
+			}
 			s := mysqltest.New(t, "damage", mysqltest.Options{})
 			s.FromTemplate(t)
 			tc.fault(t, s)
