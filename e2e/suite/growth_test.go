@@ -39,29 +39,29 @@ func growthUnderWrites(t *testing.T, e *framework.Environment) {
 	g, c := NewWithT(t), newCluster("fills", 2)
 	c.Spec.Storage = growthStorage(framework.CSIStorageClass, "340Mi", "480Mi")
 	c.Spec.BinlogStorage = new(growthStorage(framework.CSIStorageClass, "400Mi", "1Gi"))
-	// The replica keeps its relay log, so that its binary log volume fills too.
-	c.Spec.MySQL.AdditionalConfigFiles = map[string]string{"relay.cnf": "max_relay_log_size = 1G"}
 	key := growthCluster(t, e, c)
 	before, db := growthStarts(t, e, key), growthTable(t, e, key)
 	reason := func() string {
 		return meta.FindStatusCondition(status(t, e, key).Status.Conditions, api.ConditionVolumesReady).Reason
 	}
+	requested := func(claim string) string {
+		return storageClaim(t, e, key, claim).Spec.Resources.Requests.Storage().String()
+	}
 	whileWritingWithoutDivergence(t, e, key, func() {
-		growthLoad(t, e, key, db, func() bool {
-			return storageClaim(t, e, key, key.Name+"-1").Spec.Resources.Requests.Storage().String() == "480Mi"
-		})
+		growthLoad(t, e, key, db, growthInsert, func() bool { return requested(key.Name+"-1") == "480Mi" })
 		growthAwait(t, e, key, "480Mi")
 		// The last step is a small one, but has made room.
 		storageAwaitReason(t, e, key, api.ConditionVolumesReady, api.ReasonReconciled)
 		g.Expect(events(t, e, key)).NotTo(ContainSubstring(api.ReasonMaxSizeReached))
-		growthLoad(t, e, key, db, func() bool { return reason() == api.ReasonMaxSizeReached })
+		growthLoad(t, e, key, db, growthLogOnly, func() bool { return requested(api.BinlogPVCName(key.Name+"-1")) != "400Mi" })
+		growthLoad(t, e, key, db, growthInsert, func() bool { return reason() == api.ReasonMaxSizeReached })
 	})
+	g.Eventually(func() []string { return status(t, e, key).Status.ResizingPVC }, readyWithin, "500ms").Should(BeEmpty())
 	c = status(t, e, key)
 	g.Expect(growthStarts(t, e, key)).To(Equal(before), "an instance was restarted")
 	g.Expect(c.Spec.Storage.Size.String()).To(Equal("340Mi"))
 	g.Expect(c.Status.GrownStorage.Size.String()).To(Equal("480Mi"))
 	g.Expect(c.Status.GrownStorage.BinlogSize).NotTo(BeNil())
-	g.Expect(c.Status.ResizingPVC).To(BeEmpty())
 	g.Expect(events(t, e, key)).NotTo(Or(ContainSubstring(api.ReasonResizeFailed), ContainSubstring(api.EventVolumeNotWritable)))
 	fullest := 0.0
 	for _, name := range c.Status.InstanceNames {
@@ -173,9 +173,15 @@ func growthTable(t *testing.T, e *framework.Environment, key client.ObjectKey) *
 	return db
 }
 
-// growthLoad inserts rows until done. It pauses while a volume is 84% full, so that the result does not depend on
+// Each statement logs 1 MiB. The second replaces a row, so it needs no more space for data.
+const (
+	growthInsert  = "INSERT INTO bulk (data) VALUES (REPEAT('x', 1 << 20))"
+	growthLogOnly = "REPLACE INTO bulk (id, data) VALUES (1, REPEAT(LEFT(UUID(), 32), 1 << 14))"
+)
+
+// growthLoad repeats a statement until done. It pauses while a volume is 84% full, so that the result does not depend on
 // the speed of the machine.
-func growthLoad(t *testing.T, e *framework.Environment, key client.ObjectKey, db *sql.DB, done func() bool) {
+func growthLoad(t *testing.T, e *framework.Environment, key client.ObjectKey, db *sql.DB, statement string, done func() bool) {
 	t.Helper()
 	instances := status(t, e, key).Status.InstanceNames
 	NewWithT(t).Eventually(func() bool {
@@ -190,7 +196,7 @@ func growthLoad(t *testing.T, e *framework.Environment, key client.ObjectKey, db
 		}
 		// A replica stores each row twice, in its relay log and its binary log, and may lag by one round.
 		for range int(min(math.Ceil(room/5), 24)) {
-			_, err := db.ExecContext(t.Context(), "INSERT INTO bulk (data) VALUES (REPEAT('x', 1 << 20))")
+			_, err := db.ExecContext(t.Context(), statement)
 			must(t, err)
 		}
 		return false
