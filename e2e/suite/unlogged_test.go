@@ -38,13 +38,13 @@ func TestDatabaseFromMyloaderIsReportedAndSurvivesASwitchover(t *testing.T) {
 		g.Eventually(degraded, readyWithin, "500ms").Should(Equal(api.ReasonUnloggedChanges))
 		t.Logf("after %.0f s: %s", time.Since(loaded).Seconds(), plugin(t, e, key, "status", key.Name))
 
-		out, err := e.Plugin(t.Context(), key.Namespace, "promote", other, "--wait")
+		out, err := e.Plugin(t.Context(), key.Namespace, "promote", key.Name, other, "--wait")
 		g.Expect(err).To(HaveOccurred(), out)
-		g.Expect(events(t, e, key)).To(ContainSubstring(api.EventSwitchoverRefused))
+		g.Eventually(func() string { return events(t, e, key) }, "60s", "200ms").Should(ContainSubstring(api.EventSwitchoverRefused), "%v", err)
 
-		plugin(t, e, key, "reinit", other, "--yes", "--wait")
+		plugin(t, e, key, "reinit", key.Name, other, "--yes", "--wait")
 		g.Eventually(func() (string, error) { // the next comparison lifts the refusal
-			return e.Plugin(t.Context(), key.Namespace, "promote", other, "--wait")
+			return e.Plugin(t.Context(), key.Namespace, "promote", key.Name, other, "--wait")
 		}, readyWithin, "5s").ShouldNot(BeEmpty())
 		g.Expect(asRoot(t, e, key, other, "SELECT COUNT(*) FROM loaded.t")).To(Equal([]string{"2"}))
 	})
