@@ -15,6 +15,8 @@
 //   - A client sees success only after a replica's acknowledgement or the semi-sync timeout.
 //   - Replicas are not reconnected during a failover or a switchover.
 //   - At most one request is outstanding, and none is written unless a commit already waits.
+//   - An early request needs a replica that answers. The first request is DDL, which crash recovery cannot truncate, so
+//     it would make a partitioned primary diverge.
 //   - The request is written by an account that read_only binds.
 //
 // A request cannot help if the replica already has two waiting commit groups: the second holds the binary log's lock.

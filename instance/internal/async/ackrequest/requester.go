@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -22,6 +23,8 @@ const (
 	interval = 500 * time.Millisecond
 	// deadlockInterval is the time between the checks of an outstanding request.
 	deadlockInterval = 5 * time.Second
+	// peersTimeout keeps an instance that is down from delaying a request.
+	peersTimeout = 500 * time.Millisecond
 )
 
 // Options configure a Requester, a Reconnector or a Waker.
@@ -72,8 +75,24 @@ func (r *Requester) check(ctx context.Context, w *watch) error {
 	if err != nil || !w.due(s, time.Now()) {
 		return err
 	}
+	if !w.overdue(time.Now()) && !r.reachesAcker(ctx) {
+		return nil
+	}
 	r.o.Log.Info("commits are waiting although a semi-sync replica is connected; writing a transaction for it to acknowledge")
 	return r.request(ctx)
+}
+
+// reachesAcker tells a stranded commit from a partition, in which the server still counts its replicas as connected.
+func (r *Requester) reachesAcker(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, peersTimeout)
+	defer cancel()
+	peers := r.o.Peers(ctx)
+	own := r.o.Report()
+	return report.WritablePrimary(own) && slices.ContainsFunc(peers, func(peer protocol.Report) bool { return isAcker(peer, own) })
+}
+
+func isAcker(peer, own protocol.Report) bool {
+	return peer.ClusterUID == own.ClusterUID && peer.MySQL != nil && acknowledges(peer.MySQL, own.MySQL)
 }
 
 // request has no timeout: the commit would keep waiting in the server, and the next request would be a second one.
@@ -123,13 +142,9 @@ func deadlocked(own protocol.Report, peers []protocol.Report) bool {
 	if !report.WritablePrimary(own) || own.MySQL.SemiSync.Waiting == 0 || own.MySQL.SemiSync.Clients == 0 {
 		return false
 	}
-	for _, peer := range peers {
-		m := peer.MySQL
-		if peer.ClusterUID == own.ClusterUID && m != nil && acknowledges(m, own.MySQL) && m.Executed.Equal(own.MySQL.Executed) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(peers, func(peer protocol.Report) bool {
+		return isAcker(peer, own) && peer.MySQL.Executed.Equal(own.MySQL.Executed)
+	})
 }
 
 func (r *Requester) read(ctx context.Context) (s sample, err error) {

@@ -2,6 +2,7 @@ package ackrequest
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -64,7 +65,10 @@ func (p pair) strand(groups int) <-chan error {
 }
 
 // run starts a Requester for the primary, with a report that never changes.
-func (p pair) run() (stop func()) {
+func (p pair) run() (stop func()) { return p.runWhile(func() bool { return true }) }
+
+// runWhile is run with a replica that answers only while it is reachable.
+func (p pair) runWhile(reachable func() bool) (stop func()) {
 	now := protocol.Report{Role: protocol.Role{Name: role.Primary}, MySQL: p.read(p.primary)}
 	ctx, cancel := context.WithCancel(p.t.Context())
 	done := make(chan error, 1)
@@ -72,6 +76,9 @@ func (p pair) run() (stop func()) {
 		Server: p.primary.SQL, Report: func() protocol.Report { return now },
 		Kill: func() { p.primary.Supervisor.Kill() }, Log: mysqltest.Log(p.t, "requester"),
 		Peers: func(ctx context.Context) []protocol.Report {
+			if !reachable() {
+				return nil
+			}
 			m, _ := p.replica.SQL.Read(ctx) // nil is a replica that does not answer
 			return []protocol.Report{{MySQL: m}}
 		},
@@ -112,6 +119,20 @@ func TestACommitThatTheReplicaAlreadyHasIsAcknowledged(t *testing.T) {
 	p.Expect(mysql.RequestAck(ctx, p.primary.SQL)).To(gomega.MatchError(mysql.ErrReadOnly))
 	p.Expect(p.logged()).To(gomega.Equal(before + 5))
 	p.Eventually(func() uint64 { return p.read(p.replica).Executed.Count() }).Should(gomega.Equal(before + 5))
+}
+
+func TestAPrimaryThatReachesNoReplicaWritesNoEarlyRequest(t *testing.T) {
+	t.Parallel()
+	p := newPair(t)
+	result := p.strand(1)
+	before := p.logged()
+	var asked atomic.Int64
+	var healed atomic.Bool
+	defer p.runWhile(func() bool { asked.Add(1); return healed.Load() })()
+	p.Eventually(asked.Load).Should(gomega.BeNumerically(">", 1))
+	p.Expect(p.logged()).To(gomega.Equal(before))
+	healed.Store(true)
+	p.Eventually(result).Should(gomega.Receive(gomega.Succeed()))
 }
 
 // A step-down that starts before the request cannot finish cleanly, and has to kill the server.

@@ -41,5 +41,8 @@ func (w *watch) due(s sample, now time.Time) bool {
 	if w.connectedAt.After(w.stalledAt.Add(-connectSlack)) {
 		return now.Sub(w.stalledAt) >= afterConnect
 	}
-	return now.Sub(w.stalledAt) >= otherwise
+	return w.overdue(now)
 }
+
+// overdue reports whether commits have waited so long that a request is written without further evidence.
+func (w *watch) overdue(now time.Time) bool { return now.Sub(w.stalledAt) >= otherwise }
