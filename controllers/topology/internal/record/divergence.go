@@ -89,11 +89,18 @@ func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) 
 	case errant.IsEmpty():
 		return compareByTimeline(p, i, primary, mark)
 	}
-	if mark == nil && !hadBefore(p, i, primary, errant) {
+	if mark == nil && (mayBeTruncated(p, i) || !hadBefore(p, i, primary, errant)) {
 		p.Suspects = append(p.Suspects, i.Name)
 		return nil
 	}
 	return p.NewDivergence(i.Name, primary.Name, errant, mark)
+}
+
+// mayBeTruncated reports whether a replaced MariaDB primary still has commits that wait for an acknowledgement. Its
+// position includes them until its manager kills it and crash recovery removes them.
+func mayBeTruncated(p *plan.Plan, i *snapshot.Instance) bool {
+	m := i.Report.MySQL
+	return p.Cluster.Spec.Flavor == api.FlavorMariaDB && m.Replication == nil && m.SemiSync.Waiting > 0
 }
 
 // rolledBack returns what the recorded rewinds removed. A replica that has reconnected to a rewound server still has these

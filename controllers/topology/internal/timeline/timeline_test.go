@@ -87,6 +87,20 @@ func TestForkedFormerPrimaryIsMarkedAndNeverElected(t *testing.T) {
 	}
 }
 
+func TestFormerPrimaryIsNotMarkedWhileItsCommitsCanBeTruncated(t *testing.T) {
+	waiting := func() *World {
+		w := MariaDB().Detached(2, "0-2-53")
+		w.Inst(2).Report.MySQL.SemiSync.Waiting = 1
+		return w
+	}
+	wantMarks(t, waiting().DecideResolved(t))
+
+	d := waiting().Crash(1).ExpireLease().DecideResolved(t)
+	if d.Status.TargetPrimary != "c1-3" {
+		t.Errorf("elected %s: %s", d.Status.TargetPrimary, d.Status.PhaseReason)
+	}
+}
+
 func TestTransactionsFromASourcesDiscardedDataAreErrant(t *testing.T) {
 	w := MariaDB().At(3, "0-1-12")
 	w.Cluster.Status.MariaDBTimeline = []api.TimelineEntry{
