@@ -21,6 +21,9 @@ type Snapshot struct {
 	Position string
 	// Recover are the options of the crash recovery, besides those of the binary log.
 	Recover []string
+	// RollBackPrepared is the option that rolls back unfinished commits in a snapshot without a binary log. It is empty if
+	// a paused server has none.
+	RollBackPrepared string
 	// Channels are the patterns of the files in the data directory that describe replication channels.
 	Channels []string
 }
@@ -53,6 +56,9 @@ var mariadbSnapshot = Snapshot{
  MAX(IF(VARIABLE_NAME = 'INNODB_LSN_FLUSHED', VARIABLE_VALUE, NULL)) FROM information_schema.GLOBAL_STATUS`,
 	Position: "SELECT @@global.gtid_binlog_pos",
 	// As a semi-sync replica, some versions would truncate the binary log and others would not.
-	Recover:  []string{"--innodb-doublewrite=ON", "--rpl-semi-sync-slave-enabled=OFF"},
-	Channels: []string{"master*.info", "relay-log*.info", "multi-master.info"},
+	Recover: []string{"--innodb-doublewrite=ON", "--rpl-semi-sync-slave-enabled=OFF"},
+	// Lock does not wait for a parallel applier's transaction that is prepared and waits for its turn to commit. The
+	// position does not include it. The option leaves the XA transactions of applications prepared.
+	RollBackPrepared: "--tc-heuristic-recover=ROLLBACK",
+	Channels:         []string{"master*.info", "relay-log*.info", "multi-master.info"},
 }

@@ -172,6 +172,37 @@ func TestASnapshotUnderLoadRecoversToTheLatestPoint(t *testing.T) {
 	}
 }
 
+// A parallel applier prepares a transaction before it waits for the earlier ones, and the pause does not wait for it.
+func TestASnapshotWithoutABinaryLogRollsBackWhatTheApplierHadPrepared(t *testing.T) {
+	mysqltest.Extended(t)
+	mysqltest.OnlyMariaDB(t, "pause with a running applier")
+	g, s := NewWithT(t), newSource(t, protocol.Store{Directory: t.TempDir()}, nil)
+	s.createShop(t)
+	s.prepareXA(t, "of the application")
+	replica := replicaOf(t, s)
+	d, db, applied := newSnapshotDonor(t, replica, api.RoleReplica, false, timeout), replica.DB(t), executed(t, s.db)
+	d.cluster.Load().Status.MariaDBTimeline = []api.TimelineEntry{{Generation: 1, Instance: s.Name, ServerID: int64(s.Port)}}
+
+	reader, err := db.BeginTx(t.Context(), nil)
+	check(t, err)
+	check(t, reader.QueryRowContext(t.Context(), "SELECT n FROM shop.counters WHERE id = 0 LOCK IN SHARE MODE").Scan(new(int)))
+	s.session(t, "UPDATE shop.counters SET n = 2 WHERE id = 0", insert("'prepared on the replica'"))
+	g.Eventually(func() string {
+		return value(t, db, "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE = 'Waiting for prior transaction to commit'")
+	}, "1m").Should(Equal("1"))
+	d.begin(t, "snap")
+	volume := d.cut(t)
+	state := d.end(t, "snap")
+	check(t, reader.Rollback())
+
+	result := runOn(t, s.snapshotJob("snap", state.ConsistentAt), volume)
+	g.Expect(result.Failure).To(BeNil())
+	g.Expect(result.Backup.GTIDs.Equal(applied)).To(BeTrue(), "the backup has %s, not %s", result.Backup.GTIDs, applied)
+	want := s.point(t, "the end")
+	s.archive(t)
+	recoverFromSnapshot(t, s, d, volume, want)
+}
+
 // recoverFromSnapshot plays the operator, which replaces the volume when the manager asks for that.
 func recoverFromSnapshot(t *testing.T, s *source, d *snapshotDonor, volume string, want point) {
 	t.Helper()

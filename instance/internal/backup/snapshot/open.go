@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/internal/tempserver"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -108,13 +109,26 @@ func (o opening) removeIdentity() error {
 	return removeMatches(o.data, slices.Concat(identity, queryLogs, o.host.Dialect.Snapshot().Channels)...)
 }
 
-func (o opening) recover(ctx context.Context) (gtid.Set, error) {
-	options := append(slices.Clone(o.host.Dialect.Snapshot().Recover), "--datadir="+o.data)
-	if o.mark.Binlog {
+// start runs crash recovery.
+func (o opening) start(ctx context.Context) (*scratch.Server, error) {
+	f := o.host.Dialect.Snapshot()
+	options := append(slices.Clone(f.Recover), "--datadir="+o.data)
+	switch {
+	case o.mark.Binlog:
 		binlog := o.volume.path(recoveryDir, "binlog")
 		options = append(options, "--log-bin="+binlog, "--log-bin-index="+binlog+".index")
+	case f.RollBackPrepared != "":
+		s, err := o.host.Start(ctx, append(slices.Clone(options), f.RollBackPrepared)...)
+		// Some versions exit with an error after the rollback. If that was not the cause, the next start fails too.
+		if exit, ok := errors.AsType[*tempserver.ExitError](err); !ok || exit.Exit.Signal != 0 {
+			return s, err
+		}
 	}
-	s, err := o.host.Start(ctx, options...)
+	return o.host.Start(ctx, options...)
+}
+
+func (o opening) recover(ctx context.Context) (gtid.Set, error) {
+	s, err := o.start(ctx)
 	if err != nil {
 		return gtid.Set{}, err
 	}
