@@ -70,6 +70,15 @@ func programs(ctx context.Context, l lab, _ []string) error {
 	return nil
 }
 
+func envtest(ctx context.Context, l lab, _ []string) error {
+	dir, err := build.Envtest(ctx, l.quietly())
+	if err != nil {
+		return err
+	}
+	fmt.Println(dir)
+	return nil
+}
+
 func mysqlRoot(ctx context.Context, l lab, _ []string) error {
 	r, err := build.MySQL(ctx, l.quietly())
 	if err != nil {

@@ -24,6 +24,7 @@ func commands() []command {
 		{"csi", "[--build-only]", "install a CSI driver with size limits, expansion and snapshots; builds it if it is missing", 0, 1, csiCommand},
 		{"image", "[--user U[:G]] [--label K=V]... OUT.tar TAG ENTRYPOINT DEST=SRC|DEST->TARGET...", "write a docker archive", 3, -1, imageCommand},
 		{"programs", "", "print the directory of kubectl, etcd and the other programs; builds what is missing", 0, 0, programs},
+		{"envtest", "", "print a directory with etcd and kube-apiserver, for KUBEBUILDER_ASSETS; needs no root", 0, 0, envtest},
 		{"mysql-root", "", "print the path of MySQL's root filesystem", 0, 0, mysqlRoot},
 		{"mysql-image", "SERIES", "print the path of the archive of mysql:8.0 or mysql:8.4, for lab load; builds it if it is missing", 1, 1, mysqlImage},
 		{"mariadb-root", "SERIES", "print the path of the root filesystem of MariaDB 11.8 or 10.11; builds it if it is missing", 1, 1, mariadbRoot},

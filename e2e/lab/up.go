@@ -78,7 +78,7 @@ func up(ctx context.Context, l lab, args []string) error {
 		return err
 	}
 	say := reporter()
-	if _, err := l.rootPID(); err == nil {
+	if _, err := l.rootPID(); err == nil && !l.startWasAbandoned() {
 		return l.grow(ctx, o, say)
 	}
 	if err := l.clearPrevious(say); err != nil {
@@ -100,6 +100,11 @@ func up(ctx context.Context, l lab, args []string) error {
 		return fmt.Errorf("prepare the lab: %w", err)
 	}
 	say("keys and configuration written")
+	marker, err := l.markStarting()
+	if err != nil {
+		return err
+	}
+	defer marker.Close()
 	if err := l.startRoot(o.nodes); err != nil {
 		return err
 	}
@@ -108,7 +113,7 @@ func up(ctx context.Context, l lab, args []string) error {
 			err, l.dir.Path("log"), l.dir.Path("n1", "log"))
 	}
 	say("ready: export KUBECONFIG=%s", l.dir.Kubeconfig())
-	return nil
+	return os.Remove(marker.Name())
 }
 
 func (l lab) build(ctx context.Context, o upOptions, say func(string, ...any)) (build.Result, error) {

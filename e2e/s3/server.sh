@@ -25,7 +25,7 @@ if [ ! -x "$dir/$name" ]; then
   trap 'rm -rf "$work"' EXIT
   if [ "$name" = minio ]; then
     command -v micromamba >/dev/null || fail "install micromamba, which fetches MinIO"
-    micromamba create --quiet --yes --prefix "$work/env" --override-channels --channel conda-forge "minio-server=$MINIO" >&2
+    "$(dirname "$0")/../lab/packages/conda.sh" "$work/env" "minio-server=$MINIO" >&2
     cp -L "$work/env/bin/minio" "$work/minio"
   else
     echo "compiling versitygw, which takes a few minutes; with micromamba on the PATH, MinIO is installed in seconds instead" >&2

@@ -22,12 +22,8 @@ fail() { echo "rootfs.sh: $1" >&2; exit 1; }
 
 # unpack DIR SUITE fills DIR with all files of the packages, from the mirror that this machine's apt uses.
 unpack() {
-  local uri d
-  uri=$(apt-get indextargets --format '$(REPO_URI) $(LABEL) $(COMPONENT)' 'Created-By: Packages' |
-    awk '$2 == "Debian" && $3 == "main" && !found++ { print $1 }')
-  [ -n "$uri" ] || fail "apt has no Debian mirror; run apt-get update"
-  mmdebstrap --quiet --mode=root --variant=extract --include=mariadb-server,mariadb-backup,busybox-static "$2" "$1" \
-    "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $uri $2 main"
+  local d
+  "$(dirname "$0")/../packages/debian.sh" --with-dependencies "$1" "$2" mariadb-server mariadb-backup busybox-static
   for d in bin lib; do # Debian 12 ships some files outside /usr
     [ -L "$1/$d" ] || [ ! -d "$1/$d" ] || cp -al --remove-destination "$1/$d/." "$1/usr/$d/"
   done

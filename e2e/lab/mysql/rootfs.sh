@@ -19,22 +19,6 @@ APPLETS="sh ash awk basename cat chmod chown cp cut date dd df dirname du echo e
   sed seq sha256sum sleep sort stat sync tail tar tee test timeout top touch tr true uname uniq uptime usleep vi wc
   wget which whoami xargs"
 
-# mirror prints the URI from which this machine's apt takes Debian itself.
-mirror() {
-  apt-get indextargets --format '$(REPO_URI) $(LABEL) $(COMPONENT)' 'Created-By: Packages' |
-    awk '$2 == "Debian" && $3 == "main" { print $1; exit }'
-}
-
-# unpack DIR fills DIR with the packages' files, all of them.
-unpack() {
-  local uri; uri=$(mirror)
-  [ -n "$uri" ] || { echo "rootfs.sh: apt knows no Debian mirror here; run apt-get update" >&2; exit 1; }
-  # A mirror's copy of unstable may be older than its Valid-Until: its signature is checked, its age is not.
-  mmdebstrap --quiet --mode=root --variant=extract --aptopt='Acquire::Check-Valid-Until "false"' \
-    --include=mysql-server-core,mysql-client-core,busybox-static "$SUITE" "$1" \
-    "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $uri $SUITE main"
-}
-
 # version DIR prints the version that the server in DIR says it has, such as 9.7.4-2.
 version() {
   local lib=$1/usr/lib/x86_64-linux-gnu v
@@ -86,7 +70,7 @@ out=$1
 mkdir -p "$out"
 all=$(mktemp -d "$out/unpacked.XXXXXX")
 trap 'rm -rf "$all"' EXIT
-unpack "$all"
+"$(dirname "$0")/../packages/debian.sh" --with-dependencies "$all" "$SUITE" mysql-server-core mysql-client-core busybox-static
 trim "$all" "$out/rootfs"
 accounts "$out/rootfs"
 version "$out/rootfs" >"$out/version"

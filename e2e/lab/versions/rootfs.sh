@@ -63,7 +63,7 @@ if [ ! -d "$root" ]; then
   mkdir -p "$cache"
   work=$(mktemp -d "$cache/unpacked.XXXXXX")
   trap 'rm -rf "$work"' EXIT
-  micromamba create --quiet --yes --prefix "$work/packages" --override-channels --channel conda-forge "${packages[@]}" >&2
+  "$(dirname "$0")/../packages/conda.sh" "$work/packages" "${packages[@]}" >&2
   arrange "$work/packages" "$work/root"
   system "$work/root"
   mv -T "$work/root" "$root" || [ -d "$root" ] # another run may have finished first

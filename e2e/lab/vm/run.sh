@@ -19,6 +19,7 @@ trap 'rm -rf "$work"' EXIT
 # system DIR unpacks the guest's system. It is of this machine's suite, for which the lab's programs are built.
 system() {
   local mirror kernel
+  DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends mmdebstrap >/dev/null
   mirror=$(apt-get indextargets --format '$(REPO_URI) $(LABEL) $(COMPONENT)' 'Created-By: Packages' |
     awk '$2 == "Debian" && $3 == "main" && !found++ { print $1 }')
   mmdebstrap --quiet --mode=root --variant=extract --include="$PACKAGES" "$suite" "$1" "deb $mirror $suite main"

@@ -218,7 +218,8 @@ func (b *builder) compile(ctx context.Context, p part, dir string) error {
 func (b *builder) goIn(ctx context.Context, p part, args []string) error {
 	c := exec.CommandContext(ctx, "go", args...)
 	c.Dir = filepath.Join(b.Source, "components", p.name)
-	c.Env = slices.Concat([]string{"GOGC=400"}, os.Environ(), goEnv) // the compiler trades memory for time
+	// The compiler trades memory for time.
+	c.Env = slices.Concat([]string{"GOGC=off", "GOMEMLIMIT=1GiB"}, os.Environ(), goEnv)
 	c.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // it must not write after the cache has a new owner
 	if out, err := c.CombinedOutput(); err != nil {
 		return fmt.Errorf("go %s %s: %w\n%s", args[0], args[len(args)-1], err, out)
@@ -234,9 +235,6 @@ func (b *builder) mysql(ctx context.Context) (Result, error) {
 		return Result{}, err
 	}
 	if !b.cache.has("mysql", k) || b.RefreshMySQL {
-		if err := install(ctx, b.Say, mysqlPackages...); err != nil {
-			return Result{}, err
-		}
 		err := b.cache.put("mysql", k, func(dir string) error {
 			return b.timed("MySQL from Debian's packages", func() error {
 				if out, err := exec.CommandContext(ctx, filepath.Join(src, "rootfs.sh"), dir).CombinedOutput(); err != nil {
@@ -278,12 +276,8 @@ func (b *builder) assemble(res Result, outputs []output) (Result, error) {
 		if err := os.Mkdir(imgs, 0o755); err != nil {
 			return fmt.Errorf("create the lab's directory: %w", err)
 		}
-		for _, o := range outputs {
-			for name, file := range o.files {
-				if err := link(filepath.Join(o.dir, file), filepath.Join(bin, name)); err != nil {
-					return fmt.Errorf("link %s: %w", name, err)
-				}
-			}
+		if err := linkAll(outputs, bin); err != nil {
+			return err
 		}
 		return b.writeImages(imgs, images(sources{bin: bin, mysqlRoot: res.MySQLRoot, mysqlVersion: res.MySQLVersion}))
 	})

@@ -83,7 +83,7 @@ func (c cache) put(kind, key string, fill func(dir string) error) (err error) {
 // prune removes every result except those in keep. A lab that runs from another result would lose its programs, so this
 // is only done on request.
 func (c cache) prune(keep []string, say func(string, ...any)) error {
-	for _, kind := range []string{"lab", "mysql", "parts/*"} {
+	for _, kind := range []string{"lab", "envtest", "mysql", "parts/*"} {
 		all, err := filepath.Glob(filepath.Join(c.dir, kind, "*"))
 		if err != nil {
 			return fmt.Errorf("list the cache: %w", err)

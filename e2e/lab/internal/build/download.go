@@ -103,6 +103,18 @@ func (b *builder) unpack(ctx context.Context, d download, dir string) error {
 	return os.RemoveAll(all)
 }
 
+// linkAll links the programs of the outputs into dir.
+func linkAll(outputs []output, dir string) error {
+	for _, o := range outputs {
+		for name, file := range o.files {
+			if err := link(filepath.Join(o.dir, file), filepath.Join(dir, name)); err != nil {
+				return fmt.Errorf("link %s: %w", name, err)
+			}
+		}
+	}
+	return nil
+}
+
 // link creates a hard link, and the directories above it.
 func link(source, dest string) error {
 	source, err := filepath.EvalSymlinks(source)

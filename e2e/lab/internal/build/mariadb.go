@@ -39,9 +39,6 @@ func MariaDB(ctx context.Context, o Options, want string) (MariaDBBuild, error) 
 		return MariaDBBuild{}, err
 	}
 	if !b.cache.has(want, k) {
-		if err := install(ctx, b.Say, mysqlPackages...); err != nil {
-			return MariaDBBuild{}, err
-		}
 		err = b.cache.put(want, k, func(dir string) error {
 			return b.timed("MariaDB "+want+" from Debian's packages", func() error { return b.mariadb(ctx, dir, want) })
 		})

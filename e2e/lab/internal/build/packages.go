@@ -12,9 +12,6 @@ import (
 // runtimePackages are the Debian packages whose programs a running lab calls.
 var runtimePackages = []string{"iproute2", "nftables", "util-linux", "kmod", "libseccomp2"}
 
-// mysqlPackages are needed to make the MySQL root filesystem.
-var mysqlPackages = []string{"mmdebstrap", "debian-archive-keyring"}
-
 // install installs the missing Debian packages, and reports which.
 func install(ctx context.Context, say func(string, ...any), names ...string) error {
 	lack, err := missing(ctx, names)

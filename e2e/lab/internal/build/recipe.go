@@ -85,9 +85,8 @@ func (p program) args(dir string) []string {
 	return []string{"build", "-o", dir + "/" + p.out, "-ldflags", p.ldflags, p.pkg}
 }
 
-// goEnv is the build environment. It matches the Makefile, so that both use the same entries of Go's build cache. A
-// small machine handles two compilers at once.
-var goEnv = []string{"CGO_ENABLED=0", "GOFLAGS=-trimpath -p=2 -buildvcs=false", "GOWORK=off"}
+// goEnv is the build environment. It matches the Makefile, so that both use the same entries of Go's build cache.
+var goEnv = []string{"CGO_ENABLED=0", "GOFLAGS=-trimpath -buildvcs=false -gcflags=all=-dwarf=false", "GOWORK=off"}
 
 // text returns the recipe for the cache key.
 func (p part) text() string {

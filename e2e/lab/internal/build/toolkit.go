@@ -8,9 +8,6 @@ import (
 	"path/filepath"
 )
 
-// toolkitPackages run percona-toolkit, which is Perl.
-var toolkitPackages = []string{"perl"}
-
 // Toolkit unpacks percona-toolkit unless the cache has it, and returns its folder.
 func Toolkit(ctx context.Context, o Options) (string, error) {
 	b := &builder{Options: o, cache: cache{o.Cache}}
@@ -22,9 +19,6 @@ func Toolkit(ctx context.Context, o Options) (string, error) {
 	src := filepath.Join(b.Source, "toolkit")
 	k, err := key(os.DirFS(src))
 	if err != nil {
-		return "", err
-	}
-	if err := install(ctx, b.Say, toolkitPackages...); err != nil {
 		return "", err
 	}
 	if b.cache.has("toolkit", k) {

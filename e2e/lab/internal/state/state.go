@@ -58,6 +58,9 @@ func (d Dir) Socket() string { return d.Path("control.sock") }
 // RootID holds the identity of the root process.
 func (d Dir) RootID() string { return d.Path("root.pid") }
 
+// Starting exists until the lab is ready. The command that starts it holds a lock on this file.
+func (d Dir) Starting() string { return d.Path("starting") }
+
 // ForwarderID holds the identity of the process that listens outside.
 func (d Dir) ForwarderID() string { return d.Path("forwarder.pid") }
 
