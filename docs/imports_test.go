@@ -106,14 +106,19 @@ func within(path, prefix string) bool { return path == prefix || strings.HasPref
 
 // lookAtSources makes the cached test result depend on the sources. go test tracks only the files that the test itself
 // accesses, not those that go list reads.
+// It stays out of the checkout's root, where dist changes in every run.
 func lookAtSources() error {
-	return filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(path, ".go") {
+	var errs []error
+	for _, dir := range []string{"api", "cmd", "compat", "config", "controllers", "docs", "instance", "internal", "plugin", "webhooks", "go.mod"} {
+		errs = append(errs, filepath.WalkDir("../"+dir, func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(path, ".go") {
+				return err
+			}
+			_, err = os.Stat(path)
 			return err
-		}
-		_, err = os.Stat(path)
-		return err
-	})
+		}))
+	}
+	return errors.Join(errs...)
 }
 
 // list is every package of the module by its path.

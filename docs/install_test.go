@@ -18,9 +18,13 @@ func TestNamedConfigPathsAndMakeTargetsExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	makefile, err := os.ReadFile("../Makefile")
+	included, err := filepath.Glob("../.ci/make/*.mk")
 	if err != nil {
 		t.Fatal(err)
+	}
+	makefile := read(t, "../Makefile")
+	for _, file := range included {
+		makefile += read(t, file)
 	}
 	paths, targets := 0, 0
 	for _, file := range append(files, "../README.md", "../CONTRIBUTING.md") {
@@ -37,7 +41,7 @@ func TestNamedConfigPathsAndMakeTargetsExist(t *testing.T) {
 		}
 		for _, target := range command.FindAllStringSubmatch(string(raw), -1) {
 			targets++
-			if !strings.Contains(string(makefile), "\n"+target[1]+":") {
+			if !strings.Contains(makefile, "\n"+target[1]+":") {
 				t.Errorf("%s says make %s, and there is no such target", file, target[1])
 			}
 		}

@@ -18,7 +18,7 @@ var neededProgram = regexp.MustCompile(`(?:command -v |exec\.LookPath\("|exec\.C
 
 func TestTheWorkflowsHaveEveryProgramThatTestsNeed(t *testing.T) {
 	known := []string{
-		"kubectl", "php", "myloader", // The tests install these.
+		"kubectl", "promtool", "php", "myloader", // The tests install these.
 		"sysbench", "zstd", "javac", "java", "qemu-system-x86_64", // No workflow runs the targets that need these.
 	}
 	workflow := read(t, "../.github/workflows/debian.yaml")
@@ -37,7 +37,7 @@ func TestTheWorkflowsHaveEveryProgramThatTestsNeed(t *testing.T) {
 	found := 0
 	for _, root := range []string{"Makefile", ".ci", "cmd", "compat", "config", "controllers", "docs", "e2e", "instance", "plugin"} {
 		must(t, filepath.WalkDir("../"+root, func(path string, entry fs.DirEntry, err error) error {
-			if err != nil || !entry.Type().IsRegular() || !slices.Contains([]string{"", ".go", ".sh"}, filepath.Ext(path)) {
+			if err != nil || !entry.Type().IsRegular() || !slices.Contains([]string{"", ".go", ".mk", ".sh"}, filepath.Ext(path)) {
 				return err
 			}
 			for line := range strings.Lines(read(t, path)) {

@@ -6,6 +6,7 @@ on:
     inputs:
       name: {type: string, required: true, description: Names the uploaded logs}
       command: {type: string, required: true}
+      cache: {type: string, default: test-lab, description: Jobs with the same value share their caches}
       timeout-minutes: {type: number, default: 90}
 permissions:
   contents: read
@@ -28,9 +29,9 @@ jobs:
         node-version: 20
     - uses: actions/cache@v4
       with:
-        path: ${{ runner.temp }}/go
-        key: debian-go-${{ hashFiles('**/go.sum', 'go.tools.sum') }}
-        restore-keys: debian-go-
+        path: ${{ runner.temp }}/cache
+        key: debian-${{ inputs.cache }}.${{ hashFiles('**/go.sum', 'go.tools.sum', '.ci/**', '.golangci.yml', 'e2e/lab/**') }}
+        restore-keys: debian-${{ inputs.cache }}.
     - name: Prepare the runner
       run: .github/prepare-runner
     - name: Run
@@ -40,9 +41,9 @@ jobs:
       run: |
         node=$(readlink -f "$(command -v node)")
         docker run --rm --init --privileged --cgroupns=host --env CI=true --env DEBIAN_FRONTEND=noninteractive \
-          --env GOCACHE=/cache/build --env GOMODCACHE=/cache/modules --volume "$RUNNER_TEMP/go:/cache" \
+          --env GOCACHE=/cache/build --env GOMODCACHE=/cache/modules --env CNMSQL_CACHE=/cache/cnmsql --volume "$RUNNER_TEMP/cache:/cache" \
           --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" --volume /lib/modules:/lib/modules:ro \
-          --volume "${node%/bin/node}:/opt/node:ro" --volume /var/tmp --volume /root/.cache --volume "$PWD:/src" --workdir /src \
+          --volume "${node%/bin/node}:/opt/node:ro" --volume /var/tmp --volume "$PWD:/src" --workdir /src \
           golang:1.26-bookworm bash -ec "
             git config --global safe.directory /src
             ln -s /opt/node/bin/node /opt/node/bin/npm /usr/local/bin

@@ -11,10 +11,16 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
   test:
+    # The three parts of .ci/run.
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test, lint, test-lab]
     uses: ./.github/workflows/debian.yaml
     with:
-      name: test
-      command: .ci/run
+      name: ${{ matrix.target }}
+      command: make ${{ matrix.target }} BESIDE=
+      cache: ${{ matrix.target }}
   actionlint:
     runs-on: ubuntu-24.04
     timeout-minutes: 10

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -13,10 +14,16 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
+// startS3 starts the S3 server in the background, while the next steps wait for their Pods.
+func (d *demo) startS3(ctx context.Context) {
+	d.s3 = sync.OnceValues(func() (*framework.S3, error) { return d.env.S3(ctx) })
+	go func() { _, _ = d.s3() }()
+}
+
 // backUp gives the Cluster a bucket, takes a backup while the application writes, and turns archiving on.
 func (d *demo) backUp(ctx context.Context) error {
 	err := d.say.step("store: an S3 server in a Pod, with TLS, and a bucket in spec.backup", func() error {
-		s3, err := d.env.S3(ctx)
+		s3, err := d.s3()
 		if err != nil {
 			return err
 		}
@@ -33,9 +40,7 @@ func (d *demo) backUp(ctx context.Context) error {
 	}
 	return d.say.step("backup: kubectl cnmsql backup demo --wait, then continuous archiving", func() error {
 		out, err := d.env.Plugin(ctx, d.cluster.Namespace, "backup", d.cluster.Name, "--wait", "--timeout", "10m")
-		for line := range strings.Lines(out) {
-			d.say.detail(strings.TrimSpace(line))
-		}
+		d.say.Log(out)
 		if err != nil {
 			return err
 		}
@@ -69,11 +74,10 @@ func (d *demo) dropAndRestore(ctx context.Context) error {
 		return err
 	}
 	command := fmt.Sprintf("restore %s --tables app.ledger --target-before-gtid %s --wait", d.cluster.Name, drop)
-	return d.say.step("restore: kubectl cnmsql "+command, func() error {
+	return d.say.step("restore: kubectl cnmsql restore demo --tables app.ledger ...", func() error {
+		d.say.Log("kubectl cnmsql " + command)
 		out, err := d.env.Plugin(ctx, d.cluster.Namespace, append(strings.Fields(command), "--timeout", "10m")...)
-		for line := range strings.Lines(out) {
-			d.say.detail(strings.TrimSpace(line))
-		}
+		d.say.Log(out)
 		if err != nil {
 			return err
 		}
@@ -81,7 +85,7 @@ func (d *demo) dropAndRestore(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		d.say.detail(fmt.Sprintf("the table is back: %d acknowledged, %d missing, %d unexpected", d.writer.Ledger.Count(), len(missing), len(invented)))
+		d.say.result("%d missing, %d unexpected", len(missing), len(invented))
 		if len(missing)+len(invented) > 0 {
 			return errors.New("the restored table does not match the ledger")
 		}
@@ -115,7 +119,7 @@ func (d *demo) findDrop(ctx context.Context, drop gtid.Set) error {
 			out, err := d.env.Plugin(ctx, d.cluster.Namespace, "backup", "find", d.cluster.Name, "--table", "ledger", "--match", "drop table")
 			found := err == nil && strings.Contains(out, drop.String())
 			if found {
-				d.say.text(out)
+				d.say.Log(out)
 			}
 			return found, out, err
 		})

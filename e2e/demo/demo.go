@@ -45,21 +45,17 @@ type demo struct {
 	env    *framework.Environment
 	db     *framework.Database
 	writer *framework.Writer
+	s3     func() (*framework.S3, error) // waits for the server
 	bucket *framework.Bucket
-	gaps   []gap
+	// downtime is the write downtime of the last disruption.
+	downtime time.Duration
 	// successor is the instance to switch over to; empty for any.
 	successor string
 }
 
-// gap is the write downtime of one disruption.
-type gap struct {
-	what string
-	long time.Duration
-}
-
 func (d *demo) run(ctx context.Context) error {
 	for _, part := range []func(context.Context) error{
-		d.install, d.create, d.firstData, d.backUp, d.disrupt, d.verifyLedger, d.dropAndRestore, d.showStatus,
+		d.install, d.create, d.firstData, d.backUp, d.disrupt, d.verifyLedger, d.dropAndRestore, d.logStatus,
 	} {
 		if err := part(ctx); err != nil {
 			return err
@@ -81,11 +77,15 @@ func (d *demo) run(ctx context.Context) error {
 
 func (d *demo) install(ctx context.Context) error {
 	if d.context != "" {
-		return d.installOnExisting(ctx)
+		err := d.installOnExisting(ctx)
+		if err == nil {
+			d.startS3(ctx)
+		}
+		return err
 	}
 	err := d.say.step("lab: a Kubernetes cluster on this machine", func() error {
 		// Cap the restart backoff, so that a user who experiments does not wait minutes for a crashing container.
-		_, err := d.lab.Up(ctx, d.nodes, &details{say: d.say}, "--restart-delay", "10s")
+		_, err := d.lab.Up(ctx, d.nodes, d.say.log, "--restart-delay", "10s")
 		return err
 	})
 	if err != nil {
@@ -94,7 +94,9 @@ func (d *demo) install(ctx context.Context) error {
 	if d.env, err = framework.Open(ctx, d.lab, filepath.Join(d.root, "bin")); err != nil {
 		return err
 	}
-	return d.say.step("operator: kubectl apply -k config/default (image "+d.image+")", func() error {
+	d.startS3(ctx)
+	return d.say.step("operator: kubectl apply -k config/default", func() error {
+		d.say.Log("image " + d.image)
 		return d.env.Install(ctx, d.archive)
 	})
 }
@@ -110,7 +112,7 @@ func (d *demo) create(ctx context.Context) error {
 		if err := d.applySample(ctx); err != nil {
 			return err
 		}
-		return d.env.AwaitReady(ctx, d.cluster, 10*time.Minute, d.say.detail)
+		return d.env.AwaitReady(ctx, d.cluster, 10*time.Minute, d.say.Log)
 	})
 }
 
@@ -154,7 +156,7 @@ func (d *demo) firstData(ctx context.Context) error {
 		return framework.Await(ctx, "the first rows on a replica", 30*time.Second, func(ctx context.Context) (bool, string, error) {
 			keys, err := d.writer.Keys(ctx, db)
 			if err == nil && len(keys) > 0 {
-				d.say.detail(fmt.Sprintf("%d acknowledged so far, %d of them read from a replica", d.writer.Ledger.Count(), len(keys)))
+				d.say.Log(fmt.Sprintf("%d acknowledged so far, %d of them read from a replica", d.writer.Ledger.Count(), len(keys)))
 			}
 			return len(keys) > 0, "no row", err
 		})
@@ -217,11 +219,11 @@ func (d *demo) removePrimary(ctx context.Context, how removal, well awaiting) er
 		if err := do(); err != nil {
 			return err
 		}
-		if err := d.after(ctx, what, c, begin, well); err != nil {
+		if err := d.after(ctx, c, begin, well); err != nil {
 			return err
 		}
 		// After a revocation the successor takes an unreleased lease at once.
-		if !released() && d.gaps[len(d.gaps)-1].long > api.PrimaryLeaseTTL/2 {
+		if !released() && d.downtime > api.PrimaryLeaseTTL/2 {
 			return errors.New("the primary lease was not released: writes were blocked until it expired")
 		}
 		return nil
@@ -239,15 +241,13 @@ func (d *demo) watchLease(ctx context.Context, c *api.Cluster) (released func() 
 func (d *demo) switchOver(ctx context.Context, _, other string) (what string, do func() error) {
 	return "switchover: kubectl cnmsql promote demo " + other, func() error {
 		out, err := d.env.Plugin(ctx, d.cluster.Namespace, "promote", d.cluster.Name, other, "--wait", "--timeout", "60s")
-		for line := range strings.Lines(out) {
-			d.say.detail(strings.TrimSpace(line))
-		}
+		d.say.Log(out)
 		return err
 	}
 }
 
 func (d *demo) killServer(ctx context.Context, primary, _ string) (what string, do func() error) {
-	return "failover: kill -9 of " + d.flavor.Server + " in " + primary + ", the primary", func() error {
+	return "failover: kill -9 of " + d.flavor.Server + " in the primary " + primary, func() error {
 		return d.env.KillServer(ctx, client.ObjectKey{Namespace: d.cluster.Namespace, Name: primary})
 	}
 }
@@ -261,7 +261,7 @@ func (d *demo) deletePod(ctx context.Context, primary, _ string) (what string, d
 
 // after waits until there is a new primary and the Cluster is healthy, checks the promotion and the routing, and
 // records the write downtime.
-func (d *demo) after(ctx context.Context, what string, before *api.Cluster, begin time.Time, well awaiting) error {
+func (d *demo) after(ctx context.Context, before *api.Cluster, begin time.Time, well awaiting) error {
 	primary, err := d.env.AwaitPrimary(ctx, d.cluster, before.Status.CurrentPrimary, 2*time.Minute)
 	if err != nil {
 		return err
@@ -269,15 +269,16 @@ func (d *demo) after(ctx context.Context, what string, before *api.Cluster, begi
 	if err := d.writer.AwaitAcknowledged(ctx, time.Now(), time.Minute); err != nil {
 		return err
 	}
-	if err := well(ctx, d.cluster, 5*time.Minute, d.say.detail); err != nil {
+	if err := well(ctx, d.cluster, 5*time.Minute, d.say.Log); err != nil {
 		return err
 	}
 	if err := d.writer.AwaitAcknowledged(ctx, time.Now().Add(settle), time.Minute); err != nil {
 		return err
 	}
 	long := d.writer.Ledger.Gap(begin, time.Now())
-	d.gaps = append(d.gaps, gap{what, long})
-	d.say.detail(fmt.Sprintf("%s is the primary; write downtime: %.2f s", primary, long.Seconds()))
+	d.downtime = long
+	d.say.Log(primary + " is the primary")
+	d.say.result("write downtime %.2f s", long.Seconds())
 	if long > maxDowntime {
 		return fmt.Errorf("write downtime was %s, more than %s", long, maxDowntime)
 	}
@@ -315,7 +316,7 @@ func (d *demo) verifyLedger(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return d.say.step("ledger: every acknowledged write must be on every instance", func() error {
+	return d.say.step("ledger: compare each instance with the acknowledged writes", func() error {
 		lost := 0
 		for _, host := range append([]string{c.ServiceName("rw")}, c.Status.InstanceNames...) {
 			missing, invented, err := d.writer.Verdict(ctx, d.db, host, time.Minute)
@@ -323,16 +324,17 @@ func (d *demo) verifyLedger(ctx context.Context) error {
 				return err
 			}
 			lost += len(missing) + len(invented)
-			d.say.detail(fmt.Sprintf("%-8s %d acknowledged, %d missing, %d unexpected", host, d.writer.Ledger.Count(), len(missing), len(invented)))
+			d.say.Log(fmt.Sprintf("%-8s %d acknowledged, %d missing, %d unexpected", host, d.writer.Ledger.Count(), len(missing), len(invented)))
 		}
 		if lost > 0 {
 			return errors.New("rows are missing or unexpected")
 		}
+		d.say.result("none missing")
 		return nil
 	})
 }
 
-func (d *demo) showStatus(ctx context.Context) error {
+func (d *demo) logStatus(ctx context.Context) error {
 	commands := []string{"status"}
 	if d.group {
 		commands = append(commands, "group status")
@@ -342,8 +344,7 @@ func (d *demo) showStatus(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		d.say.line("kubectl cnmsql %s %s", command, d.cluster.Name)
-		d.say.text(out)
+		d.say.Log(fmt.Sprintf("kubectl cnmsql %s %s\n%s", command, d.cluster.Name, out))
 	}
 	return nil
 }
@@ -380,23 +381,16 @@ func (d *demo) deleteCluster(ctx context.Context, keys ...client.ObjectKey) erro
 // sum prints what the application noticed.
 func (d *demo) sum() {
 	errs, _ := d.writer.Ledger.Errors()
-	var text strings.Builder
-	text.WriteString("Write downtime:\n")
-	for _, g := range d.gaps {
-		fmt.Fprintf(&text, "  %6.2f s  %s\n", g.long.Seconds(), g.what)
-	}
-	fmt.Fprintf(&text, "Acknowledged writes: %d. Missing: 0. Failed writes (not acknowledged): %d.\n", d.writer.Ledger.Count(), errs)
-	d.say.text(text.String())
+	d.say.Print(fmt.Sprintf("\nAcknowledged writes: %d. Missing: 0. Failed writes (not acknowledged): %d.\n", d.writer.Ledger.Count(), errs))
 }
 
 func (d *demo) nextSteps() {
-	d.say.text(fmt.Sprintf(`Try it yourself:
+	d.say.Print(fmt.Sprintf(`Try it yourself:
   export KUBECONFIG=%s PATH=%s:$PATH
   kubectl get mysql,mybackup,pods,services
   kubectl cnmsql status demo
   kubectl cnmsql mysql demo
-  %s forward 127.0.0.1:3306 demo-rw.default:3306      # then any MySQL client; account: Secret demo-app
+  e2e/lab/lab forward 127.0.0.1:3306 demo-rw.default:3306   # for any client; account: Secret demo-app
 Stop the lab:
-  make demo-down
-`, d.env.Kubeconfig, filepath.Join(d.root, "bin"), d.lab.Script))
+  make demo-down`, d.env.Kubeconfig, filepath.Join(d.root, "bin")))
 }

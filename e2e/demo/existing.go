@@ -40,7 +40,7 @@ func (d *demo) openExisting(ctx context.Context, load []string) (*installation, 
 	if err != nil {
 		return nil, err
 	}
-	in := &installation{client: d.env.Client, report: d.say.detail}
+	in := &installation{client: d.env.Client, report: d.say.note}
 	for decoder := yaml.NewYAMLToJSONDecoder(strings.NewReader(text)); ; {
 		object := &unstructured.Unstructured{}
 		if err := decoder.Decode(object); errors.Is(err, io.EOF) {
@@ -92,11 +92,10 @@ func (d *demo) cleanUp(ctx context.Context) error {
 }
 
 func (d *demo) nextStepsOnExisting() {
-	d.say.text(fmt.Sprintf(`Try it yourself:
+	d.say.Print(fmt.Sprintf(`Try it yourself:
   export PATH=%[1]s:$PATH
   kubectl --context %[2]s -n %[3]s get mysql,mybackup,pods,services
   kubectl cnmsql status demo --context %[2]s -n %[3]s
 Delete what the demo created:
-  make demo-down CONTEXT=%[2]s
-`, filepath.Join(d.root, "bin"), d.context, demoNamespace))
+  make demo-down CONTEXT=%[2]s`, filepath.Join(d.root, "bin"), d.context, demoNamespace))
 }

@@ -48,7 +48,7 @@ func main() {
 	if err == nil {
 		return
 	}
-	fmt.Fprintf(os.Stderr, "\nThe demo failed: %v\n", err)
+	fmt.Fprintf(os.Stderr, "\nThe demo failed: %v\nDetails are in %s.\n", err, logFile)
 	if d.context == "" {
 		fmt.Fprintln(os.Stderr, "If the lab is up, it was left running. Stop it with make demo-down.")
 	} else if d.changed {
@@ -72,7 +72,11 @@ func (d *demo) start(ctx context.Context, down bool) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(d.temp) }()
-	d.say, d.root, d.archive = newSay(os.Stdout), root, filepath.Join(root, d.archive)
+	if d.say, err = newSay(); err != nil {
+		return err
+	}
+	defer d.say.log.Close()
+	d.root, d.archive = root, filepath.Join(root, d.archive)
 	d.lab = framework.Lab{Script: filepath.Join(root, "e2e/lab/lab")}
 	d.cluster = client.ObjectKey{Namespace: "default", Name: "demo"}
 	if d.context != "" {

@@ -25,11 +25,11 @@ func (d *demo) expendable(ctx context.Context) (pod *corev1.Pod, err error) {
 		return nil, fmt.Errorf("listing nodes: %w", err)
 	}
 	if len(nodes.Items) < nodesToLoseOne {
-		d.say.line("node loss: skipped; make demo NODES=%d shows it", nodesToLoseOne)
+		d.say.note(fmt.Sprintf("node loss: skipped; make demo NODES=%d shows it", nodesToLoseOne))
 		return pod, nil
 	}
 	if pod, err = d.env.Expendable(ctx, d.cluster); err == nil && pod == nil {
-		d.say.line("node loss: skipped, because each instance shares its node with another, the operator's leader or DNS")
+		d.say.note("node loss: skipped, because each instance shares its node with another, the operator's leader or DNS")
 	}
 	return pod, err
 }
@@ -57,7 +57,7 @@ func (d *demo) withNodeLoss(ctx context.Context, steps []func() error, lost *cor
 // loseNode powers off the primary's node, and starts it again once writes have resumed.
 func (d *demo) loseNode(ctx context.Context, primary *corev1.Pod, well awaiting) error {
 	node := primary.Spec.NodeName
-	what := "node loss: power off " + node + ", the node of " + primary.Name + ", the primary"
+	what := "node loss: power off " + node + " with the primary " + primary.Name
 	return d.say.step(what, func() (err error) {
 		if err := d.env.AwaitAckers(ctx, d.cluster, time.Minute); err != nil {
 			return err
@@ -86,7 +86,7 @@ func (d *demo) loseNode(ctx context.Context, primary *corev1.Pod, well awaiting)
 		if err := d.lab.PowerOff(ctx, node); err != nil {
 			return err
 		}
-		err = d.after(ctx, what, before, begin, func(ctx context.Context, key client.ObjectKey, limit time.Duration, progress func(string)) error {
+		err = d.after(ctx, before, begin, func(ctx context.Context, key client.ObjectKey, limit time.Duration, progress func(string)) error {
 			progress("writes have resumed; starting " + node + " again")
 			if err := start(ctx); err != nil {
 				return err
@@ -98,7 +98,7 @@ func (d *demo) loseNode(ctx context.Context, primary *corev1.Pod, well awaiting)
 		}
 		now, err := d.env.ClaimUID(ctx, client.ObjectKeyFromObject(primary))
 		if now == volume {
-			d.say.detail(primary.Name + " has rejoined as a replica, without a re-clone")
+			d.say.result("no re-clone")
 		}
 		return err
 	})

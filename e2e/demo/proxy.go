@@ -48,7 +48,6 @@ func (d *demo) withSidecar(ctx context.Context, switchover func() error) (err er
 		return fmt.Errorf("of the writes through the sidecar, %d are missing and %d unexpected", len(missing), len(invented))
 	}
 	after, _ := d.writer.Ledger.Errors()
-	d.say.detail(fmt.Sprintf("failed writes: %d through demo-rw, 0 through the sidecar, which paused for %.2f s", after-before, pause.Seconds()))
-	d.gaps = append(d.gaps, gap{"the same switchover through the sidecar, with no failed write", pause})
+	d.say.note(fmt.Sprintf("failed writes: %d through demo-rw, 0 through the sidecar, which paused for %.2f s", after-before, pause.Seconds()))
 	return nil
 }

@@ -1,61 +1,47 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
-	"io"
-	"sync"
-	"time"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"cnmsql.co/operator/e2e/internal/progress"
 )
 
-// say prints progress, each line with the elapsed time.
+// logFile has the details. make demo empties it, and logs the build there first.
+const logFile = "dist/demo.log"
+
+// say prints one line for each step of the demo. Steps run one at a time.
 type say struct {
-	mu    sync.Mutex
-	out   io.Writer
-	begin time.Time
+	*progress.Display
+	log     *os.File
+	results []string // of the running step
 }
 
-func newSay(out io.Writer) *say { return &say{out: out, begin: time.Now()} }
-
-func (s *say) line(format string, args ...any) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	_, _ = fmt.Fprintf(s.out, "%6.1f s  %s\n", time.Since(s.begin).Seconds(), fmt.Sprintf(format, args...))
+func newSay() (*say, error) {
+	if err := os.MkdirAll(filepath.Dir(logFile), 0o755); err != nil {
+		return nil, err
+	}
+	log, err := os.OpenFile(logFile, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	return &say{Display: progress.New(os.Stdout, log), log: log}, nil
 }
 
-func (s *say) detail(text string) { s.line("    %s", text) }
-
-// text prints another program's output unchanged.
-func (s *say) text(t string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	_, _ = fmt.Fprintf(s.out, "\n%s\n", t)
-}
-
-// step announces a step, runs it, and prints its duration.
 func (s *say) step(what string, do func() error) error {
-	s.line("%s", what)
-	begin := time.Now()
-	if err := do(); err != nil {
-		return fmt.Errorf("%s: %w", what, err)
-	}
-	s.detail(fmt.Sprintf("done in %.1f s", time.Since(begin).Seconds()))
-	return nil
+	return s.Step(what, func() (string, error) {
+		s.results = nil
+		err := do()
+		return strings.Join(s.results, ", "), err
+	})
 }
 
-// details prints a running program's lines, indented.
-type details struct {
-	say  *say
-	rest bytes.Buffer
+// result adds to the line of the running step.
+func (s *say) result(format string, args ...any) {
+	s.results = append(s.results, fmt.Sprintf(format, args...))
 }
 
-func (d *details) Write(b []byte) (int, error) {
-	d.rest.Write(b)
-	for {
-		n := bytes.IndexByte(d.rest.Bytes(), '\n')
-		if n < 0 {
-			return len(b), nil
-		}
-		d.say.detail(string(bytes.TrimRight(d.rest.Next(n+1), "\n")))
-	}
-}
+// note prints a line between steps, aligned with their titles.
+func (s *say) note(text string) { s.Print(strings.Repeat(" ", progress.TitleColumn) + text) }

@@ -1,7 +1,7 @@
 // Package suite tests each promise to the user on a real cluster, the lab, with one file per promise. `make e2e` runs
 // it. Without a lab every test is skipped, so that `go test ./...` needs no setup.
 //
-// Every test has a tier: a feature, and whether make test runs it. See tiers_test.go.
+// Every test has a tier: a feature, and whether make ci runs it. See tiers_test.go.
 //
 // The tests run on the flavor that FLAVOR selects. See flavor_test.go.
 //

@@ -27,7 +27,7 @@ type tier struct {
 	quick   bool
 }
 
-// quick is the tier of a main path through a feature: it runs in make test.
+// quick is the tier of a main path through a feature: it runs in make ci.
 func quick(f feature) tier { return tier{feature: f, quick: true} }
 
 // extended is the tier of every other test: it runs in make test-all and make e2e.

@@ -95,7 +95,7 @@ func recordEvents(ctx context.Context, s store, st step, events io.Reader, log i
 		if err := s.add(st, records...); err != nil {
 			return err
 		}
-		if text != "" {
+		if text != "" && (!s.quick() || e.Action == actionFail || e.Action == actionBuildOutput) {
 			say(strings.TrimSuffix(text, "\n"))
 		}
 	}

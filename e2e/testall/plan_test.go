@@ -21,7 +21,7 @@ func read(t *testing.T, pattern string) (text string) {
 }
 
 func TestThePlanAgreesWithTheMakefileAndTheSuite(t *testing.T) {
-	makefile, suite := read(t, "../../Makefile"), read(t, "../suite/*_test.go")
+	makefile, suite := read(t, "../../Makefile")+read(t, "../../.ci/make/*.mk"), read(t, "../suite/*_test.go")
 	if !strings.Contains(makefile, "\nFEATURES := "+strings.Join(features, " ")+"\n") || strings.Count(suite, ` feature = "`) != len(features) {
 		t.Error("the Makefile, the suite and the plan must have the same features")
 	}
@@ -41,7 +41,10 @@ func TestThePlanAgreesWithTheMakefileAndTheSuite(t *testing.T) {
 			}
 		}
 	}
-	layers := strings.Join(regexp.MustCompile(`.*\.ci/layers.*`).FindAllString(makefile, -1), " ")
+	layers := strings.Join(regexp.MustCompile(`.*\.ci/layers.*`).FindAllString(makefile+read(t, "../../.ci/run"), -1), " ")
+	for _, l := range layersFor(debian) {
+		layers += " " + l.make
+	}
 	for _, target := range regexp.MustCompile(`lint|test-[\w-]+`).FindAllString(layers+" test-mysql57 test-race test-lab-end", -1) {
 		if !slices.Contains(targets, target) {
 			t.Errorf("no step runs %s", target)

@@ -98,6 +98,12 @@ func runStep(ctx context.Context, s store, st step) (record, error) {
 	if err := errors.Join(err, s.checkTree(ctx)); err != nil {
 		return record{}, err
 	}
+	result := st.result(r, exit, start)
+	return result, s.add(st, result)
+}
+
+// result judges a step by its tests and by the exit of its make.
+func (st step) result(r results, exit error, start time.Time) record {
 	result := record{Outcome: failed, Seconds: time.Since(start).Seconds()}
 	switch {
 	case exit != nil:
@@ -107,5 +113,5 @@ func runStep(ctx context.Context, s store, st step) (record, error) {
 	default:
 		result.Outcome = passed
 	}
-	return result, s.add(st, result)
+	return result
 }

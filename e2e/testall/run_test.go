@@ -28,7 +28,7 @@ var (
 // In the fixture, the test binary is the program.
 func TestMain(m *testing.M) {
 	if os.Getenv("TESTALL_FIXTURE") != "" {
-		os.Exit(exitCode(fixturePlan))
+		os.Exit(exitCode(fixturePlan, fixtureLayers))
 	}
 	os.Exit(m.Run())
 }

@@ -22,6 +22,11 @@ var errUncommitted = errors.New("results count only for a clean tree: commit or 
 // store has the journals and logs of one commit.
 type store struct{ root, commit string }
 
+// quickStore is the store of make test. It belongs to no commit.
+func quickStore(root string) store { return store{root: root} }
+
+func (s store) quick() bool { return s.commit == "" }
+
 // openStore opens a commit's store, by default that of the working tree.
 func openStore(ctx context.Context, commit string) (store, error) {
 	root, err := output(ctx, "git", "rev-parse", "--show-toplevel")
@@ -62,6 +67,9 @@ func (s store) checkTree(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
+	if s.quick() {
+		return nil
+	}
 	now, err := currentCommit(ctx)
 	if err == nil && s.commit != uncommitted && now != s.commit {
 		return fmt.Errorf("the tree changed during the run: restore commit %s to resume", s.commit)
@@ -70,6 +78,9 @@ func (s store) checkTree(ctx context.Context) error {
 }
 
 func (s store) path(name string) string {
+	if s.quick() {
+		return filepath.Join(s.root, "dist", "test", name)
+	}
 	return filepath.Join(s.root, "dist", "test-all", s.commit, name)
 }
 
@@ -144,7 +155,7 @@ func (s store) lock(steps plan) error {
 			err = syscall.Flock(fd, syscall.LOCK_EX|syscall.LOCK_NB)
 		}
 		if errors.Is(err, syscall.EWOULDBLOCK) {
-			return fmt.Errorf("another run has selected %s: wait for it, or select other STEPS", name)
+			return fmt.Errorf("another run has selected %s: wait for it to end", name)
 		}
 		if err != nil {
 			return fmt.Errorf("locking %s: %w", name, err)

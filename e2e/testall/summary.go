@@ -59,13 +59,11 @@ func failures(steps plan, byStep map[string]results) (lines []string) {
 
 // skips has a line for each skipped test and reason, unless the test passed in any step.
 func skips(steps plan, byStep map[string]results) (lines []string) {
-	everywhere, where := slices.Collect(maps.Values(byStep)), map[string][]string{}
+	where := map[string][]string{}
 	for _, st := range steps {
-		for s, r := range byStep[st.name] {
-			if r.Outcome == skipped && !slices.ContainsFunc(everywhere, func(other results) bool { return other[s].Outcome == passed }) {
-				line := s.String() + ": " + r.Reason
-				where[line] = append(where[line], st.name)
-			}
+		for _, r := range onlySkipped(byStep[st.name], byStep) {
+			line := r.String() + ": " + r.Reason
+			where[line] = append(where[line], st.name)
 		}
 	}
 	for line, names := range where {
@@ -75,4 +73,15 @@ func skips(steps plan, byStep map[string]results) (lines []string) {
 		lines = append(lines, line+" ("+strings.Join(names, ", ")+")")
 	}
 	return lines
+}
+
+// onlySkipped returns a step's skipped tests that passed in no other step.
+func onlySkipped(of results, byStep map[string]results) (records []record) {
+	everywhere := slices.Collect(maps.Values(byStep))
+	for s, r := range of {
+		if r.Outcome == skipped && !slices.ContainsFunc(everywhere, func(other results) bool { return other[s].Outcome == passed }) {
+			records = append(records, r)
+		}
+	}
+	return records
 }

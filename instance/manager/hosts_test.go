@@ -46,24 +46,32 @@ func TestMain(m *testing.M) {
 	if os.Getenv(beArchiveReader) != "" {
 		os.Exit(archiveReaderMain())
 	}
-	if os.Getenv(mysqltest.RootVariable) == "" || os.Getuid() != 0 {
+	if os.Getenv(mysqltest.RootVariable) == "" {
 		os.Exit(m.Run())
 	}
 	if os.Getenv(hostsVariable) == "" {
-		os.Exit(again())
+		code := again()
+		if code == exitNoNamespaces && os.Getuid() != 0 {
+			code = m.Run()
+		}
+		os.Exit(code)
 	}
 	if err := errors.Join(mountHosts(), raiseLoopback()); err != nil {
 		fmt.Fprintln(os.Stderr, "giving the instances host names and a network:", err)
-		os.Exit(1)
+		os.Exit(exitNoNamespaces)
 	}
 	os.Exit(m.Run())
 }
 
+// exitNoNamespaces is the exit code if the namespaces cannot be set up. Tests exit with 0, 1 or 2.
+const exitNoNamespaces = 3
+
 // inNamespaces skips the test unless the instances can reach each other by name.
 func inNamespaces(t *testing.T) {
 	t.Helper()
+	mysqltest.Root(t)
 	if os.Getenv(hostsVariable) == "" {
-		t.Skip("the instances' host names need private namespaces, which only root can create")
+		t.Skip("the instances' host names need root or unprivileged user namespaces")
 	}
 }
 
@@ -72,12 +80,19 @@ func again() int {
 	c := exec.Command("/proc/self/exe", os.Args[1:]...) //nolint:gosec // this very program
 	c.Env = append(os.Environ(), hostsVariable+"=1")
 	c.Stdin, c.Stdout, c.Stderr = os.Stdin, os.Stdout, os.Stderr
-	c.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
+	c.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
+	if os.Getuid() != 0 {
+		c.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
+		c.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}
+		c.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}}
+	}
 	if err := c.Run(); err != nil {
 		fmt.Fprintln(os.Stderr, "running in namespaces of its own:", err)
-		return 1
+		if c.ProcessState == nil {
+			return exitNoNamespaces
+		}
 	}
-	return 0
+	return c.ProcessState.ExitCode()
 }
 
 // raiseLoopback makes the loopback device of a new network namespace usable.

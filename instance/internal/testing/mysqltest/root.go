@@ -23,6 +23,8 @@ const RootVariable = "CNMSQL_MYSQL_ROOT"
 // Root returns the directory with the server. It skips the test if there is none.
 func Root(t testing.TB) string {
 	t.Helper()
+	// Go's test cache depends on the variables that a test reads, but not on files outside the module.
+	_ = os.Getenv("CNMSQL_SERVER_VERSION")
 	root := os.Getenv(RootVariable)
 	if root == "" {
 		t.Skipf("no real server: %s is not set (make it with e2e/lab/mysql/rootfs.sh)", RootVariable)
