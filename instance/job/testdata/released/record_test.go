@@ -21,14 +21,12 @@ import (
 var recordInto = flag.String("record", "", "the directory that takes the store and its ledger")
 
 // Two primaries archive in turn with the real archiver. The first archives a row that the second never receives.
-// MariaDB's store is encrypted. The latest base is a differential backup (format 3). On MySQL, the second primary reuses
+// The store is encrypted. The latest base is a differential backup (format 3). On MySQL, the second primary reuses
 // the lost GTID (format 2).
 func TestRecordStore(t *testing.T) {
 	store := protocol.Store{Directory: filepath.Join(*recordInto, "store")}
 	check(t, os.MkdirAll(store.Directory, 0o750))
-	if !mysqltest.IsMySQL(t) {
-		store.EncryptionKey = newKey(t)
-	}
+	store.EncryptionKey = newKey(t)
 	a := newSource(t, store, nil)
 	b := a.sibling(t, "second")
 	a.createShop(t)
