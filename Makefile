@@ -100,7 +100,7 @@ uninstall: $(filter bin/kubectl,$(KUBECTL)) ## Remove the CRDs, unless Clusters 
 help:
 	@$(call list-targets,Makefile)
 	@echo
-	@echo "Variables: NODES=3 FLAVOR=mariadb MODE=groupReplication MYSQL_VERSION=8.4 for the demo; IMG=$(IMG)"
+	@echo "The demo takes NODES=3, FLAVOR=mariadb, MODE=groupReplication and MYSQL_VERSION=8.4."
 
 help-tests: ## List the single test layers, the simulators and the long tests
 	@$(call list-targets,.ci/make/tests.mk)

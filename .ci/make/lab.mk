@@ -7,7 +7,7 @@ AUTO_REINIT ?=
 SATURATION ?= 2m
 
 ##@ The lab
-.PHONY: lab-up lab-down bin/kubectl demo-prepare demo-modules demo-program demo-programs demo-downloads
+.PHONY: lab-up lab-down bin/kubectl demo-prepare demo-operator demo-program demo-programs demo-downloads
 lab-up: bin/kubectl ## Start the lab, a local Kubernetes, or add nodes (NODES=3)
 	@$(LAB) up --nodes $(NODES)
 	@echo "export KUBECONFIG=$$($(LAB) kubeconfig)"
@@ -24,13 +24,14 @@ demo-prepare:
 	@mkdir -p dist && : >dist/demo.log
 	@echo "The first run downloads and compiles for several minutes. Details are in dist/demo.log."
 	@$(GO_COMPILE) -C e2e build -ldflags '-s -w' -o ../bin/prepare ./demo/prepare
-	@bin/prepare 'download the servers=demo-downloads' 'install an S3 server=s3-server' 'compile the operator=demo-modules image'
+	@bin/prepare 'download the servers=demo-downloads' 'install an S3 server=s3-server' 'compile the operator=demo-operator'
 	@bin/prepare 'compile the demo=demo-program' $(if $(and $(CONTEXT),$(filter-out bin/kubectl,$(KUBECTL))),,'build the lab=bin/kubectl')
 
-# Waits for the launcher, which compiles the standard library meanwhile.
-demo-modules:
+# Waits for the launcher, which compiles the standard library meanwhile. The demo compiles the plugin later.
+demo-operator:
 	@$(call download,.,./cmd/...)
 	@$(LAB) launcher
+	@$(MAKE) image PROGRAMS='operator instance'
 
 demo-program:
 	@cd e2e && $(TELL) "compiling the demo" $(GO_BUILD) -ldflags '-s -w' -o ../bin/demo ./demo

@@ -60,10 +60,12 @@ emulators = $(and $(CNMSQL_TEST_ALL),$(filter ./instance/internal/backup/store,$
 # Omits the packages that the layers in OTHER_LAYERS run in full, so that they are not linked and run twice.
 OTHER_LAYERS := $(if $(ALL_LAYERS),mysql envtest)
 elsewhere = $(if $(findstring mysql,$(OTHER_LAYERS)),$(chosen)) $(if $(findstring envtest,$(OTHER_LAYERS)),$(with-api-server))
+# Some tests wait for timers, and others link meanwhile.
+unit-jobs = $$(($$(getconf _NPROCESSORS_ONLN) + 2))
 test-unit: ## Run the tests that need no setup
 	@status=0; \
-	KUBEBUILDER_ASSETS= $(GO_TEST) -short -timeout 1h $(filter-out $(elsewhere),$(packages)) || status=1; \
-	for m in $(filter-out . $(if $(portable),e2e e2e/lab),$(MODULES)); do (cd $$m && $(GO_TEST) -short -timeout 1h ./...) || status=1; done; exit $$status
+	KUBEBUILDER_ASSETS= $(GO_TEST) -p $(unit-jobs) -short -timeout 1h $(filter-out $(elsewhere),$(packages)) || status=1; \
+	for m in $(filter-out . $(if $(portable),e2e e2e/lab),$(MODULES)); do (cd $$m && $(GO_TEST) -p $(unit-jobs) -short -timeout 1h ./...) || status=1; done; exit $$status
 
 test-alerts: ## Test the alert rules with promtool
 	@promtool=$$(.ci/tool promtool); CNMSQL_PROMTOOL=$$promtool $(GO_TEST) ./config -run '^TestAlertsInPrometheus$$'

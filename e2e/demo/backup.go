@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -16,18 +15,20 @@ import (
 
 // startS3 starts the S3 server in the background, while the next steps wait for their Pods.
 func (d *demo) startS3(ctx context.Context) {
-	d.s3 = sync.OnceValues(func() (*framework.S3, error) { return d.env.S3(ctx) })
-	go func() { _, _ = d.s3() }()
+	d.awaitS3 = inBackground(func() (err error) {
+		d.s3, err = d.env.S3(ctx)
+		return err
+	})
 }
 
 // backUp gives the Cluster a bucket, takes a backup while the application writes, and turns archiving on.
 func (d *demo) backUp(ctx context.Context) error {
 	err := d.say.step("store: an S3 server in a Pod, with TLS, and a bucket in spec.backup", func() error {
-		s3, err := d.s3()
+		err := d.awaitS3()
 		if err != nil {
 			return err
 		}
-		if d.bucket, err = s3.NewBucket(ctx, "demo"); err != nil {
+		if d.bucket, err = d.s3.NewBucket(ctx, "demo"); err != nil {
 			return err
 		}
 		if err := d.bucket.Grant(ctx, d.cluster.Namespace); err != nil {

@@ -9,12 +9,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
+	"cnmsql.co/operator/e2e/internal/progress"
 )
 
 const (
@@ -42,11 +44,12 @@ type demo struct {
 	temp          string // a private directory
 	changed       bool   // the demo has created something on the existing cluster
 
-	env    *framework.Environment
-	db     *framework.Database
-	writer *framework.Writer
-	s3     func() (*framework.S3, error) // waits for the server
-	bucket *framework.Bucket
+	env     *framework.Environment
+	db      *framework.Database
+	writer  *framework.Writer
+	s3      *framework.S3 // valid after awaitS3
+	awaitS3 func() error
+	bucket  *framework.Bucket
 	// downtime is the write downtime of the last disruption.
 	downtime time.Duration
 	// successor is the instance to switch over to; empty for any.
@@ -54,8 +57,13 @@ type demo struct {
 }
 
 func (d *demo) run(ctx context.Context) error {
+	// The first steps mostly wait, and do not need the plugin.
+	plugin := inBackground(func() error {
+		return d.say.Make(ctx, progress.Target{Title: "compile the plugin", Args: "build PROGRAMS=kubectl-cnmsql RACE="})
+	})
+	awaitPlugin := func(context.Context) error { return plugin() }
 	for _, part := range []func(context.Context) error{
-		d.install, d.create, d.firstData, d.backUp, d.disrupt, d.verifyLedger, d.dropAndRestore, d.logStatus,
+		d.install, d.create, awaitPlugin, d.firstData, d.backUp, d.disrupt, d.verifyLedger, d.dropAndRestore, d.logStatus,
 	} {
 		if err := part(ctx); err != nil {
 			return err
@@ -73,6 +81,13 @@ func (d *demo) run(ctx context.Context) error {
 		d.nextSteps()
 	}
 	return nil
+}
+
+// inBackground starts do, and returns a function that waits for its result.
+func inBackground(do func() error) (wait func() error) {
+	wait = sync.OnceValue(do)
+	go func() { _ = wait() }()
+	return wait
 }
 
 func (d *demo) install(ctx context.Context) error {

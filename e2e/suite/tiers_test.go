@@ -42,7 +42,7 @@ func (r tier) selected() bool {
 func (r tier) require(t *testing.T) {
 	t.Helper()
 	if !r.selected() {
-		t.Skipf("runs in make test-all FEATURE=%s", r.feature)
+		t.Skipf("runs in make test-all: FEATURE=%s", r.feature)
 	}
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"strings"
 )
 
 // reportLayers prints what make test skipped, what it could not run and what failed.
@@ -29,7 +30,8 @@ func reportLayers(s store, layers []layer) error {
 		total[failed] += r.count(failed)
 		for _, skip := range onlySkipped(r, byStep) {
 			total[skipped]++
-			byReason[skip.Reason]++
+			heading, _, _ := strings.Cut(skip.Reason, ": ") // skipped.txt has the details
+			byReason[heading]++
 		}
 	}
 	var reasons []string

@@ -9,6 +9,6 @@ import (
 func Extended(t testing.TB) {
 	t.Helper()
 	if os.Getenv("CNMSQL_TEST_ALL") != "1" {
-		t.Skip("runs in make test-all, or with CNMSQL_TEST_ALL=1")
+		t.Skip("runs in make test-all: CNMSQL_TEST_ALL is not 1")
 	}
 }

@@ -28,7 +28,7 @@ func IsMySQL(t testing.TB) bool {
 func OnlyMySQL(t testing.TB, subject string) {
 	t.Helper()
 	if !IsMySQL(t) {
-		t.Skipf("MariaDB has no %s", subject)
+		t.Skipf("needs FLAVOR=mysql: MariaDB has no %s", subject)
 	}
 }
 
@@ -36,7 +36,7 @@ func OnlyMySQL(t testing.TB, subject string) {
 func OnlyMariaDB(t testing.TB, subject string) {
 	t.Helper()
 	if IsMySQL(t) {
-		t.Skipf("MySQL has no %s", subject)
+		t.Skipf("needs FLAVOR=mariadb: MySQL has no %s", subject)
 	}
 }
 
