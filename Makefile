@@ -33,7 +33,8 @@ test: ## Run the tests that need no lab and no root
 	@$(MAKE) bin/testall
 	@bin/testall quick
 
-lint: drift apidiff ## Run drift, apidiff, gofmt and golangci-lint
+lint: ## Run drift, apidiff, gofmt and golangci-lint
+	@$(MAKE) -j2 drift apidiff
 	@unformatted=$$(gofmt -l .); [ -z "$$unformatted" ] || { echo "not formatted:"; echo "$$unformatted"; exit 1; }
 	@for m in $(MODULES); do (cd $$m && $(TELL) "golangci-lint in $$m" $(CURDIR)/.ci/golangci-lint run); done
 

@@ -70,10 +70,14 @@ test-unit: ## Run the tests that need no setup
 test-alerts: ## Test the alert rules with promtool
 	@promtool=$$(.ci/tool promtool); CNMSQL_PROMTOOL=$$promtool $(GO_TEST) ./config -run '^TestAlertsInPrometheus$$'
 
-test-sim: ## Run a short simulation of both replication modes
-	@$(MAKE) sim MODE=async SCHEDULES=500 DURATION=20s
-	@$(MAKE) sim MODE=async FOLLOWING=1 SCHEDULES=100 DURATION=2s
-	@$(MAKE) sim MODE=groupReplication FLAVOR=mysql SCHEDULES=500 DURATION=5s
+# The schedules are deterministic, so they run again only if the simulator, this file or a variable has changed.
+test-sim: bin/sim ## Run a short simulation of both replication modes
+	@inputs=$$(cat bin/sim .ci/make/tests.mk - <<<'$(sim-flags)' | cksum); \
+	if [ -z "$(CNMSQL_TEST_ALL)$(filter -count=%,$(GOFLAGS))" ] && grep -sqx "$$inputs" bin/sim.passed; then echo "ok (cached)"; exit; fi; \
+	bin/sim $(sim-flags) -mode async -schedules 500 -duration 20s && \
+	bin/sim $(sim-flags) -mode async -following -schedules 100 -duration 20s && \
+	bin/sim $(sim-flags) -mode groupReplication -flavor mysql -schedules 500 -duration 20s && \
+	echo "$$inputs" >bin/sim.passed
 
 # Never run this in parallel with the lab: an API server that only gets idle CPU time fails its own requests.
 test-envtest: ## Test the reconcilers against a real API server
@@ -129,7 +133,7 @@ vulncheck: ## Check the programs for known vulnerabilities; needs a network
 	@go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./cmd/...
 
 ##@ Long tests
-.PHONY: test-race test-mariadb test-mysql57 test-same-data test-proxy sim sim-recovery fuzz
+.PHONY: test-race test-mariadb test-mysql57 test-same-data test-proxy sim bin/sim sim-recovery fuzz
 # With several threads, Go 1.26 can crash when goroutines of a synctest bubble run expired timers under -race. The detector
 # finds missing synchronization on one thread too.
 test-race: ## Run the concurrent packages under the race detector; needs gcc
@@ -153,9 +157,15 @@ test-proxy: ## Compare random sessions with and without the proxy (SEED= SESSION
 	CNMSQL_MYSQL_ROOT=$$root go test -count 1 -timeout 0 -v -exec 'env TMPDIR=/dev/shm' -run TestSessions/seeded ./instance/internal/testing/samesession \
 	  -seed $(SEED) -sessions $(SESSIONS) -session $(SESSION)
 
-sim: ## Simulate random faults (SEED= SCHEDULES= DURATION=)
-	@mkdir -p bin && go build -o bin/sim ./controllers/topology/sim/walk
-	@bin/sim -mode $(MODE) -flavor $(FLAVOR) -seed $(SEED) -schedules $(SCHEDULES) -duration $(DURATION) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) $(if $(RAISING),-raising) $(if $(REVOKING),-revoking) $(if $(ROLLING),-rolling) $(if $(FLUSHING),-flushing) $(if $(REWINDING),-rewinding) $(if $(RECLONING),-recloning) $(if $(LISTING),-listing) $(if $(FOLLOWING),-following) $(if $(UPGRADING),-upgrading) $(if $(BACKGROUND),-background) $(if $(MUTANT),-mutant "$(MUTANT)")
+sim-flags = -flavor $(FLAVOR) -seed $(SEED) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) \
+  $(if $(RAISING),-raising) $(if $(REVOKING),-revoking) $(if $(ROLLING),-rolling) $(if $(FLUSHING),-flushing) $(if $(REWINDING),-rewinding) \
+  $(if $(RECLONING),-recloning) $(if $(LISTING),-listing) $(if $(FOLLOWING),-following) $(if $(UPGRADING),-upgrading) \
+  $(if $(BACKGROUND),-background) $(if $(MUTANT),-mutant "$(MUTANT)")
+sim: bin/sim ## Simulate random faults (SEED= SCHEDULES= DURATION=)
+	@bin/sim $(sim-flags) -mode $(MODE) -schedules $(SCHEDULES) -duration $(DURATION)
+
+bin/sim:
+	@go build -ldflags '-s -w' -o $@ ./controllers/topology/sim/walk
 
 sim-recovery: ## Simulate random backups and recoveries (SEED= HISTORIES= FAILOVERS=true)
 	@go test -count 1 -timeout 0 -v -run TestRandomHistoriesRecover ./instance/internal/backup/recoverymodel -seed $(SEED) -histories $(HISTORIES) -failovers=$(or $(FAILOVERS),false)
