@@ -27,6 +27,8 @@ fail() {
 echo '#clear APT::Update;' >apt.conf
 apt=(apt-get -q -c "$work/apt.conf" -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::http::Timeout=30
   -o Acquire::Languages=none -o "Dir::Cache=$work" -o "Dir::Cache::Archives=$work" -o "Dir::State::status=$work/status")
+# Container images save space with these, and then parse the lists again for each command.
+apt+=(-o Dir::Cache::pkgcache=pkgcache.bin -o Acquire::GzipIndexes=false)
 
 # update fetches package lists of its own.
 update() {
@@ -43,8 +45,8 @@ mirror() {
 if [ "$suite" = local ]; then
   "${apt[@]}" "${fetch[@]}" "$@" 2>/dev/null || { update || true; "${apt[@]}" "${fetch[@]}" "$@"; } || fail "$*"
 else
-  [ -n "$(mirror)" ] || update || true
   uri=$(mirror)
+  [ -n "$uri" ] || { update || true; uri=$(mirror); }
   [ -n "$uri" ] || fail "apt reaches no Debian mirror"
   # A mirror's copy of unstable may be older than its Valid-Until. Its signature is still checked.
   echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg target=Packages check-valid-until=no] $uri $suite main" >sources.list
