@@ -71,6 +71,10 @@ func starting(b *api.Backup) bool {
 }
 
 func (r *reconciler) createJob(ctx context.Context, b *api.Backup, c *api.Cluster) error {
+	// The Job may have been created, and deleted to cancel the backup, since the cached status.
+	if stale, err := r.stale(ctx, b); stale {
+		return err
+	}
 	spec, err := r.jobSpec(ctx, b, c)
 	if err == nil {
 		err = r.jobs.Start(ctx, spec)

@@ -214,8 +214,13 @@ func canceled(w *world) {
 	} {
 		b := w.backup(fmt.Sprint("b", i), nil)
 		w.await(b, api.ReasonBackupJobPending)
+		stale := b.DeepCopy()
 		w.delete(victim())
 		w.await(b, api.ReasonBackupCanceled)
+		w.Expect(w.jobs()).To(BeEmpty())
+		// A cache that lags must not bring the Job back.
+		w.Expect(client.IgnoreNotFound(w.Client.Delete(w.t.Context(), &corev1.Secret{ObjectMeta: w.meta(b.Status.JobName)}))).To(Succeed())
+		w.Expect(w.reconciler.createJob(w.t.Context(), stale, w.cluster)).To(Succeed())
 		w.Expect(w.jobs()).To(BeEmpty())
 	}
 }

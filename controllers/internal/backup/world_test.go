@@ -38,6 +38,8 @@ type world struct {
 	cache   client.Reader // the reconciler's
 	pauser  fakePauser
 
+	reconciler *reconciler
+
 	mu    sync.Mutex
 	clock time.Time // the reconciler's; it moves only by advance
 	// progress is what every Job reports, and polls counts the requests for it.
@@ -72,7 +74,7 @@ func newWorld(t *testing.T, server *apitest.Server, change func(*api.Cluster)) *
 	w.Run(t, func(mgr ctrl.Manager) error {
 		r := newReconciler(mgr, Options{Instances: w, Pauser: &w.pauser, OperatorImage: "operator"})
 		r.poll, r.now = 100*time.Millisecond, w.now
-		w.cache = mgr.GetCache()
+		w.reconciler, w.cache = r, mgr.GetCache()
 		r.jobs.ProgressPort = progress.Listener.Addr().(*net.TCPAddr).Port
 		return r.register(t.Context(), mgr, 4)
 	}, w.ns)

@@ -60,8 +60,19 @@ func (p *pass) follow(ctx context.Context) error {
 	return p.serve(ctx, job)
 }
 
+// stale reports whether the Restore may have changed since it was cached. The operator may list Restores, but not get one.
+func (p *pass) stale(ctx context.Context) (bool, error) {
+	var current api.RestoreList
+	err := p.live.List(ctx, &current, client.InNamespace(p.restore.Namespace), client.MatchingFields{metav1.ObjectNameField: p.restore.Name})
+	return len(current.Items) == 0 || current.Items[0].ResourceVersion != p.restore.ResourceVersion, err
+}
+
 // createJob keeps trying while the API server refuses the Job, as for a quota.
 func (p *pass) createJob(ctx context.Context) error {
+	// The Job may have been created, and deleted to cancel the restore, since the cached status.
+	if stale, err := p.stale(ctx); stale {
+		return err
+	}
 	spec, err := p.jobSpec(ctx)
 	if err == nil {
 		err = p.jobs.Start(ctx, spec)

@@ -235,6 +235,17 @@ func TestReconciler(t *testing.T) {
 			w.Expect(w.Client.Delete(w.t.Context(), w.restore)).To(Succeed())
 			w.Expect(w.settle()).To(Equal("gone"))
 		},
+		"a stale cache does not bring a deleted Job back": func(w *world) {
+			w.Expect(w.settle()).To(Equal(api.ReasonBackupJobPending))
+			p := &pass{reconciler: w.reconciler, restore: w.restore, next: w.restore.Status.DeepCopy(), reports: map[string]*protocol.Report{}}
+			job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: w.restore.Namespace, Name: p.next.JobName}}
+			w.Expect(w.Client.Delete(w.t.Context(), job, client.PropagationPolicy(metav1.DeletePropagationBackground))).To(Succeed())
+			w.Expect(w.settle()).To(Equal(api.ReasonBackupCanceled))
+			w.Expect(client.IgnoreNotFound(w.Client.Delete(w.t.Context(), &corev1.Secret{ObjectMeta: job.ObjectMeta}))).To(Succeed())
+			w.Expect(p.observe(w.t.Context())).To(Succeed())
+			w.Expect(p.createJob(w.t.Context())).To(Or(Succeed(), Satisfy(apierrors.IsConflict)))
+			w.Expect(w.Client.Get(w.t.Context(), client.ObjectKeyFromObject(job), job)).To(Satisfy(apierrors.IsNotFound))
+		},
 		"a deleted Cluster ends the restore": func(w *world) {
 			w.start()
 			w.Expect(w.Client.Delete(w.t.Context(), w.cluster)).To(Succeed())
