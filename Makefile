@@ -18,7 +18,7 @@ include .ci/make/settings.mk
 
 ##@ Try it
 .PHONY: demo demo-down
-demo: ## Show failover and recovery on a local Kubernetes; needs root (or CONTEXT=kind-kind)
+demo: ## Show failover and recovery, as root or on CONTEXT=kind-kind
 	@.ci/preflight $(if $(CONTEXT),demo-context,demo)
 	@$(MAKE) demo-prepare
 	@bin/demo -flavor $(FLAVOR) -mode $(MODE) -mysql-version '$(MYSQL_VERSION)' -image $(IMG) -archive bin/operator.tar -nodes $(NODES) -context '$(CONTEXT)' -load '$(LOAD)' $(if $(CNMSQL_OWN_LAB),-delete)
@@ -36,9 +36,9 @@ test: ## Run the tests that need no lab and no root
 lint: ## Run drift, apidiff, gofmt and golangci-lint
 	@$(MAKE) -j2 drift apidiff
 	@unformatted=$$(gofmt -l .); [ -z "$$unformatted" ] || { echo "not formatted:"; echo "$$unformatted"; exit 1; }
-	@for m in $(MODULES); do (cd $$m && $(TELL) "golangci-lint in $$m" $(CURDIR)/.ci/golangci-lint run); done
+	@for m in $(MODULES); do (cd $$m && $(TELL) "golangci-lint in $$m" "$(CURDIR)"/.ci/golangci-lint run); done
 
-ci: ## Run test, lint and the lab's main paths, as CI does; needs root
+ci: ## Run test, lint and the lab's main paths; needs root
 	@.ci/run
 
 fmt: ## Format the Go code
@@ -101,9 +101,9 @@ uninstall: $(filter bin/kubectl,$(KUBECTL)) ## Remove the CRDs, unless Clusters 
 help:
 	@$(call list-targets,Makefile)
 	@echo
-	@echo "The demo takes NODES=3, FLAVOR=mariadb, MODE=groupReplication and MYSQL_VERSION=8.4."
+	@echo "For the demo: NODES=3 FLAVOR=mariadb MODE=groupReplication MYSQL_VERSION=8.4"
 
-help-tests: ## List the single test layers, the simulators and the long tests
+help-tests: ## List the test layers, the simulators and the long tests
 	@$(call list-targets,.ci/make/tests.mk)
 
 help-lab: ## List the targets of the lab, end-to-end tests and chaos runs

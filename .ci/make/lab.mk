@@ -22,7 +22,7 @@ bin/kubectl:
 # The lab compiles after the operator, when Go's build cache has most of what it needs.
 demo-prepare:
 	@mkdir -p dist && : >dist/demo.log
-	@echo "The first run downloads and compiles for several minutes. Details are in dist/demo.log."
+	@echo "Details are in dist/demo.log. With empty caches, compiling takes some minutes."
 	@$(GO_COMPILE) -C e2e build -ldflags '-s -w' -o ../bin/prepare ./demo/prepare
 	@bin/prepare 'download the servers=demo-downloads' 'install an S3 server=s3-server' 'compile the operator=demo-operator'
 	@bin/prepare 'compile the demo=demo-program' $(if $(and $(CONTEXT),$(filter-out bin/kubectl,$(KUBECTL))),,'build the lab=bin/kubectl')
@@ -54,7 +54,7 @@ test-demo: bin/kubectl ## Run the demo and check that no acknowledged write is l
 # Without -v, the log of a failed test is printed under its name, not among those of the tests that ran beside it.
 test-e2e: build image bin/kubectl ## Run one end-to-end test for each feature
 	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_FLAVOR=$(FLAVOR) CNMSQL_MARIADB_VERSION=$(MARIADB_VERSION) CNMSQL_MYSQL_VERSION=$(MYSQL_VERSION) CNMSQL_SATURATION=$(SATURATION) \
-	  CNMSQL_LAB=$(CURDIR)/$(LAB) CNMSQL_OPERATOR_ARCHIVE=$(CURDIR)/bin/operator.tar CNMSQL_BIN=$(CURDIR)/bin \
+	  CNMSQL_LAB="$(CURDIR)"/$(LAB) CNMSQL_OPERATOR_ARCHIVE="$(CURDIR)"/bin/operator.tar CNMSQL_BIN="$(CURDIR)"/bin \
 	  $(TELL) "running the end-to-end tests" ../.ci/with-lab $(GO_TEST) -count=1 -timeout 3h $(if $(CNMSQL_TEST_ALL)$(E2E),-v) ./suite $(E2E)
 
 e2e: ## Run all end-to-end tests (FEATURE= or E2E="-run TestX")

@@ -40,7 +40,7 @@ GO_COMPILE := env GOGC=$(or $(GOGC),off) GOMEMLIMIT=$(or $(GOMEMLIMIT),1GiB) go
 GO_BUILD   := $(GO_COMPILE) build
 # make test and make test-all replace this with a program that records the results.
 GO_TEST := go test
-TELL    := $(CURDIR)/.ci/tell
+TELL    := "$(CURDIR)"/.ci/tell
 KUBECTL ?= $(if $(shell command -v kubectl),kubectl,bin/kubectl)
 LDFLAGS := -s -w -X cnmsql.co/operator/cmd/internal/program.version=$(VERSION)
 # Programs, tests and tools use the same flags and embed no path, so they share Go's build cache, also between checkouts.
@@ -49,6 +49,10 @@ export CGO_ENABLED := 0
 # The linker drops debug information, so the compiler need not write it.
 go-flags := -trimpath -buildvcs=false -vet=off -gcflags=all=-dwarf=false
 export GOFLAGS := $(filter-out $(go-flags),$(GOFLAGS)) $(go-flags)
+# These settings of the user's would break the modules and the scripts.
+export GOWORK := off
+export GO111MODULE := on
+unexport CDPATH
 # The race detector needs cgo. The instance manager must still be static, because it runs in the server's image.
 race-flags   := -race -tags netgo,osusergo
 race-ldflags := -linkmode external -extldflags -static

@@ -127,7 +127,7 @@ drift: ## Check that generated files are current
 	  cmp -s $$made/$$f $$f || { echo "$$f is out of date: run make generate manifests, and commit it"; exit 1; }; done
 
 apidiff: ## Check the exported Go API against compat/releases
-	@$(TELL) "comparing the Go API with the releases" go -C compat/apidiff run . $(CURDIR)
+	@$(TELL) "comparing the Go API with the releases" go -C compat/apidiff run . "$(CURDIR)"
 
 vulncheck: ## Check the programs for known vulnerabilities; needs a network
 	@go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./cmd/...

@@ -57,10 +57,12 @@ type demo struct {
 }
 
 func (d *demo) run(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
 	// The first steps mostly wait, and do not need the plugin.
 	plugin := inBackground(func() error {
 		return d.say.Make(ctx, progress.Target{Title: "compile the plugin", Args: "build PROGRAMS=kubectl-cnmsql RACE="})
 	})
+	defer func() { cancel(); _ = plugin() }()
 	awaitPlugin := func(context.Context) error { return plugin() }
 	for _, part := range []func(context.Context) error{
 		d.install, d.create, awaitPlugin, d.firstData, d.backUp, d.disrupt, d.verifyLedger, d.dropAndRestore, d.logStatus,
@@ -109,6 +111,9 @@ func (d *demo) install(ctx context.Context) error {
 	if d.env, err = framework.Open(ctx, d.lab, filepath.Join(d.root, "bin")); err != nil {
 		return err
 	}
+	if c, err := d.env.Cluster(ctx, d.cluster); err == nil && (cmp.Or(c.Spec.Flavor, api.FlavorMySQL) != d.flavor.Name || c.UsesGroup() != d.group) {
+		return fmt.Errorf("an earlier demo left a Cluster of another flavor or mode: run make demo-down, or delete the Cluster %s in %s and its PVCs", c.Name, c.Namespace)
+	}
 	d.startS3(ctx)
 	return d.say.step("operator: kubectl apply -k config/default", func() error {
 		d.say.Log("image " + d.image)
@@ -118,9 +123,6 @@ func (d *demo) install(ctx context.Context) error {
 
 func (d *demo) create(ctx context.Context) error {
 	return d.say.step("cluster: kubectl apply -f "+d.flavor.Sample, func() error {
-		if c, err := d.env.Cluster(ctx, d.cluster); err == nil && (cmp.Or(c.Spec.Flavor, api.FlavorMySQL) != d.flavor.Name || c.UsesGroup() != d.group) {
-			return fmt.Errorf("an earlier demo left a Cluster of another flavor or mode: run make demo-down, or delete the Cluster %s in %s and its PVCs", c.Name, c.Namespace)
-		}
 		if err := d.env.LoadServer(ctx, d.flavor); err != nil {
 			return err
 		}
@@ -170,10 +172,13 @@ func (d *demo) firstData(ctx context.Context) error {
 		defer func() { _ = db.Close() }()
 		return framework.Await(ctx, "the first rows on a replica", 30*time.Second, func(ctx context.Context) (bool, string, error) {
 			keys, err := d.writer.Keys(ctx, db)
-			if err == nil && len(keys) > 0 {
+			// A replica may still show the table of an earlier demo.
+			failed, _ := d.writer.Ledger.Errors()
+			current := len(keys) > 0 && len(keys) <= d.writer.Ledger.Count()+failed
+			if err == nil && current {
 				d.say.Log(fmt.Sprintf("%d acknowledged so far, %d of them read from a replica", d.writer.Ledger.Count(), len(keys)))
 			}
-			return len(keys) > 0, "no row", err
+			return current, "no new row", err
 		})
 	})
 }
@@ -293,7 +298,7 @@ func (d *demo) after(ctx context.Context, before *api.Cluster, begin time.Time, 
 	long := d.writer.Ledger.Gap(begin, time.Now())
 	d.downtime = long
 	d.say.Log(primary + " is the primary")
-	d.say.result("write downtime %.2f s", long.Seconds())
+	d.say.result("downtime %.2f s", long.Seconds())
 	if long > maxDowntime {
 		return fmt.Errorf("write downtime was %s, more than %s", long, maxDowntime)
 	}
@@ -331,7 +336,7 @@ func (d *demo) verifyLedger(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return d.say.step("ledger: compare each instance with the acknowledged writes", func() error {
+	return d.say.step("ledger: find every write on every instance", func() error {
 		lost := 0
 		for _, host := range append([]string{c.ServiceName("rw")}, c.Status.InstanceNames...) {
 			missing, invented, err := d.writer.Verdict(ctx, d.db, host, time.Minute)

@@ -33,7 +33,7 @@ func main() {
 	mysqlSeries := flag.String("mysql-version", "", "an older `series` of MySQL: 8.0 or 8.4")
 	mode := flag.String("mode", "", "the replication `mode`: async or groupReplication")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	var err error
 	if d.flavor, err = framework.ParseFlavor(*flavor, "", *mysqlSeries); err == nil {
 		d.group, err = d.flavor.ParseMode(*mode)
@@ -44,11 +44,16 @@ func main() {
 	if err == nil {
 		err = d.start(ctx, *down)
 	}
+	interrupted := ctx.Err() != nil
 	stop()
 	if err == nil {
 		return
 	}
-	fmt.Fprintf(os.Stderr, "\nThe demo failed: %v\nDetails are in %s.\n", err, logFile)
+	if interrupted {
+		fmt.Fprintln(os.Stderr, "\nThe demo was interrupted.")
+	} else {
+		fmt.Fprintf(os.Stderr, "\nThe demo failed: %v\nDetails are in %s.\n", err, logFile)
+	}
 	if d.context == "" {
 		fmt.Fprintln(os.Stderr, "If the lab is up, it was left running. Stop it with make demo-down.")
 	} else if d.changed {
@@ -72,7 +77,7 @@ func (d *demo) start(ctx context.Context, down bool) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(d.temp) }()
-	if d.say, err = newSay(); err != nil {
+	if d.say, err = newSay(ctx); err != nil {
 		return err
 	}
 	defer d.say.log.Close()

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,11 +17,12 @@ const logFile = "dist/demo.log"
 // say prints one line for each step of the demo. Steps run one at a time.
 type say struct {
 	*progress.Display
-	log     *os.File
-	results []string // of the running step
+	log         *os.File
+	interrupted func() error
+	results     []string // of the running step
 }
 
-func newSay() (*say, error) {
+func newSay(ctx context.Context) (*say, error) {
 	if err := os.MkdirAll(filepath.Dir(logFile), 0o755); err != nil {
 		return nil, err
 	}
@@ -27,14 +30,14 @@ func newSay() (*say, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &say{Display: progress.New(os.Stdout, log), log: log}, nil
+	return &say{Display: progress.New(os.Stdout, log), log: log, interrupted: ctx.Err}, nil
 }
 
 func (s *say) step(what string, do func() error) error {
 	return s.Step(what, func() (string, error) {
 		s.results = nil
 		err := do()
-		return strings.Join(s.results, ", "), err
+		return strings.Join(s.results, ", "), cmp.Or(s.interrupted(), err)
 	})
 }
 

@@ -10,7 +10,6 @@ import (
 
 func TestPreflightNamesEachCauseAndItsRemedy(t *testing.T) {
 	const script = "../../.ci/preflight"
-	read(t, script) // for Go's test cache
 	for name, c := range map[string]struct{ command, program, stub, remedy string }{
 		"all is well":   {"test", "", "", ""},
 		"no Go":         {"test", "go", "", "https://go.dev/dl/"},
@@ -20,7 +19,7 @@ func TestPreflightNamesEachCauseAndItsRemedy(t *testing.T) {
 		"little memory": {"test", "cat", "echo MemTotal: 2000000 kB", "1953 MiB"},
 		"a container":   {"test", "cat", "echo MemTotal: 8000000 kB; echo 1073741824", "1024 MiB"},
 		"no root":       {"demo", "", "", "as root"},
-		"no Debian":     {"demo", "apt-get", "", "CONTEXT="},
+		"no Debian":     {"demo", "apt-get", "", "Debian virtual machine"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

@@ -30,7 +30,7 @@ func quick(ctx context.Context, layers []layer) error {
 	}
 	defer log.Close()
 	display := progress.New(os.Stdout, log)
-	display.Print("The first run downloads and compiles for several minutes. Details are in dist/test.")
+	display.Print("Details are in dist/test. With empty caches, compiling takes several minutes.")
 
 	available := slices.DeleteFunc(slices.Clone(layers), func(l layer) bool { return l.unavailable != "" })
 	var needs []progress.Target

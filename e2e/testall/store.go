@@ -155,7 +155,7 @@ func (s store) lock(steps plan) error {
 			err = syscall.Flock(fd, syscall.LOCK_EX|syscall.LOCK_NB)
 		}
 		if errors.Is(err, syscall.EWOULDBLOCK) {
-			return fmt.Errorf("another run has selected %s: wait for it to end", name)
+			return fmt.Errorf("another run of %q is using this checkout: wait for it to end", name)
 		}
 		if err != nil {
 			return fmt.Errorf("locking %s: %w", name, err)

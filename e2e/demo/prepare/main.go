@@ -17,7 +17,7 @@ const logFile = "dist/demo.log"
 
 func main() {
 	if err := run(os.Args[1:]); err != nil {
-		fmt.Fprintf(os.Stderr, "\nThe demo failed: %v\nDetails are in %s.\n", err, logFile)
+		fmt.Fprintf(os.Stderr, "\nThe demo stopped: %v\nDetails are in %s.\n", err, logFile)
 		os.Exit(1)
 	}
 }

@@ -54,11 +54,11 @@ func (d *Display) make(ctx context.Context, t Target) error {
 
 const lastLines = 12
 
-// MakeCommand returns a make that is interrupted, with all that it started, when ctx is done.
+// MakeCommand returns a make that is stopped, with all that it started, when ctx is done.
 func MakeCommand(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "make", args...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
+	cmd.Cancel = func() error { return stopTree(cmd.Process.Pid) }
 	cmd.WaitDelay = 10 * time.Second
 	return cmd
 }

@@ -53,3 +53,25 @@ func TestTheFirstFailureStopsTheOtherTargets(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestAnInterruptAlsoStopsServersInOtherProcessGroups(t *testing.T) {
+	t.Setenv("MAKEFLAGS", "")
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	cmd := MakeCommand(ctx, "-sf", "-")
+	cmd.Stdin = strings.NewReader("test:\n\tsetsid sh -c 'printf x; sleep 60; echo survived' || echo continued\n")
+	r, w, err := os.Pipe()
+	cmd.Stdout = w
+	if err := errors.Join(err, cmd.Start(), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	if _, err := r.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	interrupt()
+	// The pipe ends when its last writer has exited.
+	if rest, err := io.ReadAll(r); err != nil || len(rest) > 0 || cmd.Wait() == nil {
+		t.Errorf("after the interrupt: %q, %v", rest, err)
+	}
+}
