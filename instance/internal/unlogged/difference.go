@@ -14,6 +14,10 @@ import (
 // and dropped all the time shows the same one by chance in at most one comparison of six.
 const confirmations = 12
 
+// telemetryAccount is created or dropped, unlogged, whenever Percona Server starts. It stays in the catalog, because an
+// older manager on the primary would report it as missing.
+const telemetryAccount Object = "account `percona.telemetry`@`localhost`"
+
 // change is how an object differs on a replica.
 type change uint8
 
@@ -60,7 +64,7 @@ func (f findings) next(first listing, replica Catalog, second listing) findings 
 	for _, c := range []Catalog{first.catalog, replica} {
 		for o := range c {
 			now := finding{changeOf(o, first.catalog, replica), weight}
-			if now.change == same || changeOf(o, first.catalog, second.catalog) != same {
+			if now.change == same || o == telemetryAccount || changeOf(o, first.catalog, second.catalog) != same {
 				continue
 			}
 			if f[o].change == now.change {

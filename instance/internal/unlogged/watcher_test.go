@@ -102,6 +102,17 @@ func TestUnloggedChangesAreFoundAndLoggedOnesAreNot(t *testing.T) {
 	await("their repair", func() bool { return reflect.DeepEqual(w.Report(), &protocol.Schemas{Unlogged: true}) })
 }
 
+func TestPerconasTelemetryAccountIsNoDifference(t *testing.T) {
+	for host, want := range map[string]int{"localhost": 0, "%": 1} {
+		with, without := listing{catalog: Catalog{}}, listing{}
+		with.catalog.add([]sql.RawBytes{[]byte("account"), []byte("percona.telemetry"), []byte(host)})
+		var none findings
+		if lacks, adds := none.next(with, without.catalog, with), none.next(without, with.catalog, without); len(lacks) != want || len(adds) != want {
+			t.Errorf("at %s: %v and %v", host, lacks, adds)
+		}
+	}
+}
+
 // BenchmarkStandingCheck reports the CPU time of each listing, and the pause that follows it.
 func BenchmarkStandingCheck(b *testing.B) {
 	s, server := start(b, "server", nil)

@@ -70,7 +70,7 @@ type Owner int
 const (
 	// User also has the provider's roles, because the user's accounts depend on them.
 	User Owner = iota
-	// Server accounts exist on every server.
+	// Server accounts are those that a server creates by itself.
 	Server
 	// Cluster accounts have a name that a Cluster reserves: root, and the internal accounts.
 	Cluster
@@ -86,7 +86,7 @@ func (p Provider) Owner(a Account) Owner {
 		return s.provider == p && (slices.Contains(s.agents, a.User) || slices.Contains(s.others, a.User))
 	}
 	switch {
-	case a.local() && slices.Contains([]string{"root", "mysql.sys", "mysql.session", "mysql.infoschema", "mariadb.sys"}, a.User):
+	case a.local() && (a.User == "root" || ServerUser(a.User)):
 		return Server
 	// A new Cluster has no monitor account, and a source Cluster's statements name it.
 	case a.User == "root", strings.HasPrefix(a.User, "cnmsql_") && a.User != api.AccountMonitor:
@@ -97,6 +97,11 @@ func (p Provider) Owner(a Account) Owner {
 		return Installation
 	}
 	return User
+}
+
+// ServerUser reports whether a name is that of a locked account which a server creates for its own use.
+func ServerUser(name string) bool {
+	return slices.Contains([]string{"mysql.sys", "mysql.session", "mysql.infoschema", "mariadb.sys", "percona.telemetry"}, name)
 }
 
 // AdminRole reports whether a role is one through which a provider gives its customers their privileges. The caller

@@ -23,6 +23,8 @@ func TestANameAloneDoesNotMakeAnAccountTheProviders(t *testing.T) {
 		{plain, Account{"healthcheck", "::1"}, Installation},
 		{plain, Account{"root", "%"}, Cluster},
 		{plain, plain, Server},
+		{plain, Account{"percona.telemetry", "localhost"}, Server},
+		{plain, Account{"percona.telemetry", "%"}, User},
 	} {
 		if got := Detect([]Account{tc.beside, tc.account}).Owner(tc.account); got != tc.want {
 			t.Errorf("%s beside %s: owner %d, want %d", tc.account, tc.beside, got, tc.want)

@@ -43,12 +43,8 @@ func (s *session) bypassQueries() bypassQueries {
 	}
 }
 
-var (
-	// serverUsers are locked from the start, and never have sessions.
-	serverUsers = []string{"mysql.session", "mysql.sys", "mysql.infoschema", "mariadb.sys"}
-	// threadUsers are shown for sessions without an account.
-	threadUsers = []string{"system user", "event_scheduler", "unauthenticated user"}
-)
+// threadUsers are shown for sessions without an account.
+var threadUsers = []string{"system user", "event_scheduler", "unauthenticated user"}
 
 // surveyBypass reads the sessions after the accounts, so that it finds every session of an account that it found locked.
 func (s *session) surveyBypass(ctx context.Context, v variables) (bypassSurvey, error) {
@@ -66,7 +62,7 @@ func (s *session) surveyBypass(ctx context.Context, v variables) (bypassSurvey, 
 	}
 	for _, row := range rows {
 		l := accountRow{grantee: grantee{row[0], row[1]}, locked: row[2] == "1"}
-		l.exempt = row[3] == "1" || l.locked && slices.Contains(serverUsers, l.user) || providers(l.grantee)
+		l.exempt = row[3] == "1" || l.locked && hosted.ServerUser(l.user) || providers(l.grantee)
 		if b.logins = append(b.logins, l); row[4] == "1" {
 			b.privileged = append(b.privileged, l.grantee)
 		}

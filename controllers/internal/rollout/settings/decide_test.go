@@ -42,6 +42,9 @@ func TestEachProblemIsReportedWithItsInstancesAndRemedy(t *testing.T) {
 		"a declared plugin that is loaded": {change: func(c *api.Cluster, s []server) {
 			c.Spec.MySQL.Plugins, s[0].Plugins, s[1].Plugins, s[2].Plugins = []string{"auth_socket.so"}, socket, socket, socket
 		}},
+		"a component that Percona Server installs by itself": {change: func(_ *api.Cluster, s []server) {
+			s[0].Components = []string{"component_percona_telemetry"}
+		}},
 		"INSTALL PLUGIN on the primary": {
 			func(_ *api.Cluster, s []server) { s[0].Plugins = socket },
 			api.ReasonExtensionsDiffer, `^c-2, c-3: plugin auth_socket is loaded on the primary but not here.*spec.mysql.plugins and run kubectl cnmsql restart c$`,

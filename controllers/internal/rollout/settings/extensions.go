@@ -21,6 +21,9 @@ var kinds = []kind{
 	{"component", mycnf.ComponentName, func(c *api.Cluster) []string { return c.Spec.MySQL.Components }, func(s server) []string { return s.Components }},
 }
 
+// perconaTelemetry is a component that Percona Server installs or removes as it starts. No statement needs it.
+const perconaTelemetry = "component_percona_telemetry"
+
 // findings compares a server with the spec, and for undeclared extensions with the primary.
 func (k kind) findings(c *api.Cluster, s, primary server) []finding {
 	var declared []string
@@ -38,7 +41,7 @@ func (k kind) findings(c *api.Cluster, s, primary server) []finding {
 			add(api.ReasonExtensionNotLoaded, " is declared but not loaded yet; "+restart)
 		case wanted && !has:
 			add(api.ReasonExtensionNotLoaded, " is declared but not loaded; check the name, that the image has "+name+".so, and the instance's log")
-		case wanted || has == primaryHas:
+		case wanted || has == primaryHas || name == perconaTelemetry:
 		case primaryHas:
 			add(api.ReasonExtensionsDiffer, " is loaded on the primary but not here, so replication stops at the first statement that needs it; "+declare)
 		default:
