@@ -38,6 +38,11 @@ func (k *leaseHolder) ask(q lease.Question, done func(lease.Verdict)) {
 	known, attached := m.cluster.c.Status.InstanceNames, m.attached()
 	var asked []string
 	var answers []lease.Answer
+	for _, instance := range known {
+		if w.rules.skipDownPeers && m.cluster.c.Status.Down(instance) {
+			answers = append(answers, lease.Answer{From: instance, Vouches: true, Instances: known})
+		}
+	}
 	waiting := 0
 	var tally func()
 	tally = func() {

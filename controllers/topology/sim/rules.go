@@ -72,6 +72,8 @@ type Rules struct {
 	StaleFirstRead bool
 	// killDue decides when a manager kills a hung server.
 	killDue func(hang.Verdict, *api.Cluster, string, int) bool
+	// skipDownPeers lets a lease holder do without the confirmation of the instances that it last saw as down.
+	skipDownPeers bool
 	// actFirst runs all actions before the status is committed.
 	actFirst bool
 	// atExec changes what survives an exec.
