@@ -52,7 +52,8 @@ func (w *World) stallDisk(f Fault) (repair func()) {
 	w.nodes[f.A].stalledAt = max(w.t, 1)
 	w.after(nil, stallNoticed, func() { w.inst[f.A].mgr.noticed() })
 	return func() {
-		w.nodes[f.A].stalledAt = 0
+		n := &w.nodes[f.A]
+		n.lastStall.from, n.lastStall.to, n.stalledAt = n.stalledAt, w.t, 0
 		for _, i := range w.on(f.A) {
 			i.srv.unblock()
 		}

@@ -1,6 +1,9 @@
 package sim
 
 import (
+	"time"
+
+	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/hang"
 )
@@ -73,4 +76,24 @@ func (m *manager) sample() hang.Sample {
 		sample.Committing = oneSession
 	}
 	return sample
+}
+
+// usualWriteAge is the age of the last test write to a disk that works.
+const usualWriteAge = pace.FactsEvery / 2
+
+// withTestWrite dates the last successful test write in a report that was sent from a node age ago.
+func (w *World) withTestWrite(r *protocol.Report, node int, age time.Duration) *protocol.Report {
+	n, sent, ago := &w.nodes[node], w.t-age, usualWriteAge
+	switch {
+	case n.stalledAt > 0:
+		ago += max(sent-n.stalledAt, 0)
+	case n.lastStall.to == 0:
+		return r
+	case sent < n.lastStall.to+pace.FactsEvery:
+		ago += max(sent-n.lastStall.from, 0)
+	}
+	out := *r
+	out.Volumes = []protocol.Volume{r.Volumes[0]}
+	out.Volumes[0].WroteAgoMillis = new(ago.Milliseconds())
+	return &out
 }

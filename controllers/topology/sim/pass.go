@@ -146,7 +146,7 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) snapshot.I
 		if o.hears(i) {
 			// A manager resends its report periodically, even if nothing has changed.
 			in.Age = min(in.Age, o.w.between(0, protocol.WatchHeartbeat))
-			in.Report = resent(s.report, now-s.arrived-in.Age)
+			in.Report = o.w.withTestWrite(resent(s.report, now-s.arrived-in.Age), i, in.Age)
 		}
 	}
 	if asked == nil {

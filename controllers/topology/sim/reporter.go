@@ -50,7 +50,7 @@ type configOutline struct {
 
 // The volume states of a report. They are never modified.
 var (
-	spacious = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 1 << 29}}
+	spacious = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 1 << 29, WroteAgoMillis: new(usualWriteAge.Milliseconds())}}
 	full     = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, Full: true}}
 	hanging  = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 1 << 29, Hangs: true}}
 )
@@ -72,7 +72,7 @@ func (m *manager) complete(r protocol.Report) *protocol.Report {
 	if s := m.leaseHolder.state; s.Holding() && !s.Overdue(m.now()) && m.cluster != nil {
 		r.Lease.Peers = lease.Tally(m.me(), slices.Concat(m.cluster.c.Status.InstanceNames, m.leaseHolder.peers), nil, nil).Peers
 	}
-	return &r
+	return m.w.withTestWrite(&r, m.n, 0)
 }
 
 // draft returns the current report for the manager's own use; few drafts are sent. It has the server's current facts if

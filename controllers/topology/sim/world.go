@@ -160,6 +160,8 @@ type node struct {
 	paused bool
 	// stalledAt is when its disk stalled; 0 while it works.
 	stalledAt time.Duration
+	// lastStall is the last one that has ended.
+	lastStall struct{ from, to time.Duration }
 }
 
 // local is the uptime of a machine by its own clock.

@@ -6,11 +6,13 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/hang"
 )
 
 const (
@@ -27,12 +29,15 @@ type answer struct {
 	// max_connections.
 	silent, full bool
 	committing   []uint64
+	// peerWrote is true if this member's disk stalls while another's works.
+	peerWrote bool
 }
 
 // probe queries the server until ctx is done. It sends nothing to one that answers the manager and writes.
 func (w *Watcher) probe(ctx context.Context) {
 	for clock.Sleep(ctx, probeEvery) {
 		a := w.ask(ctx)
+		a.peerWrote = w.peerWrote(ctx)
 		w.mu.Lock()
 		w.answer = a
 		w.mu.Unlock()
@@ -58,6 +63,18 @@ func (w *Watcher) ask(ctx context.Context) (a answer) {
 		w.o.Log.V(1).Info("cannot list the committing sessions", "error", err.Error())
 	}
 	return a
+}
+
+func (w *Watcher) peerWrote(ctx context.Context) bool {
+	cluster := w.o.Cluster()
+	w.mu.Lock()
+	h, known := w.hang, w.o.Clock.Now()-w.hungAt
+	w.mu.Unlock()
+	if !hang.NeedsPeer(h, cluster) {
+		return false
+	}
+	others := slices.DeleteFunc(slices.Clone(cluster.Status.InstanceNames), func(name string) bool { return name == w.o.Instance })
+	return hang.PeerWrote(w.o.Peers(ctx, others), known)
 }
 
 // shouldCommit reports whether nothing outside the server is known to delay its commits.

@@ -15,7 +15,9 @@ const idleShare = 0.15
 
 // process reads the kernel's counters of one mysqld.
 type process struct {
-	pid int
+	// mount is where the proc file system is.
+	mount string
+	pid   int
 	// The rest is from the previous sample.
 	at       time.Duration
 	cpu      float64
@@ -26,7 +28,11 @@ type process struct {
 // sample reads the process. suspect also reads each of its threads.
 func (p *process) sample(now time.Duration, suspect bool) hang.Sample {
 	unknown := hang.Sample{At: now, Wrote: true, Active: true}
-	proc, err := procfs.NewProc(p.pid)
+	fs, err := procfs.NewFS(p.mount)
+	if err != nil {
+		return unknown
+	}
+	proc, err := fs.Proc(p.pid)
 	if err != nil {
 		return unknown
 	}
@@ -35,9 +41,14 @@ func (p *process) sample(now time.Duration, suspect bool) hang.Sample {
 		return unknown
 	}
 	io, err := proc.IO()
+	if io.WriteBytes == 0 {
+		// Every server writes as it starts, so this kernel does not count disk I/O; gVisor is one. The bytes of its system
+		// calls stand in. They include the error log, and so err towards progress.
+		io.ReadBytes, io.WriteBytes = io.RChar, io.WChar
+	}
 	s := hang.Sample{
 		At: now, Stopped: stat.State == "T" || stat.State == "t",
-		Wrote:  err != nil || io.WriteBytes != p.io.WriteBytes,
+		Wrote:  err != nil || io.WriteBytes == 0 || io.WriteBytes != p.io.WriteBytes,
 		Active: io.ReadBytes != p.io.ReadBytes || stat.CPUTime()-p.cpu > idleShare*(now-p.at).Seconds(),
 	}
 	p.at, p.cpu, p.io = now, stat.CPUTime(), io

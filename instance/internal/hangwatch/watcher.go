@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	"github.com/prometheus/procfs"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
@@ -40,6 +41,8 @@ type Options struct {
 	Paused func() bool
 	// Cluster returns the last seen Cluster, or nil.
 	Cluster func() *api.Cluster
+	// Peers returns the reports of those instances that answer within a bounded time.
+	Peers func(ctx context.Context, instances []string) []protocol.Report
 	// Report returns the current report. Changed is called when State has changed.
 	Report  func() protocol.Report
 	Changed func()
@@ -55,8 +58,8 @@ type Watcher struct {
 	hang    protocol.Hang
 	working bool
 	answer  answer
-	// wroteAt is when the server last wrote or committed.
-	wroteAt time.Duration
+	// wroteAt is when the server last wrote or committed, and hungAt when the present hang was detected.
+	wroteAt, hungAt time.Duration
 
 	kills    int
 	killedAt time.Duration
@@ -91,7 +94,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 func (w *Watcher) follow(ctx context.Context, pid int, disks []disk) {
 	var judge hang.Judge
 	var executed gtid.Set
-	p := process{pid: pid}
+	p := process{mount: procfs.DefaultMountPoint, pid: pid}
 	workedAt := w.o.Clock.Now()
 	for st := w.o.Process.State(); st.Pid == pid && ctx.Err() == nil; st = w.o.Process.State() {
 		if r := w.o.Report(); !st.Killed && r.Provision == nil {
@@ -140,6 +143,9 @@ func (w *Watcher) noteWrite(s hang.Sample) {
 func (w *Watcher) publish(h protocol.Hang, working bool) {
 	w.mu.Lock()
 	changed := h != w.hang
+	if changed {
+		w.hungAt = w.o.Clock.Now()
+	}
 	w.hang, w.working = h, working
 	w.mu.Unlock()
 	if !changed {
@@ -155,10 +161,18 @@ func (w *Watcher) killIfDue(v hang.Verdict, p process, now time.Duration) {
 	if now-w.killedAt >= hang.ForgetAfter {
 		w.kills = 0
 	}
-	if !hang.KillDue(v, w.o.Cluster(), w.o.Instance, w.kills) {
+	if !hang.KillDue(v, w.o.Cluster(), w.o.Instance, w.kills) || w.awaitsPeer(v.Hang) {
 		return
 	}
 	w.kills, w.killedAt = w.kills+1, now
 	w.o.Log.Info("killing mysqld because it hangs", "evidence", v.Hang.Describe(), "threads", p.describeThreads())
 	w.o.Process.Kill()
+}
+
+// awaitsPeer reports whether the other members' disks may have paused too.
+func (w *Watcher) awaitsPeer(h protocol.Hang) bool {
+	needed := hang.NeedsPeer(h, w.o.Cluster())
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return needed && !w.answer.peerWrote
 }

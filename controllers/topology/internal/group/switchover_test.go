@@ -140,6 +140,13 @@ func TestGroupSwitchesOverWithoutARequest(t *testing.T) {
 			given: func(w *GroupWorld) { w.DiskSpace(0, 1, 2, 3); w.After(time.Minute) },
 			code:  "PrimaryStorageFailed", phase: api.PhaseDegraded,
 		},
+		"the last to resume from a pause of all volumes": {
+			given: func(w *GroupWorld) {
+				w.ReportHang(1, protocol.HangDisk).WroteAgo(20*time.Second, 2, 3)
+				w.After(10 * time.Second).After(5 * time.Second)
+			},
+			code: "PrimaryStorageFailed", phase: api.PhaseDegraded,
+		},
 		"too full to hand over": {
 			given: func(w *GroupWorld) { w.DiskSpace(0, 1); w.After(15 * time.Second).After(15 * time.Second).Step() },
 			code:  "PrimaryStorageFailed", phase: api.PhaseDegraded, does: []string{"delete Pod c1-1"},

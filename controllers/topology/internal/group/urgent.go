@@ -94,11 +94,17 @@ func primaryStorageFailed(p *plan.Plan) bool {
 	if since == nil || !elapsed(p, since.Time, failureTimeout) || len(targets(p.View, anySecondary)) == 0 || blockedByCooldown(p) {
 		return true
 	}
+	writes := func(k *snapshot.Instance) bool { return !primary.MayShareStall(p.View, k) }
+	if len(targets(p.View, writes)) == 0 {
+		p.AddNote("it is replaced once a secondary's test write succeeds")
+		p.Recheck(time.Second)
+		return true
+	}
 	f := p.Status.Failback
 	if tried := f != nil && f.Instance == i.Name && f.EndedAt.After(since.Time); tried && Successor(p.View) != "" {
 		p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "it can neither write nor hand over: " + v.Why,
 			Done: plan.OnDone(api.EventInstanceReplaced, "recreating Pod %s, so that the group elects another primary: %s", i.Name, v.Why)})
-	} else if to := urgentTarget(p, anySecondary); to != "" {
+	} else if to := urgentTarget(p, writes); to != "" {
 		startSwitchover(p, api.CauseFailed, to, "the primary cannot write")
 	}
 	return true

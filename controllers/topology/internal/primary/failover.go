@@ -32,7 +32,7 @@ func primaryFailed(p *plan.Plan) bool {
 		soleInstanceFailed(p, v.Why)
 		return true
 	}
-	if awaitsDelay(p, v.Why) {
+	if awaitsDelay(p, v.Why) || awaitsWorkingDisk(p) {
 		return true
 	}
 	// Fencing the primary is also a request to replace it.

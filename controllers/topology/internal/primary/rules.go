@@ -118,7 +118,8 @@ var Rules = []Rule{
 	},
 	// The primary renews its lease, but its server hangs, or no semi-sync replica can connect to it while they reach each
 	// other. If a trial election has a winner, and after failoverDelay and the cooldown: writes a failover transition
-	// without a target. The primary's manager then steps down or kills the server, and releases the lease.
+	// without a target. The primary's manager then steps down or kills the server, and releases the lease. For a
+	// stalled disk, the winner's test write must have succeeded since.
 	{
 		Code: "PrimaryStalled", Name: "the primary hangs or is partitioned from its replicas", apply: primaryStalled,
 		Does:   "Stops the primary if a replica can take over, after failoverDelay and the cooldown.",

@@ -62,7 +62,7 @@ func primaryStalled(p *plan.Plan) bool {
 	if hung && p.RequestedPrimary() == "" && health.FailureTimeout(p.View)-health.TimeLeft(p.View) < hang.ReplaceAfter(p.Cluster) {
 		p.SetOutcome(api.PhaseDegraded, api.ReasonPrimaryFailed, "the primary %s: %s; it is replaced unless it recovers", name, why)
 		p.Recheck(stalledRecheck)
-	} else if !awaitsUserLimits(p, why) {
+	} else if !awaitsUserLimits(p, why) && !awaitsWorkingDisk(p) {
 		stopBeforeElection(p, failoverCause(p), why)
 	}
 	return true

@@ -30,3 +30,11 @@ func Isolated() *World {
 	}
 	return w
 }
+
+// WroteAgo sets when the last successful test write of some instances began.
+func (w *World) WroteAgo(ago time.Duration, instances ...int) *World {
+	for _, n := range instances {
+		w.DiskSpace(1<<29, n).Inst(n).Report.Volumes[0].WroteAgoMillis = new(ago.Milliseconds())
+	}
+	return w
+}

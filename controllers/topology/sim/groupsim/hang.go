@@ -37,9 +37,22 @@ func (m *manager) watchHang() {
 		s.changed()
 	}
 	spared := m.w.rules.sparesHung || s.answers() && hang.KeepsMajority(v, s.read().Group)
-	if !spared && hang.KillDue(v, m.cluster, m.i.name, m.hangKills) {
+	if !spared && hang.KillDue(v, m.cluster, m.i.name, m.hangKills) && (!hang.NeedsPeer(v.Hang, m.cluster) || hang.PeerWrote(m.peerDisks(), v.For)) {
 		m.say("kills the hung mysqld: %s", v.Hang)
 		m.hangKills++
 		m.i.killServer()
 	}
+}
+
+// peerDisks returns what the reachable managers report of their servers and test writes.
+func (m *manager) peerDisks() (reports []protocol.Report) {
+	for _, name := range m.cluster.Status.InstanceNames {
+		if i := m.w.instance(name); i != m.i && i.manager.responds() && m.w.connected(&m.i.node, &i.node) {
+			reports = append(reports, protocol.Report{
+				Server:  protocol.Server{State: i.manager.shape.state},
+				Volumes: []protocol.Volume{{WroteAgoMillis: new((m.w.now - i.manager.probedAt).Milliseconds())}},
+			})
+		}
+	}
+	return reports
 }

@@ -2,6 +2,8 @@ package report
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/pace"
@@ -13,6 +15,8 @@ type volumeProbe struct {
 	read       []protocol.Volume
 	pending    clock.Since
 	resumption resumption
+	// wroteAt is when the last successful probe began.
+	wroteAt time.Duration
 }
 
 // measure probes a volume repeatedly until ctx is done, also while mysqld is stopped. Nothing waits for it, because the
@@ -20,11 +24,15 @@ type volumeProbe struct {
 func (r *Reporter) measure(ctx context.Context, n int) {
 	for ctx.Err() == nil {
 		r.mu.Lock()
-		r.volumes[n].pending.Track(true, r.o.Clock.Now())
+		began, wroteAt := r.o.Clock.Now(), r.volumes[n].wroteAt
+		r.volumes[n].pending.Track(true, began)
 		r.mu.Unlock()
 		read := r.o.Volumes[n]()
+		if !slices.ContainsFunc(read, func(v protocol.Volume) bool { return v.Error != "" }) {
+			wroteAt = began
+		}
 		r.mu.Lock()
-		r.volumes[n] = volumeProbe{read: protocol.JudgeVolumes(read, r.volumes[n].read), resumption: r.volumes[n].resumption}
+		r.volumes[n] = volumeProbe{read: protocol.JudgeVolumes(read, r.volumes[n].read), resumption: r.volumes[n].resumption, wroteAt: wroteAt}
 		r.trackResumption(ctx, n)
 		r.mu.Unlock()
 		clock.Sleep(ctx, pace.FactsEvery)
@@ -39,6 +47,7 @@ func (r *Reporter) measured() (all []protocol.Volume) {
 		hangs := g.pending.Elapsed(now) >= pace.HangBound
 		for _, v := range g.read {
 			v.Hangs, v.Stalled = hangs, !v.Full && g.resumption.stalls(r.facts)
+			v.WroteAgoMillis = new((now - g.wroteAt).Milliseconds())
 			all = append(all, v)
 		}
 	}

@@ -65,6 +65,7 @@ func (s *Subsystem) newHangWatcher() *hangwatch.Watcher {
 	return hangwatch.New(hangwatch.Options{
 		Instance: s.Instance, Process: s.Server.Supervisor, Socket: p.Socket(), Volumes: dirs, PendingWrite: s.Reports.PendingWrite,
 		Paused:     s.Paused,
+		Peers:      s.Control.Peers.Ask,
 		Committing: s.Server.SQL.Committing,
 		Cluster:    s.Cluster, Report: s.Reports.Report, Changed: s.Reports.Send, Clock: clock.Boot{}, Log: s.Log.WithName("hang"),
 	})
