@@ -128,7 +128,7 @@ func defaultAutoRejoin(c, before *Cluster) {
 
 // defaultTuning is not part of Default: a Cluster that was stored without tuning keeps its my.cnf.
 func defaultTuning(c, before *Cluster) {
-	tuning := TuningV1
+	tuning := TuningV2
 	if before != nil {
 		tuning = before.Spec.MySQL.Tuning
 	}

@@ -51,9 +51,9 @@ type MySQLConfiguration struct {
 	SemiSync *SemiSyncConfiguration `json:"semiSync,omitempty"`
 
 	// Tuning selects the defaults for the replication applier and InnoDB's I/O. "v1" derives them from the instance's
-	// resources. "none" keeps the server's own. Parameters always take precedence. A change is rolled out like a change
-	// of parameters. Absent means "none". New Clusters store "v1".
-	// +kubebuilder:validation:Enum=none;v1
+	// resources, and "v2" also InnoDB's read threads. "none" keeps the server's own. Parameters always take precedence.
+	// A change is rolled out like a change of parameters. Absent means "none". New Clusters store "v2".
+	// +kubebuilder:validation:Enum=none;v1;v2
 	// +optional
 	Tuning Tuning `json:"tuning,omitempty"`
 }
@@ -67,6 +67,8 @@ const (
 	TuningNone Tuning = "none"
 	// TuningV1 derives the applier's and InnoDB's settings from the instance's resources.
 	TuningV1 Tuning = "v1"
+	// TuningV2 adds InnoDB's read threads to TuningV1.
+	TuningV2 Tuning = "v2"
 )
 
 // SemiSyncConfiguration configures semi-synchronous replication: a commit returns only after minSyncReplicas replicas

@@ -25,7 +25,7 @@ spec:
   maxSyncReplicas: 1
   mysql:
     binlogFormat: ROW
-    tuning: v1
+    tuning: v2
     parameters:
       max_connections: "200"
       long_query_time: "0.5"

@@ -162,6 +162,8 @@ type ErrorLog struct {
 	// are not among them, even if they speak of corruption. BadOptions are the codes by which the server rejects an
 	// option.
 	Damage, BadOptions []string
+	// Remedies explain, by code, the errors whose message does not name the cause.
+	Remedies map[string]string
 	// ReplicationSubsystem logs errors that do not stop the server.
 	ReplicationSubsystem string
 }

@@ -148,6 +148,11 @@ var mysqlLog = ErrorLog{
 		"MY-000068", // unknown option …
 		"MY-000077", // Error while setting value …
 	},
+	Remedies: map[string]string{
+		// io_setup() failed with EAGAIN after 5 attempts.
+		"MY-012584": "the node has no asynchronous I/O slots left; raise its sysctl fs.aio-max-nr, " +
+			"or in spec.mysql.parameters lower innodb_read_io_threads or set innodb_use_native_aio to OFF",
+	},
 	ReplicationSubsystem: "Repl",
 }
 

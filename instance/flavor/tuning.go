@@ -14,6 +14,8 @@ type Tunables struct {
 	DefaultIOCapacityMax uint64
 	// LegacyDefaults: writeset dependency tracking, O_DIRECT and fdatasync are off unless they are configured.
 	LegacyDefaults bool
+	// ReadThreadsFollowNode: innodb_read_io_threads defaults to half of the node's CPUs, whatever the container has.
+	ReadThreadsFollowNode bool
 }
 
 // Tunables returns the server's tuning options.
@@ -27,6 +29,7 @@ func (s Server) Tunables() Tunables {
 	t := Tunables{
 		Workers: "replica_parallel_workers", DefaultWorkers: 4, WorkerMemory: 12 << 20,
 		Redo: "innodb_redo_log_capacity", RedoFiles: "#innodb_redo/*", DefaultRedo: 100 << 20, DefaultIOCapacityMax: 20000,
+		ReadThreadsFollowNode: s.Version.Compare(v84) >= 0,
 	}
 	if s.Version.Compare(v84) < 0 {
 		t.DefaultIOCapacityMax, t.LegacyDefaults = 2000, true

@@ -43,7 +43,7 @@ func TestEveryTunedOptionIsInEffect(t *testing.T) {
 	t.Parallel()
 	c, g := newCluster(t, false), NewWithT(t)
 	c.api.Change(func(o *api.Cluster) {
-		o.Spec.MySQL.Tuning, o.Spec.MySQL.Parameters = api.TuningV1, maps.Clone(o.Spec.MySQL.Parameters)
+		o.Spec.MySQL.Tuning, o.Spec.MySQL.Parameters = api.TuningV2, maps.Clone(o.Spec.MySQL.Parameters)
 		o.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("5")}
 		delete(o.Spec.MySQL.Parameters, "loose_innodb_redo_log_capacity")
 		delete(o.Spec.MySQL.Parameters, "innodb_log_file_size")

@@ -9,9 +9,13 @@ import (
 type Tuning struct {
 	// V1 selects the set "v1". Its formulas must not change once it is released.
 	V1 bool
+	// V2 adds the read threads to V1.
+	V2 bool
 	// MilliCPU is the larger of the CPU request and limit; 0 without either.
 	MilliCPU uint64
-	Volume   Volume
+	// InitialMilliCPU is what the Pod started with, so that a resize needs no restart.
+	InitialMilliCPU uint64
+	Volume          Volume
 }
 
 // Volume describes the data volume, in bytes. All fields are 0 if it is unknown.
@@ -27,6 +31,11 @@ const (
 	minWorkers    = 16
 	maxWorkers    = 64
 	workersPerCPU = 4
+
+	// This is MySQL's own formula, for the container's CPUs. Each thread takes 256 of the node's fs.aio-max-nr.
+	minReadThreads        = 4
+	maxReadThreads        = 64
+	milliCPUPerReadThread = 2000
 
 	redoStep = 128 * mebibyte
 	// maxRedo bounds the time of crash recovery.
@@ -104,6 +113,10 @@ func (in Input) innoDBTuning() []tuned {
 	out = append(out,
 		number("innodb_io_capacity", capacity, "innodb_io_capacity_max"),
 		number("innodb_io_capacity_max", max(2*capacity, own.DefaultIOCapacityMax), "innodb_io_capacity"))
+	if in.Tuning.V2 && own.ReadThreadsFollowNode {
+		threads := min(max(in.Tuning.InitialMilliCPU/milliCPUPerReadThread, minReadThreads), maxReadThreads)
+		out = append(out, number("innodb_read_io_threads", threads))
+	}
 	if own.LegacyDefaults {
 		out = append(out, tuned{setting: setting{"innodb_use_fdatasync", "ON"}})
 		if initial >= directPool {

@@ -56,6 +56,9 @@ func (s *ServerLog) Take(line string) {
 			s.log.Info(l.Message, "level", l.Level, "code", l.Code, "subsystem", l.Subsystem)
 			return
 		}
+		if remedy := format.Remedies[l.Code]; remedy != "" {
+			l.Message = strings.TrimSuffix(l.Message, ".") + ": " + remedy
+		}
 		// Replication errors do not stop the server, and the replication status reports them.
 		if l.Subsystem != format.ReplicationSubsystem {
 			preamble := slices.Contains(format.Preambles, l.Code)

@@ -93,3 +93,14 @@ func TestTheFirstErrorNamesTheFileThatCannotBeRead(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestANodeWithoutAsynchronousIOSlotsIsExplained(t *testing.T) {
+	s := mysqld.NewServerLog(logr.Discard())
+	s.Take("2026-01-02T03:04:05.678901Z 1 [ERROR] [MY-012584] [InnoDB] io_setup() failed with EAGAIN after 5 attempts.")
+	s.Take("2026-01-02T03:04:05.678901Z 1 [ERROR] [MY-012954] [InnoDB] Cannot initialize AIO sub-system")
+	for _, want := range []string{"MY-012584 io_setup()", "fs.aio-max-nr", "innodb_use_native_aio"} {
+		if !strings.Contains(s.FirstError(), want) {
+			t.Errorf("%q lacks %q", s.FirstError(), want)
+		}
+	}
+}

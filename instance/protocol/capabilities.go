@@ -1,6 +1,10 @@
 package protocol
 
-import "slices"
+import (
+	"slices"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
 
 // Capability is a feature that older instance managers lack. The operator uses it only after a report has listed it.
 type Capability string
@@ -23,8 +27,9 @@ const (
 	CapabilityStoreCheck Capability = "storeCheck"
 	// CapabilityResize: the manager follows status.rollout.step.resize.
 	CapabilityResize Capability = "resize"
-	// CapabilityTuning: the manager follows spec.mysql.tuning.
-	CapabilityTuning Capability = "tuning"
+	// CapabilityTuning: the manager follows spec.mysql.tuning. CapabilityTuningV2: it also knows the set "v2".
+	CapabilityTuning   Capability = "tuning"
+	CapabilityTuningV2 Capability = "tuningV2"
 	// CapabilityBaseFormats: the manager opens an archive with differential or snapshot backups. An older one would
 	// stop archiving.
 	CapabilityBaseFormats Capability = "baseFormats"
@@ -37,10 +42,22 @@ func Capabilities() []Capability {
 	return []Capability{
 		CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck,
 		CapabilityCloudStores, CapabilityResize, CapabilityPreflight, CapabilityWithoutData, CapabilityExclusion,
-		CapabilityTuning, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster,
+		CapabilityTuning, CapabilityTuningV2, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster,
 		CapabilityLocalRoot, CapabilitySnapshot, CapabilityBaseFormats, CapabilityRehearsal, CapabilityAuthentication,
 	}
 }
 
 // Can reports whether the manager that sent a report has a capability.
 func (r *Report) Can(c Capability) bool { return r != nil && slices.Contains(r.Capabilities, c) }
+
+// CanTune reports whether the manager that sent a report knows a set of defaults.
+func (r *Report) CanTune(t api.Tuning) bool {
+	switch t {
+	case api.TuningV1:
+		return r.Can(CapabilityTuning)
+	case api.TuningV2:
+		return r.Can(CapabilityTuningV2)
+	default:
+		return true
+	}
+}

@@ -96,7 +96,7 @@ func reloadProgress(c *api.Cluster, reports map[string]*protocol.Report) (done b
 	for _, name := range c.Status.InstanceNames {
 		switch report := reports[name]; {
 		case report != nil && !report.Can(protocol.CapabilityReload),
-			report != nil && c.Spec.MySQL.Tuning == api.TuningV1 && !report.Can(protocol.CapabilityTuning):
+			report != nil && !report.CanTune(c.Spec.MySQL.Tuning):
 			failures = append(failures, fmt.Errorf("%s: its instance manager is too old to reload; run kubectl cnmsql restart %s", name, c.Name))
 		case report == nil || report.Server.Reload == nil || report.Server.Reload.Request != c.Annotations[api.AnnotationReload]:
 			left = append(left, name)

@@ -279,7 +279,7 @@ func (p *pass) reconfigure(i *Instance, revision string) stage {
 
 // canReload reports whether an instance's manager understands the present spec well enough to apply it.
 func (p *pass) canReload(i *Instance) bool {
-	return i.Report.Can(protocol.CapabilityReload) && (p.Cluster.Spec.MySQL.Tuning != api.TuningV1 || i.Report.Can(protocol.CapabilityTuning))
+	return i.Report.Can(protocol.CapabilityReload) && i.Report.CanTune(p.Cluster.Spec.MySQL.Tuning)
 }
 
 // requestPod has the topology recreate the step's Pod. The primary's may have to wait for the user or for a replica.

@@ -9,12 +9,14 @@ import (
 )
 
 func TestAManagerWithoutTuningGetsANewPodAtOnce(t *testing.T) {
-	w := newWorld(t, 2)
-	r := w.i(2).Report
-	r.Capabilities = slices.DeleteFunc(r.Capabilities, func(c protocol.Capability) bool { return c == protocol.CapabilityTuning })
-	w.change(func(s *api.ClusterSpec) { s.MySQL.Tuning = api.TuningV1 }).decide()
-	if w.decide(); w.Cluster.RecreateStep("c1-2") == nil {
-		t.Errorf("c1-2 is not recreated: %+v", w.status())
+	for tuning, lacks := range map[api.Tuning]protocol.Capability{api.TuningV1: protocol.CapabilityTuning, api.TuningV2: protocol.CapabilityTuningV2} {
+		w := newWorld(t, 2)
+		r := w.i(2).Report
+		r.Capabilities = slices.DeleteFunc(r.Capabilities, func(c protocol.Capability) bool { return c == lacks })
+		w.change(func(s *api.ClusterSpec) { s.MySQL.Tuning = tuning }).decide()
+		if w.decide(); w.Cluster.RecreateStep("c1-2") == nil {
+			t.Errorf("%s: c1-2 is not recreated: %+v", tuning, w.status())
+		}
 	}
 }
 

@@ -21,6 +21,8 @@ type podSize struct {
 	// Initial is what the Pod started with. MemoryLimit is the present limit in bytes, or 0 if there is none.
 	Initial     mycnf.Memory `json:"initial"`
 	MemoryLimit uint64       `json:"memoryLimit"`
+	// InitialMilliCPU is 0 without a CPU request or limit, and in a Pod that an older manager started.
+	InitialMilliCPU uint64 `json:"initialMilliCPU,omitempty"`
 	// Resized is the last request that was applied, or that the Pod started with.
 	Resized api.ResizeRequest `json:"resized,omitzero"`
 }
@@ -52,7 +54,7 @@ func (c *Configurer) storeSize(s podSize) error {
 func (c *Configurer) beginSize(own *api.Cluster) error {
 	in := mycnf.Input{MemoryLimitBytes: c.MemoryLimit, Parameters: own.Spec.MySQL.Parameters, AdditionalFiles: own.Spec.MySQL.AdditionalConfigFiles}
 	in.Server.Flavor = c.Dialect.OrDefault().Flavor
-	return c.storeSize(podSize{Initial: in.Memory(), MemoryLimit: c.MemoryLimit, Resized: c.resizeRequest(own)})
+	return c.storeSize(podSize{Initial: in.Memory(), InitialMilliCPU: milliCPU(own), MemoryLimit: c.MemoryLimit, Resized: c.resizeRequest(own)})
 }
 
 // resizeRequest is the operator's request to size this instance for a Cluster's spec; zero if there is none.
@@ -79,7 +81,9 @@ func (c *Configurer) commitSize(s reload.Size) error {
 	if !s.Open() {
 		return nil
 	}
-	return c.storeSize(podSize{Initial: c.podSize().Initial, MemoryLimit: s.MemoryLimit, Resized: s.Request})
+	size := c.podSize()
+	size.MemoryLimit, size.Resized = s.MemoryLimit, s.Request
+	return c.storeSize(size)
 }
 
 // dropPageCache asks the kernel to evict the files in a directory from its cache. The kubelet counts that cache as memory

@@ -3347,11 +3347,12 @@ spec:
                   tuning:
                     description: |-
                       Tuning selects the defaults for the replication applier and InnoDB's I/O. "v1" derives them from the instance's
-                      resources. "none" keeps the server's own. Parameters always take precedence. A change is rolled out like a change
-                      of parameters. Absent means "none". New Clusters store "v1".
+                      resources, and "v2" also InnoDB's read threads. "none" keeps the server's own. Parameters always take precedence.
+                      A change is rolled out like a change of parameters. Absent means "none". New Clusters store "v2".
                     enum:
                     - none
                     - v1
+                    - v2
                     type: string
                 type: object
               nodeMaintenanceWindow:

@@ -26,6 +26,7 @@ import (
 var small = []string{
 	"--innodb-buffer-pool-size=128M", "--innodb-log-buffer-size=16M", "--loose-innodb-log-file-size=48M",
 	"--key-buffer-size=1M", "--max-connections=20", "--table-open-cache=400", "--table-open-cache-instances=1",
+	"--innodb-read-io-threads=4", // the default follows the node's CPUs, and uses up its fs.aio-max-nr
 }
 
 // Scratch is the container of a Job.
