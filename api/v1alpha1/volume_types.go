@@ -30,6 +30,9 @@ const (
 	ReasonResizeFailed = "ResizeFailed"
 	// ReasonMaxSizeReached: a volume is more than 80% full and has reached maxSize.
 	ReasonMaxSizeReached = "MaxSizeReached"
+	// ReasonVolumeDeleted: a PVC was deleted, and Kubernetes keeps it only while its Pod exists. The operator does not
+	// delete that Pod, so this also blocks a rollout.
+	ReasonVolumeDeleted = "VolumeDeleted"
 	// ReasonAdopting: the Cluster is adopting the volumes of an earlier Cluster of the same name.
 	ReasonAdopting = "Adopting"
 )

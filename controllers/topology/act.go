@@ -112,6 +112,11 @@ func (r *Reconciler) create(ctx context.Context, c *api.Cluster, o client.Object
 
 // deletePod deletes the Pod with the action's UID. Another Pod of the same name is left alone.
 func (r *Reconciler) deletePod(ctx context.Context, c *api.Cluster, a core.Action) error {
+	if !a.Discards {
+		if err := r.checkKeepsNoClaim(ctx, c, a.Instance); err != nil {
+			return err
+		}
+	}
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: a.Instance}}
 	uid := types.UID(a.PodUID)
 	options := []client.DeleteOption{client.Preconditions{UID: &uid}}

@@ -84,7 +84,8 @@ func (z *resize) look(ctx context.Context) (done bool, how string, err error) {
 		return false, "", err
 	}
 	ready := meta.FindStatusCondition(c.Status.Conditions, api.ConditionVolumesReady)
-	if ready != nil && ready.ObservedGeneration == c.Generation && (ready.Reason == api.ReasonResizeRefused || ready.Reason == api.ReasonResizeFailed) {
+	if ready != nil && ready.ObservedGeneration == c.Generation &&
+		(ready.Reason == api.ReasonResizeRefused || ready.Reason == api.ReasonResizeFailed || ready.Reason == api.ReasonVolumeDeleted) {
 		return false, "", errors.New(ready.Message)
 	}
 	claims := &corev1.PersistentVolumeClaimList{}

@@ -35,6 +35,8 @@ func (p *pass) haltOnMissingPod() bool {
 // lacksPod reports whether an instance should have a Pod, has none, and a halt would change something.
 func (p *pass) lacksPod(i *Instance) bool {
 	volumeBusy := slices.ContainsFunc(i.Volumes, func(v snapshot.Volume) bool { return v.Expanding || v.Terminating })
+	// Only the user can bring back the primary's PVC.
+	volumeBusy = volumeBusy || p.isPrimary(i) && len(i.MissingVolumes) > 0
 	excused := slices.Contains(p.r.Unproven, i.Name) && p.outOfService(i)
 	if i.Pod != nil || volumeBusy || excused || p.hibernating() || p.Cluster.Status.Discarding(i.Name) != nil {
 		return false

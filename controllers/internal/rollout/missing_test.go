@@ -77,3 +77,20 @@ func TestAMissingInstanceThatRanANewImageKeepsIt(t *testing.T) {
 		t.Errorf("c1-2 would be rebuilt with %s; %d halts", got, len(halts))
 	}
 }
+
+func TestADeletedPVCBlocksTheRolloutUntilItIsReplaced(t *testing.T) {
+	w := newWorld(t, 1)
+	i := w.i(1)
+	i.Pod.Node, i.Volumes = "node", []snapshot.Volume{{Name: i.Name, Terminating: true}}
+	w.change(env("b")).settle().did("")
+	w.is(api.RolloutBlocked, api.ReasonVolumeDeleted, "PVC c1-1")
+	// The user takes a while to bind the volume to a new PVC.
+	i.removePod()
+	i.Volumes, i.MissingVolumes = nil, []string{i.Name}
+	w.decide()
+	w.Now = w.Now.Add(2 * podTimeout)
+	w.decide()
+	i.MissingVolumes = nil
+	w.createPod(i)
+	w.settle().isComplete()
+}

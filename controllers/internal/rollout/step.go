@@ -7,6 +7,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/volumes/claims"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -286,6 +287,11 @@ func (p *pass) canReload(i *Instance) bool {
 func (p *pass) requestPod(i *Instance) {
 	s, name := p.r.Step, p.Cluster.Name
 	if p.waitsForWindow(i) || !p.isPrimary(i) && p.waitsForTurn(i) {
+		return
+	}
+	if why := claims.Deleted(claims.KeptByPod(&i.Instance)); why != "" {
+		s.Recreate, s.Method = false, ""
+		p.block(api.ReasonVolumeDeleted, why+", and recreating the Pod would complete it; see the condition "+api.ConditionVolumesReady)
 		return
 	}
 	if !p.isPrimary(i) {

@@ -12,6 +12,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
+	"cnmsql.co/operator/controllers/internal/volumes/claims"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -51,7 +52,7 @@ type plan struct {
 	grown    *api.GrownStorage
 	reached  *api.ReachedStorage
 	// The problems and waits that VolumesReady reports.
-	refused, failed, full, adopting []string
+	refused, failed, full, adopting, deleted []string
 	// recheck is when to decide again; zero for never.
 	recheck time.Duration
 }
@@ -60,6 +61,7 @@ func decide(f *facts) *plan {
 	p := &plan{}
 	p.retain(f)
 	if f.cluster.DeletionTimestamp == nil {
+		p.findDeleted(f)
 		p.removeStrayPods(f)
 		p.grow(f)
 	}
@@ -84,6 +86,8 @@ func (p *plan) condition(failed error) metav1.Condition {
 	switch {
 	case failed != nil:
 		out.Reason, out.Message = api.ReasonApplyFailed, apply.FailedMessage(failed)
+	case len(p.deleted) > 0:
+		out.Reason, out.Message = api.ReasonVolumeDeleted, claims.DeletionWarning(p.deleted)
 	case len(p.adopting) > 0:
 		out.Reason, out.Message = api.ReasonAdopting, strings.Join(p.adopting, "; ")
 	case len(p.refused) > 0:

@@ -244,3 +244,27 @@ func TestWhichRestoredPodsAreDeleted(t *testing.T) {
 		}
 	}
 }
+
+func TestADeletedPVCIsReportedWhileAPodKeepsIt(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*facts)
+		reason string
+	}{
+		"a running Pod": {func(*facts) {}, api.ReasonVolumeDeleted},
+		"a restored Pod": {func(f *facts) {
+			f.cluster.Status, f.pods[1].OwnerReferences = api.ClusterStatus{Adoption: &api.AdoptionStatus{}}, nil
+		}, api.ReasonVolumeDeleted},
+		"an unscheduled Pod": {func(f *facts) { f.pods[1].Spec.NodeName = "" }, api.ReasonReconciled},
+		"a re-clone":         {func(f *facts) { f.cluster.Status.Reinit = []api.ReinitStatus{{Instance: "c1-2"}} }, api.ReasonReconciled},
+	} {
+		for _, claim := range []string{"c1-2", "c1-2-binlog"} {
+			f := converged()
+			f.pods[1].Spec.NodeName, f.claim(claim).DeletionTimestamp = "node", new(metav1.NewTime(start))
+			tc.change(f)
+			p := decide(f)
+			if c := p.condition(nil); c.Reason != tc.reason || len(p.strayPods) > 0 || strings.Contains(c.Message, claim) != (c.Status == metav1.ConditionFalse) {
+				t.Errorf("%s, %s: %+v; %d Pods are deleted", name, claim, c, len(p.strayPods))
+			}
+		}
+	}
+}

@@ -78,7 +78,9 @@ func (p *plan) removeStrayPods(f *facts) {
 				", which may be filling its volume; if it is not, delete the Pod")
 			continue
 		}
-		p.strayPods = append(p.strayPods, pod)
+		if len(f.keptBy(pod)) == 0 {
+			p.strayPods = append(p.strayPods, pod)
+		}
 	}
 }
 

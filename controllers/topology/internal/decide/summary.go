@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/volumes/claims"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
@@ -49,6 +50,7 @@ func summarize(p *plan.Plan) {
 		p.Event(api.EventEstablished, "all %d instances are ready; the primary is %s", st.ReadyInstances, st.CurrentPrimary)
 	}
 	explainBypassedReadOnly(p)
+	explainDeletedClaims(p)
 	explainRollout(p)
 	explainHeldExpansion(p)
 	if p.Snapshot.SpecProblem != "" && p.Outcome.Message == "" {
@@ -85,6 +87,13 @@ func reportIncomplete(p *plan.Plan, lacking []string, scalingOnly bool) {
 	}
 	if problem != "" && !scaling {
 		p.Outcome.Reason = problem
+	}
+}
+
+// explainDeletedClaims leaves the phase alone: the backup, re-clone or switchover that saves the data must still work.
+func explainDeletedClaims(p *plan.Plan) {
+	if warning := claims.DeletionWarning(p.AllKeptClaims()); warning != "" {
+		p.AddNote(warning)
 	}
 }
 

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/volumes/claims"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
@@ -28,7 +30,7 @@ func Hibernation(p *plan.Plan) {
 		// An invalid value changes nothing.
 		on = asleep
 	}
-	switch why := sourceProblem(p); {
+	switch why := cmp.Or(claims.Deleted(p.AllKeptClaims()), sourceProblem(p)); {
 	case on && (asleep || waking != nil || why == ""):
 		if !asleep {
 			p.Event(api.EventHibernating, "stopping all instances as requested; %s", p.Judge.Traits().Asleep)

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/volumes/claims"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
@@ -100,6 +101,9 @@ func handsOver(p *plan.Plan, i *snapshot.Instance) bool {
 
 // restartBlocker returns what blocks an instance's restart; empty when nothing does.
 func restartBlocker(p *plan.Plan, name string) string {
+	if why := claims.Deleted(p.KeptClaims(name)); why != "" {
+		return why
+	}
 	checks := []func(*plan.Plan, string) string{primaryChanges, sourceUnhealthy, cannotRecreate, validatingConfig, oneAtATime, anotherIsNotReady, neededForMajority}
 	if t := p.Pending(); p.Standing(name).Replica().Outside && (t == nil || t.To != name) {
 		// The restart may be what the group is waiting for.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/volumes/claims"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
@@ -27,6 +28,11 @@ func scaleDown(p *plan.Plan) {
 			// Its departure changes the view, and for a moment the members' reports disagree.
 			p.Status.LeavingInstance = told
 		}
+		return
+	}
+	if why := claims.Deleted(p.AllKeptClaims()); why != "" {
+		// The instance that would leave may have the only volume that lasts.
+		p.AddWait("no instance is removed while " + why)
 		return
 	}
 	others := slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return name == p.Status.CurrentPrimary })

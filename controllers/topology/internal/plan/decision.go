@@ -90,6 +90,8 @@ type Action struct {
 	Boot string
 	// Grace is the grace period of DeletePod; zero for the Pod's own.
 	Grace time.Duration
+	// Discards lets DeletePod complete the deletion of a PVC, for a re-clone.
+	Discards bool
 	// Volume and VolumeUID are the target of DeleteVolume and DeleteUnbound. Another PVC of the same name is left
 	// alone.
 	Volume, VolumeUID string

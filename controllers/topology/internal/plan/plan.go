@@ -86,8 +86,16 @@ func OnDone(reason, format string, args ...any) *Event {
 	return &Event{Reason: reason, Message: fmt.Sprintf(format, args...)}
 }
 
-// Act appends an action.
+// Act appends an action. It drops the deletion of a Pod that has KeptClaims, whichever rule wants it. That is safe in a
+// failover, which relies on the lease or the group, never on a deletion.
 func (p *Plan) Act(a Action) {
+	if a.Kind == DeletePod {
+		if len(p.KeptClaims(a.Instance)) > 0 {
+			p.suggestFencing(a.Instance)
+			return
+		}
+		a.Discards = p.Discarding(a.Instance)
+	}
 	p.Decision.Actions = append(p.Decision.Actions, a)
 	p.Disrupted = p.Disrupted || a.Kind == DeletePod || a.Kind == DeleteVolume
 }

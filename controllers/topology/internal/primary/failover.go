@@ -70,7 +70,9 @@ func stopPrimaryPod(p *plan.Plan, why string) {
 		return
 	}
 	p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: "it holds the primary lease but is not serving: " + why})
-	p.Warn(api.EventInstanceReplaced, "recreating the Pod %s: it holds the primary lease but is not serving (%s)", i.Name, why)
+	if len(p.KeptClaims(i.Name)) == 0 {
+		p.Warn(api.EventInstanceReplaced, "recreating the Pod %s: it holds the primary lease but is not serving (%s)", i.Name, why)
+	}
 }
 
 // FreeLease releases the primary lease for a manager whose container has exited, and its server with it. The next
