@@ -159,7 +159,7 @@ const (
 	ReasonFenced = "InstanceFenced"
 	// ReasonNoneFenced: no instance is fenced.
 	ReasonNoneFenced = "NoneFenced"
-	// ReasonUnknownInstance: an annotation names an instance that does not exist.
+	// ReasonUnknownInstance: an annotation names an instance that does not exist. As an event: failoverPolicy does.
 	ReasonUnknownInstance = "UnknownInstance"
 	// ReasonConfigurationNotApplied: a running server does not have the configured settings yet, or a volume is smaller
 	// than requested.

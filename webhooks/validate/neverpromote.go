@@ -50,6 +50,9 @@ func neverPromote(c *api.Cluster) field.ErrorList {
 // stays reports whether a name is one of the spec.instances instances that the Cluster will have.
 func stays(c *api.Cluster, name string) bool {
 	ordinal, ok := c.InstanceOrdinal(name)
+	if s := &c.Status; len(s.InstanceNames) > 0 && ordinal <= s.LatestGeneratedNode && !slices.Contains(s.InstanceNames, name) {
+		return false // It was removed, and its name is not reused.
+	}
 	return ok && ordinal <= c.Spec.Instances || slices.Contains(c.Status.InstanceNames, name) && len(c.Status.InstanceNames) <= int(c.Spec.Instances)
 }
 

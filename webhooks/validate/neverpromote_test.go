@@ -73,3 +73,13 @@ func TestNeverPromoteWarnsIfCommitsNeedEveryAcker(t *testing.T) {
 		}
 	}
 }
+
+func TestNeverPromoteDoesNotCountARemovedInstance(t *testing.T) {
+	c := &api.Cluster{}
+	c.Name, c.Spec.Instances = "c1", 3
+	c.Spec.FailoverPolicy = &api.FailoverPolicy{NeverPromote: []string{"c1-3", "c1-4"}}
+	c.Status.InstanceNames, c.Status.LatestGeneratedNode = []string{"c1-1", "c1-2", "c1-4"}, 4
+	if errs := neverPromote(c); len(errs) > 0 {
+		t.Error(errs)
+	}
+}

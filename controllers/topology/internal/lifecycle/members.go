@@ -22,6 +22,7 @@ func Reconcile(p *plan.Plan) {
 	scaleDown(p)
 	addFirstReplicas(p)
 	scaleUp(p)
+	reportRemovedNames(p)
 	trackRepairs(p)
 	reinitialize(p)
 	restart(p)
