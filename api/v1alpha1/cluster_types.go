@@ -63,8 +63,8 @@ type ClusterList struct {
 // +kubebuilder:validation:XValidation:rule="self.?replication.?serverIDBase.orValue(0) == oldSelf.?replication.?serverIDBase.orValue(0)",message="replication.serverIDBase is immutable, because the binary logs contain the server IDs: revert the change"
 // +kubebuilder:validation:XValidation:rule="has(self.binlogStorage) == has(oldSelf.binlogStorage)",message="binlogStorage cannot be added or removed later, because existing instances would lose their binary and relay logs, including unapplied transactions: revert the change, or create a new Cluster"
 // +kubebuilder:validation:XValidation:rule="!has(self.minSyncReplicas) || !has(self.maxSyncReplicas) || self.maxSyncReplicas == 0 || self.minSyncReplicas <= self.maxSyncReplicas",message="minSyncReplicas must not exceed maxSyncReplicas: lower it or raise maxSyncReplicas"
-// +kubebuilder:validation:XValidation:rule="!has(self.maxSyncReplicas) || self.maxSyncReplicas == 0 || self.maxSyncReplicas < self.instances",message="maxSyncReplicas must be below instances, because only replicas acknowledge commits"
-// +kubebuilder:validation:XValidation:rule="!has(self.minSyncReplicas) || self.minSyncReplicas == 0 || self.minSyncReplicas < self.instances",message="minSyncReplicas must be below instances, because only replicas acknowledge commits"
+// +kubebuilder:validation:XValidation:rule="!has(self.maxSyncReplicas) || self.maxSyncReplicas == 0 || self.maxSyncReplicas < self.instances",message="maxSyncReplicas must be below instances, because only replicas acknowledge commits: lower it first, or raise instances"
+// +kubebuilder:validation:XValidation:rule="!has(self.minSyncReplicas) || self.minSyncReplicas == 0 || self.minSyncReplicas < self.instances",message="minSyncReplicas must be below instances, because only replicas acknowledge commits: lower it, or raise instances; for one instance, also disable mysql.semiSync"
 // +kubebuilder:validation:XValidation:rule="!self.?mysql.?semiSync.?enabled.orValue(false) || (has(self.minSyncReplicas) && self.minSyncReplicas >= 1) || self.?replication.?mode.orValue('async') == 'groupReplication'",message="mysql.semiSync.enabled needs minSyncReplicas of at least 1: the number of replicas that must acknowledge each commit"
 // +kubebuilder:validation:XValidation:rule="!has(self.enablePrimaryLease) || self.enablePrimaryLease || self.instances == 1 || self.?replication.?mode.orValue('async') == 'groupReplication'",message="enablePrimaryLease: false is for a single instance, because the lease prevents split-brain when the primary is unreachable: set it to true, or instances to 1"
 // +kubebuilder:validation:XValidation:rule="!has(self.smartShutdownTimeout) || self.smartShutdownTimeout < (has(self.maxStopDelay) ? self.maxStopDelay : 1800)",fieldPath=".smartShutdownTimeout",message="must be below maxStopDelay, after which the server is killed: lower it, or raise maxStopDelay"
@@ -151,6 +151,7 @@ type ClusterSpec struct {
 	// +kubebuilder:default=1
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100
+	// +kubebuilder:validation:XValidation:rule="self != 0",message="to stop all instances and keep their data, use hibernation: kubectl cnmsql hibernate on"
 	Instances int32 `json:"instances"`
 
 	// MinSyncReplicas is how many replicas must acknowledge each commit when semi-synchronous replication is enabled.

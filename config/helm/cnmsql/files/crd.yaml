@@ -2694,6 +2694,10 @@ spec:
                 maximum: 100
                 minimum: 1
                 type: integer
+                x-kubernetes-validations:
+                - message: 'to stop all instances and keep their data, use hibernation:
+                    kubectl cnmsql hibernate on'
+                  rule: self != 0
               logLevel:
                 description: |-
                   LogLevel is how much the instance managers log. warning is the same as error, and trace the same as debug.
@@ -5686,12 +5690,13 @@ spec:
                 or raise maxSyncReplicas'
               rule: '!has(self.minSyncReplicas) || !has(self.maxSyncReplicas) || self.maxSyncReplicas
                 == 0 || self.minSyncReplicas <= self.maxSyncReplicas'
-            - message: maxSyncReplicas must be below instances, because only replicas
-                acknowledge commits
+            - message: 'maxSyncReplicas must be below instances, because only replicas
+                acknowledge commits: lower it first, or raise instances'
               rule: '!has(self.maxSyncReplicas) || self.maxSyncReplicas == 0 || self.maxSyncReplicas
                 < self.instances'
-            - message: minSyncReplicas must be below instances, because only replicas
-                acknowledge commits
+            - message: 'minSyncReplicas must be below instances, because only replicas
+                acknowledge commits: lower it, or raise instances; for one instance,
+                also disable mysql.semiSync'
               rule: '!has(self.minSyncReplicas) || self.minSyncReplicas == 0 || self.minSyncReplicas
                 < self.instances'
             - message: 'mysql.semiSync.enabled needs minSyncReplicas of at least 1:

@@ -41,6 +41,7 @@ func TestAdmission(t *testing.T) {
 		{"policies limit instances", policiesLimitInstances},
 		{"shorthand is stored in the released form", shorthandIsExpanded},
 		{"a group scales to nine instances", groupsScaleToNine},
+		{"a refused scaling names the remedy", refusedScalingNamesTheRemedy},
 		{"a failover calls no webhook", failoverCallsNoWebhook},
 		{"references need permission", referencesNeedPermission},
 		{"remedies work", remediesWork},
