@@ -184,7 +184,7 @@ func (w *World) logged(n int, id txn) {
 func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	a, b := &before.Status, &after.Status
 	if t := b.PrimaryTransition; t != nil && (a.PrimaryTransition == nil || a.PrimaryTransition.Attempt != t.Attempt) {
-		w.led.givenUp, w.led.decided, w.led.risk = w.away(b, a.LastElection), w.led.looked, w.led.writtenRisk
+		w.led.givenUp, w.led.decided, w.led.risk = w.givenUp(b, a.LastElection), w.led.looked, w.led.writtenRisk
 		w.targeted(after)
 		if t.Kind == api.TransitionFailover {
 			w.roll.failovers++

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -38,15 +39,49 @@ func (w *World) reportedRisk(st *api.ClusterStatus) core.Risk {
 // less than documented, because clock rates differ.
 const expectedFor = 40 * time.Second
 
-// away returns the instances that an election need not wait for: those that are excluded, have been unreachable for long
-// or will not return by themselves, and all of them once the election has waited long enough. e is the previous election,
-// because one with a winner no longer records the wait.
-func (w *World) away(st *api.ClusterStatus, e *api.Election) (all [MaxInstances]bool) {
-	late := e != nil && e.WaitingSince != nil && w.date(w.op.p).Sub(e.WaitingSince.Time) >= expectedFor
+// givenUp returns the instances whose acknowledged commits a new transition may lose, if it reports that risk. An
+// excluded replica that the election read is given up only if the loss was counted. Any other must have been unreachable
+// for long, be unable to return by itself, or have been waited for. last is the previous election, because one with a
+// winner no longer records the wait.
+func (w *World) givenUp(st *api.ClusterStatus, last *api.Election) (all [MaxInstances]bool) {
+	late := last != nil && last.WaitingSince != nil && w.date(w.op.p).Sub(last.WaitingSince.Time) >= expectedFor
 	for n := range w.inst {
-		all[n] = !w.member(n) || st.Excluded(name(n)) || late || w.t-w.led.readable[n] >= expectedFor || slices.Contains(st.FencedInstances, name(n)) || slices.Contains(st.DivergedInstances, name(n))
+		switch _, read := missingOn(st.LastElection, name(n)); {
+		case !w.member(n) || slices.Contains(st.DivergedInstances, name(n)):
+			all[n] = true
+		case read && st.Excluded(name(n)):
+			all[n] = w.counted(st.LastElection, n)
+		default:
+			all[n] = late || w.t-w.led.readable[n] >= expectedFor || slices.Contains(st.FencedInstances, name(n))
+		}
 	}
 	return all
+}
+
+// counted reports whether an election counts the acknowledged commits that an instance holds and the winner lacks, and
+// names that instance.
+func (w *World) counted(e *api.Election, holder int) bool {
+	missing, elected := missingOn(e, e.Winner)
+	if !elected {
+		return false
+	}
+	theirs, held := w.inst[holder].srv.contents(), w.inst[ordinal(e.Winner)].srv.contents()
+	lost := w.led.acked.minus(&held)
+	elsewhere := lost.minus(&theirs)
+	lost = lost.minus(&elsewhere)
+	return lost.empty() || missing >= int64(lost.count()) && strings.Contains(e.Verdict, name(holder))
+}
+
+// missingOn returns how many transactions an election, which may be nil, found missing on an instance that it read.
+func missingOn(e *api.Election, instance string) (missing int64, read bool) {
+	if e != nil {
+		for _, c := range e.Candidates {
+			if c.Instance == instance && c.Missing != nil {
+				return *c.Missing, true
+			}
+		}
+	}
+	return 0, false
 }
 
 // forgiven returns the acknowledged transactions that the next primary may lack: only the previous primary and

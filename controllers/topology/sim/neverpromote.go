@@ -13,7 +13,8 @@ import (
 const ListNeverPromote FaultKind = "the user lists an instance in neverPromote"
 
 // Listing returns a seed's plan in which instances are added to failoverPolicy.neverPromote and removed from it. In half
-// of the plans one is listed from the start, and in half the primary fails while its other replicas lag.
+// of the plans one is listed from the start, and in half the primary fails while its other replicas lag. In some of the
+// rest it fails together with its acker.
 func Listing(seed uint64, rules *Rules) Plan { return Random(seed, rules).withListing() }
 
 func (p Plan) withListing() Plan {
@@ -34,8 +35,19 @@ func (p Plan) withListing() Plan {
 	}
 	if r.IntN(2) == 0 {
 		p.Faults = append(p.Faults, leaveAhead(r, first, c.Instances, c.NeverPromote-1)...)
+	} else if c.NeverPromote > 0 && c.Instances > 3 {
+		p.Faults = append(p.Faults, loseWithAcker(r, first, c.Instances, c.NeverPromote-1)...)
 	}
 	return p.sorted()
+}
+
+// loseWithAcker is leaveAhead, except that one more replica keeps its connection, and fails together with the primary.
+func loseWithAcker(r *rand.Rand, at time.Duration, instances, spared int) []Fault {
+	faults := leaveAhead(r, at, instances, spared)
+	cut, failure := r.IntN(len(faults)-1), faults[len(faults)-1]
+	failure.A = faults[cut].B
+	faults[cut] = failure
+	return faults
 }
 
 // leaveAhead partitions the first primary from every replica but one, or from all with -1, and then makes it fail.

@@ -106,6 +106,8 @@ func explainWinner(view *plan.View, e *Result, c *candidate) string {
 		return text + ", but it committed every acknowledged transaction of this generation itself"
 	case intactPrimaryRead(view, e, c):
 		return text + ", but it holds all transactions of " + view.Status.CurrentPrimary + ", which committed every acknowledged transaction of this generation"
+	case !c.held.Union(c.withoutData).Contains(heldBy(view, e.counted...)):
+		return text + ", so acknowledged commits may be lost"
 	case len(lost) > 0:
 		return text + ", so an acknowledged commit may exist only on " + strings.Join(append(unreachable, view.Status.CurrentPrimary), ", ") + " and may be lost"
 	}
@@ -227,7 +229,7 @@ func ackersMissing(view *plan.View, e *Result) bool {
 // boot one after another, and some take minutes.
 const OutageTimeout = 10 * time.Minute
 
-// awaited returns the unread instances that could have acknowledged a commit and are expected back, or "" if there are
+// awaited returns the unread instances that may hold an acknowledged commit and are expected back, or "" if there are
 // none or the wait is over. left is when to check again. What a replica lost from its relay log is still on the primary,
 // so the primary is awaited in its place.
 func awaited(view *plan.View, e *Result, bound time.Duration) (who string, left time.Duration) {
@@ -242,6 +244,12 @@ func awaited(view *plan.View, e *Result, bound time.Duration) (who string, left 
 	for _, name := range unreachable {
 		if more := view.Instance(name).ExpectedBack(bound); more > 0 && !view.Fenced(name) {
 			names = append(names, name)
+			left = min(left, more)
+		}
+	}
+	for n := range e.candidates {
+		if more := excludedExpected(view, &e.candidates[n], bound); more > 0 {
+			names = append(names, e.candidates[n].name)
 			left = min(left, more)
 		}
 	}

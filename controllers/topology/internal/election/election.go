@@ -50,13 +50,15 @@ type candidate struct {
 	passed string
 	// unread reports whether it was unreachable, so that its transactions are unknown.
 	unread bool
-	// behind reports whether only the loss limits make it ineligible.
-	behind bool
+	// limited reports whether only the loss limits make it ineligible, and behind whether maxTransactionsBehind does.
+	limited, behind bool
 }
 
 // Result is the candidates and the outcome of an election.
 type Result struct {
 	candidates []candidate
+	// counted are the instances whose transactions a winner may lack, but only as a loss; see passedOver.
+	counted []string
 	// Winner is the instance to promote; empty when there is none. Verdict explains the result.
 	Winner, Verdict string
 	// Errant are the transactions, by instance, that the failed primary never had. The caller marks them.
@@ -98,22 +100,19 @@ func elect(view *plan.View, withPrimary bool) Result {
 	}
 	e.Errant = health.UnknownToPrimary(view, known)
 	view = view.WithErrant(e.Errant)
-	known = known.Union(confirmedOnExcluded(view))
-	for n := range view.Snapshot.Instances {
-		i := &view.Snapshot.Instances[n]
-		if !view.IsMember(i.Name) || i.Name == view.Status.CurrentPrimary && !(withPrimary && answers(i)) {
-			continue
-		}
-		c := consider(view, i, known)
-		if i.Name == view.Status.CurrentPrimary && c.ineligible == "" && !cameBack(view, i) {
-			// While it is readable its replicas can catch up, and no replica that holds less is promoted.
-			c.ineligible = "has failed"
-		}
-		e.candidates = append(e.candidates, c)
+	if health.AckDoubt(view) != "" {
+		e.counted = reachableExcluded(view)
+		known = known.Union(heldBy(view, e.counted...))
+	}
+	e.candidates = considerAll(view, known, withPrimary)
+	if mayLoseAcknowledged(view, &e, closest(view, &e)) {
+		e.counted = passedOver(view, withPrimary)
+		known = known.Union(heldBy(view, e.counted...))
+		e.candidates = considerAll(view, known, withPrimary)
 	}
 	best := bestCandidate(view, &e)
 	if best < 0 {
-		e.Verdict = "no instance can be promoted: " + e.refusals()
+		e.Verdict = "no instance can be promoted: " + e.refusals() + describeHolders(view, &e, closest(view, &e))
 		return e
 	}
 	e.measure(known.Union(e.candidates[best].held))
@@ -138,7 +137,26 @@ func elect(view *plan.View, withPrimary bool) Result {
 		c.passOver(&e.candidates[best])
 	}
 	pickWinner(view, &e, best)
+	e.Verdict += describeHolders(view, &e, &e.candidates[best])
 	return e
+}
+
+// considerAll evaluates the members against the transactions that a winner should hold.
+func considerAll(view *plan.View, known gtid.Set, withPrimary bool) []candidate {
+	var all []candidate
+	for n := range view.Snapshot.Instances {
+		i := &view.Snapshot.Instances[n]
+		if !view.IsMember(i.Name) || i.Name == view.Status.CurrentPrimary && !(withPrimary && answers(i)) {
+			continue
+		}
+		c := consider(view, i, known)
+		if i.Name == view.Status.CurrentPrimary && c.ineligible == "" && !cameBack(view, i) {
+			// While it is readable its replicas can catch up, and no replica that holds less is promoted.
+			c.ineligible = "has failed"
+		}
+		all = append(all, c)
+	}
+	return all
 }
 
 func answers(i *snapshot.Instance) bool { return i.Running() && i.Joined() }
@@ -219,13 +237,14 @@ func consider(view *plan.View, i *snapshot.Instance, known gtid.Set) candidate {
 	}
 	m := i.Report.MySQL
 	c.otherSeries, c.lacksAckers, c.withoutData = otherSeries(view, i), health.LacksAckers(view, i.Name), m.WithoutData
-	c.held, c.backlog = view.Comparable(i).Minus(view.Errant(i.Name)), m.Unapplied().Count()
+	c.held, c.backlog = heldBy(view, i.Name), m.Unapplied().Count()
 	c.missing, c.unarchived = known.Minus(c.held).Minus(c.withoutData).Count(), health.PurgedUnarchived(view, i)
 	if lag, known := health.LagAtFailure(view, i); known {
 		c.lag, c.late = new(health.RoundLag(view, lag)), lag > snapshot.ReturnTimeout && applies(m.Replication, snapshot.ReturnTimeout)
 	}
 	if c.ineligible = firstFailure(view, i, nil, errantChecks, roleChecks, noHandoffChecks); c.ineligible == "" {
 		c.ineligible, c.behind = firstFailure(view, i, &c, lossChecks), tooFarBehind(view, c.missing) != ""
+		c.limited = c.ineligible != ""
 	}
 	return c
 }

@@ -1,11 +1,11 @@
 package election
 
 import (
-	api "cnmsql.co/operator/api/v1alpha1"
+	"time"
+
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
 )
 
 // neverPromoted is why a replica in failoverPolicy.neverPromote is ineligible.
@@ -24,17 +24,16 @@ func disregarded(view *plan.View, name string) bool {
 	return view.Status.Excluded(name) && (!view.SemiSync() || !durabilityRequired(view) || health.AckDoubt(view) == "")
 }
 
-// confirmedOnExcluded returns what the excluded replicas hold if clients may have seen it succeed without any
-// acknowledgement. A winner that lacks these transactions loses them.
-func confirmedOnExcluded(view *plan.View) gtid.Set {
-	var held gtid.Set
-	if health.AckDoubt(view) == "" {
-		return held
+// reachableExcluded returns the excluded replicas whose data was read.
+func reachableExcluded(view *plan.View) []string {
+	return view.Names(func(i *snapshot.Instance) bool { return view.Status.Excluded(i.Name) && answers(i) })
+}
+
+// excludedExpected is how much longer an election that may lose an acknowledged commit waits for an excluded replica,
+// which may show that loss. It never gets the longer wait of a full outage, because it acknowledged nothing.
+func excludedExpected(view *plan.View, c *candidate, bound time.Duration) time.Duration {
+	if !c.unread || !view.Status.Excluded(c.name) || view.Fenced(c.name) || view.Diverged(c.name) {
+		return 0
 	}
-	for _, entry := range view.Status.NeverPromote {
-		if i := view.Instance(entry.Instance); entry.State == api.NonAckerExcluded && i.Running() && i.Joined() {
-			held = held.Union(view.Comparable(i).Minus(view.Errant(i.Name)))
-		}
-	}
-	return held
+	return min(view.Instance(c.name).ExpectedBack(snapshot.ReturnTimeout), waitLeft(view, bound)-(bound-snapshot.ReturnTimeout))
 }
