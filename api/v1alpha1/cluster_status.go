@@ -112,6 +112,10 @@ type ClusterStatus struct {
 	// become writable. It is cleared with primaryFailingSince.
 	// +optional
 	PrimaryOpening *PrimaryOpening `json:"primaryOpening,omitempty"`
+	// PrimaryShutdown is set after a semi-sync primary was shut down outside the operator, which confirms its waiting
+	// commits to their clients. It is removed once enough replicas hold those, or the primary is replaced.
+	// +optional
+	PrimaryShutdown *PrimaryShutdown `json:"primaryShutdown,omitempty"`
 	// PrimaryUnroutedSince is when -rw stopped routing to a running primary, because its Pod is not Ready or never got
 	// the primary label.
 	// +optional

@@ -62,3 +62,12 @@ type SemiSyncLapse struct {
 	// +optional
 	Outsiders bool `json:"outsiders,omitempty"`
 }
+
+// PrimaryShutdown describes a shutdown that may have confirmed commits which are on no replica.
+type PrimaryShutdown struct {
+	// Generation is the primary generation in which the server was shut down.
+	Generation int64 `json:"generation"`
+	// Executed is the primary's gtid_executed after its restart, which includes those commits; absent until it is known.
+	// +optional
+	Executed string `json:"executed,omitempty"`
+}

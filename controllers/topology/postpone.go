@@ -70,6 +70,6 @@ func canWait(read *api.Cluster, d *core.Decision) bool {
 	finished := completesFailover(read, d) && d.Code == primary.CodeHealthy && d.Status.PrimaryTransition == nil
 	return (finished || stillPromoting(read, d)) &&
 		!slices.ContainsFunc(d.Actions, func(a core.Action) bool { return a.Kind != core.RecordFailover }) &&
-		slices.Equal(read.Status.DivergedInstances, d.Status.DivergedInstances) &&
+		slices.Equal(read.Status.DivergedInstances, d.Status.DivergedInstances) && d.Status.PrimaryShutdown == nil &&
 		equality.Semantic.DeepEqual(read.Status.NeverPromote, d.Status.NeverPromote)
 }

@@ -14,8 +14,8 @@ type shutdown struct {
 	generation int64
 }
 
-// recallShutdown sets Snapshot.PrimaryShutDown. A new Pod does not know of the shutdown, so only a report from a server
-// that runs again withdraws it.
+// recallShutdown sets Snapshot.PrimaryShutDown, so that status.primaryShutdown is written even if the first commit fails
+// and the Pod is gone by the next. Only a report from a server that runs again withdraws it.
 func (r *Reconciler) recallShutdown(key types.NamespacedName, s *snapshot.Snapshot) {
 	current := shutdown{s.Cluster.UID, s.Cluster.Status.CurrentPrimaryGeneration}
 	if i := s.Instance(s.Cluster.Status.CurrentPrimary); i != nil {

@@ -6973,6 +6973,23 @@ spec:
                 required:
                 - since
                 type: object
+              primaryShutdown:
+                description: |-
+                  PrimaryShutdown is set after a semi-sync primary was shut down outside the operator, which confirms its waiting
+                  commits to their clients. It is removed once enough replicas hold those, or the primary is replaced.
+                properties:
+                  executed:
+                    description: Executed is the primary's gtid_executed after its
+                      restart, which includes those commits; absent until it is known.
+                    type: string
+                  generation:
+                    description: Generation is the primary generation in which the
+                      server was shut down.
+                    format: int64
+                    type: integer
+                required:
+                - generation
+                type: object
               primaryTransition:
                 description: PrimaryTransition is the change of primary in progress.
                   There is at most one.

@@ -11,7 +11,12 @@ import (
 
 // shutDownUnread reports whether a candidate may lack commits that the primary confirmed while it was shut down.
 func shutDownUnread(view *plan.View, e *Result, c *candidate) bool {
-	return health.ShutDown(view) && !isIntactPrimary(view, c) && !intactPrimaryRead(view, e, c)
+	s := health.Shutdown(view)
+	if s == nil || isIntactPrimary(view, c) || intactPrimaryRead(view, e, c) {
+		return false
+	}
+	executed := view.ParseOrEmpty(s.Executed)
+	return executed.IsEmpty() || !c.held.Union(c.withoutData).Contains(executed)
 }
 
 // shutDownReturns waits for such a primary, which its manager restarts at once.

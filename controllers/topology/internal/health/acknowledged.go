@@ -19,7 +19,7 @@ func AckDoubt(view *plan.View) string {
 	switch {
 	case !view.SemiSync():
 		return "replication is asynchronous"
-	case ShutDown(view):
+	case Shutdown(view) != nil:
 		return primary + " was shut down outside the operator, which confirms waiting commits"
 	case Lapsed(view):
 		return DescribeLapse(view)
@@ -74,9 +74,21 @@ func DescribeLapse(view *plan.View) string {
 	return view.Status.CurrentPrimary + " committed without acknowledgements"
 }
 
-// ShutDown reports whether the primary may have confirmed unacknowledged commits in a shutdown that its manager had not
-// prepared.
-func ShutDown(view *plan.View) bool {
+// Shutdown returns the shutdown in which the primary may have confirmed unacknowledged commits, because its manager had
+// not prepared it, or nil.
+func Shutdown(view *plan.View) *api.PrimaryShutdown {
+	switch stored, generation := view.Status.PrimaryShutdown, view.Status.CurrentPrimaryGeneration; {
+	case !view.SemiSync():
+	case ReportsShutdown(view):
+		return &api.PrimaryShutdown{Generation: generation}
+	case stored != nil && stored.Generation == generation:
+		return stored
+	}
+	return nil
+}
+
+// ReportsShutdown reports whether the primary's manager has reported such a shutdown, and not withdrawn that.
+func ReportsShutdown(view *plan.View) bool {
 	i := view.Primary()
-	return view.SemiSync() && (view.Snapshot.PrimaryShutDown || i != nil && i.Report != nil && i.Report.Server.ShutDown)
+	return view.Snapshot.PrimaryShutDown || i != nil && i.Report != nil && i.Report.Server.ShutDown
 }

@@ -69,6 +69,10 @@ func PrimaryHistory(view *plan.View) (known gtid.Set, problem string) {
 		}
 		last = last.Union(seen)
 	}
+	if s := Shutdown(view); s != nil {
+		// A set that cannot be read holds the election back, like one that is not recorded yet.
+		last = last.Union(view.ParseOrEmpty(s.Executed))
+	}
 	if handoff := view.Snapshot.Lease.Handoff; handoff != nil {
 		// Only its own commits count: an earlier primary's handoff stays on the Lease.
 		last = last.Union(view.Snapshot.Timeline.BySource(*handoff, view.Status.CurrentPrimaryServerUUID))

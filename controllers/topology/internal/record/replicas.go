@@ -28,6 +28,7 @@ func Replicas(p *plan.Plan) {
 	recordPlacements(p)
 	recordDown(p)
 	recordNonAckers(p)
+	recordShutdown(p)
 	p.Status.ReplicationBrokenInstances = p.Names(func(i *snapshot.Instance) bool { return health.Broken(p.View, i) })
 	recordErrors(p)
 	for _, name := range added(p.Cluster.Status.ReplicationBrokenInstances, p.Status.ReplicationBrokenInstances) {
