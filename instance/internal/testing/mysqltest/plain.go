@@ -49,6 +49,7 @@ func StartPlain(t testing.TB, root string, options ...string) string {
 	check(t, err)
 	t.Cleanup(func() { _ = p.Kill(); <-p.Gone() })
 	gomega.NewWithT(t).Eventually(Connect(t, socket, "root", "").Ping, time.Minute, 50*time.Millisecond).Should(gomega.Succeed())
+	awkwardIfRequested(t, socket, "")
 	return socket
 }
 

@@ -155,6 +155,7 @@ func New(t testing.TB, name string, o Options) *Server {
 		s.SQL.Close()
 		_ = os.RemoveAll(dir)
 	})
+	awkwardIfRequested(t, s.Socket, Accounts.Root)
 	return s
 }
 
