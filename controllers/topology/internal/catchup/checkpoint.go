@@ -41,6 +41,9 @@ func Check(p *plan.Plan, last *api.GTIDCheckpoint, since time.Time, lacks func(g
 		return fmt.Sprintf("session %d on %s is running a schema change or a large transaction; wait for it, or end it with KILL %[1]d",
 			w.Session, p.Status.CurrentPrimary), nil
 	}
+	if r := p.Primary().Report; r.Preflight == nil && r.Can(protocol.CapabilityPreflight) && writesCanFinish(p.View) {
+		return fmt.Sprintf("the check for long writes on %s failed or timed out; see SHOW PROCESSLIST, and reduce its load", p.Status.CurrentPrimary), last
+	}
 	if why = lacks(p.LastSeen()); why == "" {
 		return "", last
 	}
@@ -58,11 +61,10 @@ func Check(p *plan.Plan, last *api.GTIDCheckpoint, since time.Time, lacks func(g
 }
 
 // longWrite returns the write on the primary that is worth waiting for, or nil. One that began more than RelaxAfter into
-// the wait is not: a series of them would never end. Nor is one on a stopping primary: the target would have no time
-// to apply it.
+// the wait is not: a series of them would never end.
 func longWrite(view *plan.View, since time.Time) *protocol.LongWrite {
 	r := view.Primary().Report
-	if r.Preflight == nil || r.Preflight.LongWrite == nil || !r.MySQL.SemiSync.CanAcknowledge() || view.Primary().Stopping() {
+	if r.Preflight == nil || r.Preflight.LongWrite == nil || !writesCanFinish(view) {
 		return nil
 	}
 	w := r.Preflight.LongWrite
@@ -70,6 +72,11 @@ func longWrite(view *plan.View, since time.Time) *protocol.LongWrite {
 		return nil
 	}
 	return w
+}
+
+// writesCanFinish reports whether a long write could commit, and the target would have time to apply it.
+func writesCanFinish(view *plan.View) bool {
+	return view.Primary().Report.MySQL.SemiSync.CanAcknowledge() && !view.Primary().Stopping()
 }
 
 // Checkable reports whether the primary accepts writes, and the instances can be queried for Check.

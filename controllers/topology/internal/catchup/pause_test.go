@@ -80,6 +80,30 @@ func TestSwitchoverWaitsForALongWriteButNotForASeriesOfThem(t *testing.T) {
 	})
 }
 
+func TestAFailedCheckDoesNotMeanThatThereIsNoLongWrite(t *testing.T) {
+	forEachCause(t, func(g Gomega, c *cluster, _ api.TransitionCause) {
+		r := c.settle().Instances[0].Report
+		r.Capabilities = append(r.Capabilities, protocol.CapabilityPreflight)
+		g.Expect(c.decide().Status.PrimaryTransition).To(BeNil())
+		g.Expect(c.after(10 * time.Minute).Status.PrimaryTransition).To(BeNil())
+		r.Preflight = &protocol.Preflight{}
+		g.Expect(c.decide().Status.PrimaryTransition).NotTo(BeNil())
+	})
+}
+
+func TestOneMissedReportDoesNotEndTheWaitForALongWrite(t *testing.T) {
+	c, g := loaded(t).settle().request("c1-2"), NewWithT(t)
+	primary := &c.Instances[0]
+	primary.Report.Preflight = &protocol.Preflight{LongWrite: &protocol.LongWrite{Session: 7}}
+	g.Expect(c.decide().Status.PrimaryTransition).To(BeNil())
+	primary.Report.MySQL, primary.Report.Preflight, primary.Report.Server.Busy = nil, nil, true
+	g.Expect(c.after(time.Second).Status.PrimaryTransition).To(BeNil())
+	primary.Report, primary.Unread = nil, time.Second
+	g.Expect(c.after(time.Second).Status.PrimaryTransition).To(BeNil())
+	primary.Unread = catchup.RelaxAfter
+	g.Expect(c.after(time.Second).Status.PrimaryTransition).NotTo(BeNil())
+}
+
 func TestSlowSwitchoverIsRetriedWithBackoffUntilItsDeadline(t *testing.T) {
 	forEachCause(t, func(g Gomega, c *cluster, cause api.TransitionCause) {
 		began := c.Now

@@ -15,12 +15,15 @@ import (
 // reports or waits; aborted is then as for Await.
 func MayStart(p *plan.Plan, cause api.TransitionCause, i *snapshot.Instance) (start bool, aborted string) {
 	c := p.Status.CatchUp
-	if !continues(c, cause, i.Name) {
+	waiting := continues(c, cause, i.Name)
+	if !waiting {
 		c = &api.CatchUpStatus{Since: p.Now()}
 	}
 	switch {
 	case p.CatchUpTracked, backoffLeft(p.View, c) > 0, !Ready(p.View, i):
 		return false, Await(p, cause, i)
+	case waiting && justUnread(p.Primary()):
+		return false, await(p, cause, i, "the primary does not respond, and may be running a long write")
 	case !Checkable(p.View):
 		return true, ""
 	case !p.Snapshot.Fresh:
@@ -42,6 +45,9 @@ func MayStart(p *plan.Plan, cause api.TransitionCause, i *snapshot.Instance) (st
 	}
 	return false, aborted
 }
+
+// justUnread reports whether a primary's state has been unknown for only a short time, as after a restart of the operator.
+func justUnread(i *snapshot.Instance) bool { return i != nil && !i.Running() && i.Unread < RelaxAfter }
 
 // continues reports whether a switchover carries on the recorded wait, which may be nil. An automatic one keeps its
 // deadline and backoff when it chooses another target.

@@ -1,8 +1,6 @@
 package replicacluster
 
 import (
-	"time"
-
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/catchup"
 	"cnmsql.co/operator/controllers/topology/internal/health"
@@ -34,9 +32,6 @@ func mayDemote(p *plan.Plan, wait *api.DemotionWait) bool {
 	return false
 }
 
-// preflightTimeout is how long a busy primary may take to report whether a standby replicates from it.
-const preflightTimeout = 10 * time.Second
-
 // checkStandby returns the wait to store, or nil if writes may stop.
 func checkStandby(p *plan.Plan, wait *api.DemotionWait) *api.DemotionWait {
 	preflight, source := p.Primary().Report.Preflight, p.Cluster.Spec.Replica.Source
@@ -44,8 +39,7 @@ func checkStandby(p *plan.Plan, wait *api.DemotionWait) *api.DemotionWait {
 		wait = &api.DemotionWait{Since: p.Now()}
 	}
 	if preflight == nil || preflight.Standby == nil {
-		slow := preflight == nil && p.Snapshot.Now.Sub(wait.Since.Time).Abs() < preflightTimeout
-		if wait.Checkpoint == nil && !slow {
+		if preflight != nil && wait.Checkpoint == nil {
 			return nil
 		}
 		p.AddWait("the progress of " + source + " is unknown; check that it still replicates")

@@ -32,6 +32,8 @@ func TestSlowPreflightDoesNotMeanThatThereIsNoStandby(t *testing.T) {
 	w.Settle()
 	g.Expect(w.Cluster.Status.Replica).To(gomega.BeNil())
 	w.Now = w.Now.Add(time.Minute)
+	g.Expect(w.Decide().Status.Replica).To(gomega.BeNil())
+	w.Now = w.Now.Add(time.Hour)
 	g.Expect(w.Decide().Status.Replica).NotTo(gomega.BeNil())
 }
 

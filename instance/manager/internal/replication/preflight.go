@@ -22,10 +22,11 @@ type preflightResult struct {
 	at time.Time
 }
 
-// preflightLasts is how long a result stands in for a failed check. One slow query must not end the wait for a long write.
+// preflightLasts is how long a long write stands in for a failed check, so that the status keeps naming it. The absence of
+// one never does: a write may have begun since.
 const preflightLasts = 10 * time.Second
 
-// Read returns nil unless the server is writable and responds in time. The rest of the report matters more.
+// Read returns nil, for unknown, unless the server is writable and responds in time. The rest of the report matters more.
 func (p *preflight) Read(ctx context.Context) *protocol.Preflight {
 	c := p.Cluster()
 	if c == nil || !p.Reports.Report().MySQL.Writable() {
@@ -40,7 +41,7 @@ func (p *preflight) Read(ctx context.Context) *protocol.Preflight {
 	}
 	if err != nil {
 		p.Log.V(1).Info("cannot check what would prolong a switchover", "error", err.Error())
-		if last := p.last.Load(); last != nil && time.Since(last.at) < preflightLasts {
+		if last := p.last.Load(); last != nil && last.LongWrite != nil && time.Since(last.at) < preflightLasts {
 			return &last.Preflight
 		}
 		return nil
