@@ -8,6 +8,8 @@ type Snapshot struct {
 	Lock []string
 	// LockBlockers returns a row if Lock would wait for a statement, and so block the other users of its tables. It is
 	// empty if Lock never does that.
+	//
+	// Deprecated: on MySQL 9.7 it fails while a statement is not valid utf8mb3. Use mysql.PauseCommits.
 	LockBlockers string
 	// BlockDDL keeps DDL statements out of a snapshot of a running server, until the session ends. It is empty if crash
 	// recovery logs no transaction of its own for them.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/mysql/internal/processlist"
+	"cnmsql.co/operator/instance/internal/processlist"
 	"cnmsql.co/operator/internal/sqlconn"
 )
 

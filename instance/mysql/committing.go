@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/instance/mysql/internal/processlist"
+	"cnmsql.co/operator/instance/internal/processlist"
 )
 
 // Committing returns the ids of the clients and appliers that are in a commit. It returns none while any commit waits for a

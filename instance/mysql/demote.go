@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/mysql/internal/processlist"
+	"cnmsql.co/operator/instance/internal/processlist"
 )
 
 // DemoteOptions bound the parts of a step-down.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"cnmsql.co/operator/instance/mysql/internal/processlist"
+	"cnmsql.co/operator/instance/internal/processlist"
 )
 
 // rowWaitPoll is the pause between two readings of the row lock waits. InnoDB refreshes that list only when it has not
@@ -43,7 +43,7 @@ func (c *readOnlySwitch) deadlocked(ctx context.Context) (stuck bool, again time
 	if err != nil || !slices.ContainsFunc(clients, waitsForLock) || slices.ContainsFunc(clients, commits) {
 		return false, processlist.Poll
 	}
-	rows, err := c.s.sessions.IDs(ctx, "row lock waits", c.s.d.Sessions.WaitingForRows)
+	rows, err := c.s.sessions.WaitingForRows(ctx)
 	return err == nil && len(rows) > 0, rowWaitPoll
 }
 

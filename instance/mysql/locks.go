@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"cnmsql.co/operator/instance/mysql/internal/processlist"
+	"cnmsql.co/operator/instance/internal/processlist"
 )
 
 // Locks is what the process list shows of metadata and table locks. Not every flavor can name their holders.

@@ -2,12 +2,9 @@ package mysql
 
 import (
 	"context"
-	"database/sql"
-	"fmt"
 
-	"cnmsql.co/operator/instance/mysql/internal/processlist"
+	"cnmsql.co/operator/instance/internal/processlist"
 	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sqlconn"
 	"cnmsql.co/operator/internal/sqltoken"
 )
 
@@ -21,27 +18,32 @@ func changesSchema(statement string) bool {
 	return r.Is("ALTER", "OPTIMIZE", "REPAIR")
 }
 
+// isLarge reports whether a transaction has changed many rows, or some and is in a slow statement. One that has been idle
+// for a while may never commit, and does not delay a step-down.
+func isLarge(c processlist.Statement, t processlist.Transaction) bool {
+	const manyRows, slowSeconds, idleSeconds = 10_000, 2, 5
+	if c.Command == "Sleep" {
+		return t.RowsModified >= manyRows && c.Seconds < idleSeconds
+	}
+	return t.RowsModified >= manyRows || t.RowsModified > 0 && !t.WaitsForRow && c.Seconds >= slowSeconds
+}
+
 // OldestLongWrite returns the oldest schema change or large transaction of a client, or nil. One that is rolling back
 // counts. One that waits for a metadata lock does not, because that wait may not end.
 func (s *Server) OldestLongWrite(ctx context.Context) (oldest *protocol.LongWrite, err error) {
-	err = sqlconn.Each(ctx, s.db, s.d.Sessions.Active, func(rows *sql.Rows) error {
-		var (
-			c         processlist.Session
-			statement string
-			seconds   int64
-			large     bool
-		)
-		if err := rows.Scan(&c.ID, &c.User, &c.Command, &c.State, &statement, &seconds, &large); err != nil {
-			return err
-		}
-		long := s.sessions.IsClient(c) && !waitsForLock(c) && (large || changesSchema(statement))
-		if long && (oldest == nil || seconds > oldest.Seconds) {
+	list, err := processlist.Statements(ctx, s.db)
+	if err != nil {
+		return nil, err
+	}
+	open, err := processlist.Transactions(ctx, s.db)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range list {
+		long := s.sessions.IsClient(c.Session) && !waitsForLock(c.Session) && (isLarge(c, open[c.ID]) || changesSchema(c.Head))
+		if seconds := max(c.Seconds, open[c.ID].Seconds); long && (oldest == nil || seconds > oldest.Seconds) {
 			oldest = &protocol.LongWrite{Session: c.ID, Seconds: seconds}
 		}
-		return nil
-	})
-	if err != nil {
-		return nil, fmt.Errorf("reading the active sessions: %w", err)
 	}
 	return oldest, nil
 }

@@ -5,10 +5,12 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/processlist"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/sqlconn"
 )
@@ -57,13 +59,8 @@ func PauseCommits(ctx context.Context, s *Server) (*Pause, error) {
 		return nil, fmt.Errorf("blocking commits: %w", err)
 	}
 	p, f := &Pause{s: s, conn: conn}, s.d.Snapshot()
-	if f.LockBlockers != "" {
-		switch err = conn.QueryRowContext(ctx, f.LockBlockers).Scan(new(int)); {
-		case err == nil:
-			err = errors.New("a long statement is running")
-		case errors.Is(err, sql.ErrNoRows):
-			err = nil
-		}
+	if !s.d.IsMariaDB() {
+		err = p.checkNoLongStatement(ctx)
 	}
 	if err == nil {
 		err = run(ctx, conn, f.Lock...)
@@ -73,6 +70,17 @@ func PauseCommits(ctx context.Context, s *Server) (*Pause, error) {
 		return nil, fmt.Errorf("blocking commits: %w", err)
 	}
 	return p, nil
+}
+
+// checkNoLongStatement fails if MySQL's lock would wait for a statement, and so block the other users of its tables.
+func (p *Pause) checkNoLongStatement(ctx context.Context) error {
+	list, err := processlist.Statements(ctx, p.conn)
+	for _, c := range list {
+		if c.Running && c.Seconds > 1 && (c.Command == "Query" || c.Command == "Execute") && !slices.Contains(p.s.d.Sessions.ServerUsers, c.User) {
+			return errors.New("a long statement is running")
+		}
+	}
+	return err
 }
 
 // PauseDDL takes a lock that DDL statements wait for, if the flavor needs one for a snapshot of a running server.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/mysql/internal/processlist"
+	"cnmsql.co/operator/instance/internal/processlist"
 	"cnmsql.co/operator/internal/sqlconn"
 )
 

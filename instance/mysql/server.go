@@ -17,8 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/processlist"
 	"cnmsql.co/operator/instance/mysql/internal/facts"
-	"cnmsql.co/operator/instance/mysql/internal/processlist"
 	"cnmsql.co/operator/internal/sqlconn"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 
-	"cnmsql.co/operator/instance/mysql/internal/processlist"
+	"cnmsql.co/operator/instance/internal/processlist"
 )
 
 // KillClients kills the sessions of all connected clients, and waits until no result can reach them.
@@ -28,7 +28,7 @@ func (s *Server) ApplierLocked(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	rows, err := s.sessions.IDs(ctx, "row lock waits", s.d.Sessions.WaitingForRows)
+	rows, err := s.sessions.WaitingForRows(ctx)
 	return slices.ContainsFunc(list, func(c processlist.Session) bool {
 		return c.User == s.d.Sessions.ApplierUser && (waitsForLock(c) || slices.Contains(rows, c.ID))
 	}), err

@@ -15,7 +15,7 @@ import (
 // Reader's own statements in the digest table.
 func ClientArguments() []string {
 	return []string{
-		"--batch", "--unbuffered", "--force", "--skip-column-names", "--skip-reconnect", "--connect-timeout=35",
+		"--batch", "--quick", "--unbuffered", "--force", "--skip-column-names", "--skip-reconnect", "--connect-timeout=35",
 		"--database=information_schema",
 	}
 }

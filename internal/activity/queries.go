@@ -67,6 +67,14 @@ const (
 	transactions = `SELECT 'transaction', trx_id, trx_mysql_thread_id, trx_state = 'LOCK WAIT', TIMESTAMPDIFF(SECOND, trx_started, NOW()),
 		trx_rows_locked, trx_rows_modified FROM information_schema.innodb_trx ORDER BY trx_started`
 
+	// instrumentedTransactions has no row counts, and IDs only for transactions in a lock wait. The thread of a writer's
+	// lock may be that of its waiter.
+	instrumentedTransactions = `SELECT 'transaction', w.id, processlist_id, w.waits, timer_wait DIV 1000000000000
+		FROM performance_schema.events_transactions_current JOIN performance_schema.threads USING (thread_id) LEFT JOIN (
+		SELECT requesting_thread_id thread_id, requesting_engine_transaction_id id, 1 waits FROM performance_schema.data_lock_waits UNION
+		SELECT blocking_thread_id, blocking_engine_transaction_id, 0 FROM performance_schema.data_lock_waits) w USING (thread_id)
+		WHERE state = 'ACTIVE' AND processlist_id <> CONNECTION_ID() ORDER BY w.waits DESC`
+
 	// metadataLocks are the locks on the objects that a session waits for.
 	metadataLocks = `SELECT 'metadataLock', owner_thread_id, object_type, CONCAT_WS('.', object_schema, object_name), lock_type, lock_status
 		FROM performance_schema.metadata_locks WHERE CONCAT_WS('.', object_type, object_schema, object_name) IN (

@@ -11,6 +11,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/innodbstatus"
 )
 
 // Reader takes the samples of one connection.
@@ -30,7 +31,7 @@ func NewReader(d *flavor.Dialect, in io.Writer, out io.Reader) *Reader {
 	return &Reader{client: client{in, lines}, queries: queriesOf[d.Flavor], totals: map[digestKey]Digest{}}
 }
 
-// Read takes a sample in up to three round trips. It blocks while the server hangs: stop the client to abort it. After
+// Read takes a sample in up to four round trips. It blocks while the server hangs: stop the client to abort it. After
 // an error, the Reader is unusable.
 func (r *Reader) Read() (Sample, error) {
 	got := &results{rows: map[string][]row{}}
@@ -47,7 +48,11 @@ func (r *Reader) Read() (Sample, error) {
 	if len(got.rows["session"]) == maxSessions {
 		s.Notes = append(s.Notes, fmt.Sprintf("only the %d longest statements were read", maxSessions))
 	}
-	open, running := got.transactions(), got.sessions()
+	open, err := r.transactions(got, &s)
+	if err != nil {
+		return Sample{}, err
+	}
+	running := got.sessions()
 	if err := r.client.query(got, r.locks(open, running)...); err != nil {
 		return Sample{}, err
 	}
@@ -74,6 +79,36 @@ func (r *Reader) overview() (statements []string) {
 	}
 	statements = append(statements, q.undigested...)
 	return append(statements, q.server(), status, limited(transactions, maxRows), limited(q.sessions(busy), maxSessions), digests(r.totalsAt.Unix()))
+}
+
+// transactions returns the open transactions, oldest first. If the server could not fill their table, it reads the writers
+// from InnoDB's status, and the readers from the performance schema.
+func (r *Reader) transactions(got *results, s *Sample) ([]Transaction, error) {
+	open := got.transactions()
+	n := slices.IndexFunc(got.failed, func(e *Error) bool { return e.Number == innodbstatus.ErrnoCannotConvert })
+	if n < 0 || len(open) > 0 {
+		return open, nil
+	}
+	got.failed = slices.Delete(got.failed, n, n+1)
+	if err := r.client.query(got, innodbstatus.Query, limited(instrumentedTransactions, maxRows)); err != nil {
+		return nil, err
+	}
+	listed, err := innodbstatus.Transactions(got.first(innodbstatus.Engine).text(1))
+	if err != nil {
+		s.Notes = append(s.Notes, "incomplete: "+err.Error())
+	}
+	for _, t := range listed {
+		open = append(open, Transaction{
+			id: t.ID, session: t.Session, waits: t.WaitsForRow, Seconds: t.Seconds, RowsLocked: t.RowsLocked, RowsModified: t.RowsModified,
+		})
+	}
+	for _, t := range got.transactions() {
+		if !slices.ContainsFunc(open, func(o Transaction) bool { return o.session == t.session || t.id != "" && o.id == t.id }) {
+			open = append(open, t)
+		}
+	}
+	slices.SortStableFunc(open, func(a, b Transaction) int { return cmp.Compare(b.Seconds, a.Seconds) })
+	return open, nil
 }
 
 // locks returns the queries of the lock tables. They are costly, so they run only while a session waits.

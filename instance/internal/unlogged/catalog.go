@@ -13,6 +13,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/processlist"
 	"cnmsql.co/operator/internal/sqlconn"
 	"cnmsql.co/operator/internal/sqltoken"
 	"cnmsql.co/operator/internal/systemschema"
@@ -204,11 +205,11 @@ func readActivity(ctx context.Context, conn *sql.Conn) (a activity, err error) {
 	if err != nil {
 		return a, fmt.Errorf("counting the DDL statements: %w", err)
 	}
-	running, err := sqlconn.Rows(ctx, conn, "SELECT LEFT(INFO, 4096) FROM information_schema.PROCESSLIST WHERE INFO IS NOT NULL")
+	running, err := processlist.Statements(ctx, conn)
 	if err != nil {
 		return a, fmt.Errorf("listing the running statements: %w", err)
 	}
-	a.running = slices.ContainsFunc(running, func(row []string) bool { return isDDL(row[0]) })
+	a.running = slices.ContainsFunc(running, func(s processlist.Statement) bool { return isDDL(s.Head) })
 	return a, nil
 }
 

@@ -40,6 +40,7 @@ func TestUnloggedChangesAreFoundAndLoggedOnesAreNot(t *testing.T) {
 	if err := follower.Follow(t.Context(), primary.Source(pki.Issue(t, "cnmsql-replication"))); err != nil {
 		t.Fatal(err)
 	}
+	mysqltest.KeepAwkward(t, primary.DB(t))
 	started, answers := time.Now(), 0
 	w := &Watcher{
 		Server: own, Changed: func() {}, Log: mysqltest.Log(t, "unlogged"),

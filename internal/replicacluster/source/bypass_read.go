@@ -157,13 +157,18 @@ func (s *session) clientSessions(ctx context.Context, v variables, held privileg
 		query = "SELECT PROCESSLIST_ID, PROCESSLIST_USER, COALESCE(PROCESSLIST_HOST, '') FROM performance_schema.threads" +
 			" WHERE PROCESSLIST_ID IS NOT NULL AND PROCESSLIST_USER IS NOT NULL"
 	case held.lacking([]string{"PROCESS"}) == nil:
-		query = "SELECT ID, USER, SUBSTRING_INDEX(HOST, ':', 1) FROM information_schema.PROCESSLIST"
+		// On MySQL 9.7, the table in information_schema fails while a statement has a 4-byte character or a binary string.
+		query = "SHOW PROCESSLIST"
 	default:
 		return nil, false, nil
 	}
 	rows, err := sqlconn.Rows(ctx, s.conn, query)
 	for _, row := range rows {
-		sessions = append(sessions, clientSession{grantee{row[1], row[2]}, row[0]})
+		host := row[2]
+		if !v.on("performance_schema") {
+			host, _, _ = strings.Cut(host, ":")
+		}
+		sessions = append(sessions, clientSession{grantee{row[1], host}, row[0]})
 	}
 	return sessions, true, err
 }

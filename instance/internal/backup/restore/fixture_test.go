@@ -171,10 +171,12 @@ func (w *world) restore(t *testing.T, job protocol.RestoreJob) protocol.RestoreR
 // disconnect kills the restore's sessions.
 func (s server) disconnect(t *testing.T) {
 	t.Helper()
-	rows, err := s.root.Rows(t.Context(), "SELECT ID FROM information_schema.PROCESSLIST WHERE USER LIKE 'cnmsql-restore-%'")
+	rows, err := s.root.Rows(t.Context(), "SHOW PROCESSLIST")
 	check(t, err)
 	for _, r := range rows {
-		_ = s.root.Exec(t.Context(), fmt.Sprint("KILL CONNECTION ", r[0])) // it may have ended
+		if strings.HasPrefix(r[1], "cnmsql-restore-") {
+			_ = s.root.Exec(t.Context(), fmt.Sprint("KILL CONNECTION ", r[0])) // it may have ended
+		}
 	}
 }
 

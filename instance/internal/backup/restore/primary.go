@@ -96,11 +96,19 @@ func (p *primary) classify(ctx context.Context, err error) error {
 
 // takeOver ends the sessions of earlier attempts, whose last statement may still run, and waits until they are gone.
 func (p *primary) takeOver(ctx context.Context) error {
-	rows, err := p.Rows(ctx, "SELECT ID FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND USER = "+flavor.Quote(p.job.Cluster.User))
+	own, err := p.Rows(ctx, "SELECT CONNECTION_ID()")
+	if err != nil {
+		return fmt.Errorf("reading the session's ID: %w", err)
+	}
+	// On MySQL 9.7, the table in information_schema fails while a statement has a 4-byte character or a binary string.
+	rows, err := p.Rows(ctx, "SHOW PROCESSLIST")
 	if err != nil {
 		return fmt.Errorf("listing the sessions of earlier attempts: %w", err)
 	}
 	for _, r := range rows {
+		if id, user := r[0], r[1]; id == own[0][0] || user != p.job.Cluster.User {
+			continue
+		}
 		if err := p.Exec(ctx, "KILL CONNECTION "+r[0]); err != nil && sqlconn.Errno(err) != flavor.ErrnoUnknownThread {
 			return fmt.Errorf("ending a session of an earlier attempt: %w", err)
 		}

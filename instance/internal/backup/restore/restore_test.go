@@ -23,6 +23,7 @@ func TestRestoreOnRealServers(t *testing.T) {
 		run  func(*testing.T, *world)
 	}{
 		{"dropped tables return once", droppedTablesReturnOnce},
+		{"an earlier attempt still loads binary data", earlierAttemptStillLoadsBinaryData},
 		{"a copy does not touch the original", copyDoesNotTouchTheOriginal},
 		{"replace keeps the old tables", replaceKeepsTheOldTables},
 		{"a database returns with its programs", databaseReturnsWithItsPrograms},
@@ -50,6 +51,14 @@ func TestRestoreOnRealServers(t *testing.T) {
 			c.run(t, w)
 		})
 	}
+}
+
+func earlierAttemptStillLoadsBinaryData(t *testing.T, w *world) {
+	t.Helper()
+	w.live.do(t, "DROP TABLE items, orders")
+	job := w.job(t, protocol.RestoreJob{Tables: tables("orders", "items")})
+	mysqltest.KeepAwkward(t, w.live.Client(t, job.Cluster.User, string(job.Cluster.Password)))
+	NewWithT(t).Expect(w.restorer(t, job).run(t.Context())).To(HaveField("Published", true))
 }
 
 func droppedTablesReturnOnce(t *testing.T, w *world) {

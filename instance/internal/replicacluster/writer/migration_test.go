@@ -119,6 +119,24 @@ func TestACutoverProvesThatWritesHaveEnded(t *testing.T) {
 	}
 }
 
+func TestACutoverSeesSessionsBesideAnAwkwardOneWithoutThePerformanceSchema(t *testing.T) {
+	mysqltest.Extended(t)
+	root := cmp.Or(os.Getenv("CNMSQL_SOURCE_ROOT"), mysqltest.Root(t))
+	s := &oldServer{WithT: NewWithT(t), t: t, d: mysqltest.DialectAt(root), socket: mysqltest.StartPlain(t, root, "--performance-schema=OFF"), bypass: "SUPER"}
+	s.root = s.login("root")
+	s.exec(dropRemoteRoot, "FLUSH PRIVILEGES", "CREATE DATABASE app", "CREATE TABLE app.t (id SERIAL)", "CREATE USER migration, app, rdsadmin@localhost",
+		"GRANT SELECT, EVENT, PROCESS, REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO migration",
+		"GRANT ALL ON *.* TO rdsadmin@localhost", "CREATE TABLE mysql.rds_heartbeat2 (n INT) ENGINE=InnoDB", "SET GLOBAL read_only = ON")
+	if s.d.IsMariaDB() {
+		s.bypass = "READ_ONLY ADMIN"
+		s.exec("GRANT SLAVE MONITOR ON *.* TO migration")
+	}
+	s.db = mysqltest.Connect(t, s.socket, "migration", "")
+	mysqltest.KeepAwkward(t, mysqltest.Connect(t, s.socket, "app", ""))
+	s.proceeds()
+	s.sessions()
+}
+
 func (s *oldServer) sessions() {
 	privilege := strings.Replace(s.bypass, "CONNECTION_ADMIN", "SUPER", 1) + ", INSERT ON *.*"
 	for _, end := range []string{"ALTER USER admin ACCOUNT LOCK", "REVOKE " + privilege + " FROM admin", "DROP USER admin"} {

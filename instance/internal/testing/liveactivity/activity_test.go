@@ -144,6 +144,14 @@ func TestActivity(t *testing.T) {
 			g.Expect(s).To(And(HaveField("Idle", true), HaveField("Statement", holding), HaveField("Transaction.Seconds", BeNumerically("<", 3600))))
 		})
 	}
+	for _, holding := range []string{update, "SELECT * FROM shop.t LOCK IN SHARE MODE"} {
+		t.Run("awkward statements hide no wait", func(t *testing.T) {
+			mysqltest.KeepAwkward(t, primary.DB(t))
+			holder := open(t, primary, "BEGIN", holding).id
+			s := await(t, onPrimary, waits(activity.Wait{Waiter: begin(t, primary, mysqltest.AwkwardComment+update), Blocker: holder, Lock: activity.RowLock}))
+			NewWithT(t).Expect(find(s, holder).Transaction.RowsModified == 1).To(Equal(holding == update))
+		})
+	}
 	t.Run("a reader waits behind DDL, which waits for a transaction", func(t *testing.T) {
 		holder := open(t, primary, "BEGIN", "SELECT * FROM shop.t").id
 		ddl := activity.Wait{Waiter: begin(t, primary, "ALTER TABLE shop.t ADD a INT"), Blocker: holder, Lock: activity.MetadataLock, Object: "shop.t"}

@@ -1,4 +1,7 @@
 // Package processlist lists and kills the sessions of a server.
+//
+// It uses SHOW PROCESSLIST. On MySQL 9.7, every read of information_schema.PROCESSLIST fails while any statement is not
+// valid utf8mb3. The performance schema lacks the sessions beyond performance_schema_max_thread_instances.
 package processlist
 
 import (
@@ -71,14 +74,16 @@ func (l *List) Read(ctx context.Context) ([]Session, error) {
 	return out, nil
 }
 
-// sessionOf finds the columns by name, because their number differs between servers.
-func sessionOf(columns []string, values []sql.RawBytes) (Session, error) {
-	value := func(column string) string {
-		if i := slices.Index(columns, column); i >= 0 {
-			return string(values[i])
-		}
-		return ""
+// column finds a value by name, because the number of columns differs between servers.
+func column(columns []string, values []sql.RawBytes, name string) string {
+	if i := slices.Index(columns, name); i >= 0 {
+		return string(values[i])
 	}
+	return ""
+}
+
+func sessionOf(columns []string, values []sql.RawBytes) (Session, error) {
+	value := func(name string) string { return column(columns, values, name) }
 	id, err := strconv.ParseUint(value("Id"), 10, 64)
 	return Session{ID: id, User: value("User"), Database: value("db"), Command: value("Command"), State: value("State")}, err
 }
