@@ -51,13 +51,13 @@ func (s *ServerLog) Take(line string) {
 	if s.supervisor != nil && beginsShutdown(l) {
 		s.supervisor.countShutdown()
 	}
+	if remedy := format.Remedies[l.Code]; remedy != "" {
+		l.Message = strings.TrimSuffix(l.Message, ".") + ": " + remedy
+	}
 	if l.Level == "Error" {
 		if slices.Contains(format.FollowUps, l.Code) {
 			s.log.Info(l.Message, "level", l.Level, "code", l.Code, "subsystem", l.Subsystem)
 			return
-		}
-		if remedy := format.Remedies[l.Code]; remedy != "" {
-			l.Message = strings.TrimSuffix(l.Message, ".") + ": " + remedy
 		}
 		// Replication errors do not stop the server, and the replication status reports them.
 		if l.Subsystem != format.ReplicationSubsystem {

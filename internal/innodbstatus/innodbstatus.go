@@ -14,7 +14,8 @@ import (
 
 const (
 	// Query returns one row: Engine, an empty name, and the status. It needs the PROCESS privilege.
-	Query  = "SHOW ENGINE INNODB STATUS"
+	Query = "SHOW ENGINE INNODB STATUS"
+	// Engine is the first column of that row.
 	Engine = "InnoDB"
 	// ErrnoCannotConvert is the error of INNODB_TRX.
 	ErrnoCannotConvert = 3854
