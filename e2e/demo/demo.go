@@ -406,7 +406,7 @@ func (d *demo) sum() {
 
 func (d *demo) nextSteps() {
 	d.say.Print(fmt.Sprintf(`Try it yourself:
-  export KUBECONFIG=%s PATH=%s:$PATH
+  export KUBECONFIG=%s PATH="%s:$PATH"
   kubectl get mysql,mybackup,pods,services
   kubectl cnmsql status demo
   kubectl cnmsql mysql demo

@@ -93,7 +93,7 @@ func (d *demo) cleanUp(ctx context.Context) error {
 
 func (d *demo) nextStepsOnExisting() {
 	d.say.Print(fmt.Sprintf(`Try it yourself:
-  export PATH=%[1]s:$PATH
+  export PATH="%[1]s:$PATH"
   kubectl --context %[2]s -n %[3]s get mysql,mybackup,pods,services
   kubectl cnmsql status demo --context %[2]s -n %[3]s
 Delete what the demo created:
