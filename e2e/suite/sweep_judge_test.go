@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,37 +21,53 @@ import (
 )
 
 // judgeWithin is how long Services and replicas may trail a Ready Cluster.
-const judgeWithin = 20 * time.Second
+const judgeWithin = time.Minute
 
-// judgeAgainstTwin checks that a mistake has left no trace. It reads what a client or kubectl can, and uses none of the
-// operator's logic. The twin has the same name in another namespace.
-func judgeAgainstTwin(t *testing.T, e *framework.Environment, key, twin client.ObjectKey, db *framework.Database, w *framework.Writer) {
+// recordTwin returns the traits of a Ready twin once they are stable, and deletes it.
+func recordTwin(t *testing.T, twin *sweepRun) (last traits) {
 	t.Helper()
-	ctx := t.Context()
+	var since time.Time
+	must(t, framework.Await(t.Context(), "the twin to be stable", sweepWithin, func(ctx context.Context) (bool, string, error) {
+		now, err := traitsOf(ctx, twin.e, twin.cluster)
+		differences := now.differences(last)
+		if last = now; err != nil || len(differences) > 0 || slices.Contains(slices.Collect(maps.Values(now)), unfinishedJob) {
+			since = time.Now()
+		}
+		return time.Since(since) > 3*time.Second, strings.Join(differences, "\n"), err
+	}))
+	must(t, discard(t.Context(), twin.e, twin.cluster))
+	return last
+}
+
+// judge checks that the mistakes have left no trace. It reads what a client or kubectl can, and uses none of the
+// operator's logic.
+func (r *sweepRun) judge(t *testing.T, twin traits) {
+	t.Helper()
+	ctx, w := t.Context(), r.writer
 	must(t, w.AwaitAcknowledged(ctx, time.Now(), judgeWithin))
 	w.Stop()
-	for _, host := range append([]string{key.Name + "-rw"}, status(t, e, key).Status.InstanceNames...) {
-		missing, invented, err := w.Verdict(ctx, db, host, judgeWithin)
+	for _, host := range append([]string{r.cluster.Name + "-rw"}, status(t, r.e, r.cluster).Status.InstanceNames...) {
+		missing, invented, err := w.Verdict(ctx, r.db, host, judgeWithin)
 		must(t, err)
 		if len(missing)+len(invented) > 0 {
 			t.Fatalf("%s lacks %d of %d acknowledged writes, and has %d that were never made", host, len(missing), w.Ledger.Count(), len(invented))
 		}
 	}
-	compared := 0
-	err := framework.Await(ctx, "the Cluster to equal its twin", judgeWithin, func(ctx context.Context) (bool, string, error) {
-		got, err := traitsOf(ctx, e, key)
-		want, twinErr := traitsOf(ctx, e, twin)
-		compared = len(want)
-		differences := got.differences(want)
-		return len(differences) == 0, "\n" + strings.Join(differences, "\n"), errors.Join(err, twinErr)
-	})
-	if err != nil {
-		t.Error(err)
-	}
-	t.Logf("all %d acknowledged writes are there; compared %d values with the twin", w.Ledger.Count(), compared)
-	must(t, discard(ctx, e, twin))
-	plugin(t, e, key, "backup", key.Name, "--wait", "--timeout", sweepWithin.String())
+	r.equals(t, twin)
+	t.Logf("all %d acknowledged writes are there; compared %d values with the twin", w.Ledger.Count(), len(twin))
+	plugin(t, r.e, r.cluster, "backup", r.cluster.Name, "--wait", "--timeout", sweepWithin.String())
 }
+
+func (r *sweepRun) equals(t *testing.T, twin traits) {
+	t.Helper()
+	must(t, framework.Await(t.Context(), "the Cluster to equal its twin", judgeWithin, func(ctx context.Context) (bool, string, error) {
+		got, err := traitsOf(ctx, r.e, r.cluster)
+		differences := got.differences(twin)
+		return len(differences) == 0, "\n" + strings.Join(differences, "\n"), err
+	}))
+}
+
+const unfinishedJob = "has not succeeded"
 
 // traits are the observable values of a Cluster, by path.
 type traits map[string]string
@@ -63,12 +80,15 @@ var incidental = regexp.MustCompile(strings.Join([]string{
 	`^pod .*\.nodeAffinity\.preferredDuringSchedulingIgnoredDuringExecution\.`,
 	`^service .*\.clusterIP`,
 	`^server .*\.server_(id|uid|uuid)$`,
+	// MariaDB chooses this itself, and differently on a cloned data directory.
+	`^server .*\.innodb_log_file_buffering$`,
 	`^server .*\.gtid_(executed|purged|owned|binlog_state|\w+_pos)$`,
 }, "|"))
 
 var tokenVolume = regexp.MustCompile(`^kube-api-access-\w+$`)
 
-// traitsOf reads a Cluster that is alone in its namespace. It names instances by position, because ordinals are not reused.
+// traitsOf reads a Cluster that is alone in its namespace. It names instances by position, the primary first, because
+// ordinals are not reused and the primary may have moved.
 func traitsOf(ctx context.Context, e *framework.Environment, key client.ObjectKey) (traits, error) {
 	c, err := e.Cluster(ctx, key)
 	if err != nil {
@@ -81,7 +101,8 @@ func traitsOf(ctx context.Context, e *framework.Environment, key client.ObjectKe
 	raw := traits{"status.phaseReason": c.Status.PhaseReason}
 	names := []string{key.Namespace, "NAMESPACE", string(c.UID), "UID"}
 	err = raw.addObjects(ctx, e, key)
-	for n, name := range c.Status.InstanceNames {
+	replicas := slices.DeleteFunc(c.Status.InstanceNames, func(name string) bool { return name == c.Status.CurrentPrimary })
+	for n, name := range slices.Insert(replicas, 0, c.Status.CurrentPrimary) {
 		names = append(names, name, fmt.Sprint("INSTANCE", n+1))
 		err = errors.Join(err, raw.addSettings(ctx, db, name))
 	}
@@ -114,11 +135,14 @@ func (all traits) addObjects(ctx context.Context, e *framework.Environment, key 
 	for _, s := range services.Items {
 		routes, err := e.Endpoints(ctx, named(key, s.Name))
 		errs = append(errs, err)
-		add("service "+s.Name, s.Labels, &s.Spec, routes)
+		add("service "+s.Name, s.Labels, &s.Spec, len(routes))
+		for _, pod := range routes {
+			all["service "+s.Name+" routes to "+pod] = "yes"
+		}
 	}
 	for _, j := range jobs.Items {
 		if j.Status.Succeeded == 0 {
-			all["job "+j.Name] = "has not succeeded"
+			all["job "+j.Name] = unfinishedJob
 		}
 	}
 	return errors.Join(errs...)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,21 +17,41 @@ import (
 
 const (
 	// sweepWithin is how long a Cluster may take to settle, or to be backed up.
-	sweepWithin = 150 * time.Second
+	sweepWithin = readyWithin
 	// reportedWithin is how long the status may take to name a mistake.
-	reportedWithin = 10 * time.Second
+	reportedWithin = time.Minute
 )
 
-// mistake is a case of a sweep. Once it is corrected, the Cluster must equal a twin that never met it.
-type mistake struct {
+// sweep is a series of mistakes on one Cluster. Once a mistake is corrected, the Cluster must equal a twin that never met
+// it. Give each sweep a top-level test, because make test-all resumes at those.
+type sweep struct {
 	// name is part of the namespaces' names.
 	name      string
+	flavor    api.Flavor
 	instances int32
-	// initial changes the spec of both Clusters, and final only that of the twin. Either may be nil.
+	group     bool
+	// prepare creates what the spec refers to, in both namespaces. It may change the spec.
+	prepare func(*testing.T, *sweepRun, *api.ClusterSpec)
+	// initial changes the spec of both Clusters, and final only that of the twin. With final, the two are compared
+	// only after the last mistake.
 	initial, final func(*api.ClusterSpec)
+	mistakes       []mistake
+}
+
+// specField is a field of a kind's spec, without "spec." and list indexes: Cluster.storage.size.
+type specField string
+
+// mistake is a case of a sweep.
+type mistake struct {
+	name string
+	// fields are those that the case sets to a wrong value.
+	fields []specField
+	// atCreation puts the mistake into the manifest. Such cases come first, and are all in the manifest together.
+	atCreation func(*api.ClusterSpec)
 	// commit makes the mistake, and checks that it is reported and does no harm.
 	commit func(*testing.T, *sweepRun)
-	// runbook is the heading in troubleshooting.md whose commands correct it. Without one, correct does.
+	// runbook is the heading in troubleshooting.md whose remedy corrects it. Without correct, its code blocks are run.
+	// With neither, the Cluster must recover by itself.
 	runbook string
 	correct func(*testing.T, *sweepRun)
 }
@@ -39,53 +60,95 @@ type mistake struct {
 type sweepRun struct {
 	*pageRun
 	cluster client.ObjectKey
+	flavor  framework.Flavor
+	// db and writer are the application, once the Cluster has been Ready.
+	db     *framework.Database
+	writer *framework.Writer
 }
 
-func sweep(t *testing.T, mistakes ...mistake) {
+func (s sweep) run(t *testing.T) {
 	t.Helper()
-	for _, m := range mistakes {
-		t.Run(m.name, m.run)
-	}
-}
-
-func (m mistake) run(t *testing.T) {
 	e := environment(t)
 	begun := time.Now()
-	r := m.create(t, e, "sweep-"+m.name, m.initial)
-	twin := m.create(t, e, "twin-"+m.name, m.initial, m.final)
+	twin := s.create(t, e, "twin-"+s.name, s.final)
+	var wrong []func(*api.ClusterSpec)
+	for _, m := range s.mistakes {
+		if m.atCreation != nil {
+			wrong = append(wrong, m.atCreation)
+		}
+	}
+	r := s.create(t, e, "sweep-"+s.name, wrong...)
 	explainFailure(t, e, r.cluster)
-	r.settles(t)
-	t.Logf("created in %.0f s", time.Since(begun).Seconds())
-	db, w := startWriter(t, e, r.cluster, "ledger")
-	writeMore(t, w)
-	if m.commit(t, r); t.Failed() {
-		return
-	}
-	begun = time.Now()
-	if m.runbook != "" {
-		r.followRunbook(t, m.runbook)
-	} else {
-		m.correct(t, r)
-	}
-	r.settles(t)
-	t.Logf("corrected in %.0f s", time.Since(begun).Seconds())
 	twin.settles(t)
-	judgeAgainstTwin(t, e, r.cluster, twin.cluster, db, w)
+	t.Logf("created in %.0f s", time.Since(begun).Seconds())
+	want := recordTwin(t, twin)
+	for _, m := range s.mistakes[:len(wrong)] {
+		if !t.Run(m.name, func(t *testing.T) { m.commit(t, r); m.undo(t, r) }) {
+			return
+		}
+	}
+	r.settles(t)
+	r.db, r.writer = startWriter(t, e, r.cluster, "ledger")
+	for _, m := range s.mistakes[len(wrong):] {
+		passed := t.Run(m.name, func(t *testing.T) {
+			if m.run(t, r); s.final == nil {
+				r.equals(t, want)
+			}
+		})
+		if !passed {
+			return
+		}
+	}
+	r.judge(t, want)
 }
 
-func (m mistake) create(t *testing.T, e *framework.Environment, namespace string, changes ...func(*api.ClusterSpec)) *sweepRun {
+func (m mistake) run(t *testing.T, r *sweepRun) {
 	t.Helper()
-	r := newPageRun(t, e, manualPage{namespace: namespace})
-	c := tested.SmallCluster(r.key("demo"), m.instances)
+	if m.commit(t, r); t.Failed() {
+		t.FailNow()
+	}
+	begun := time.Now()
+	m.undo(t, r)
+	r.settles(t)
+	must(t, r.writer.AwaitAcknowledged(t.Context(), time.Now(), judgeWithin))
+	t.Logf("corrected in %.0f s", time.Since(begun).Seconds())
+}
+
+func (m mistake) undo(t *testing.T, r *sweepRun) {
+	t.Helper()
+	if m.correct != nil {
+		m.correct(t, r)
+	} else if m.runbook != "" {
+		r.followRunbook(t, m.runbook)
+	}
+}
+
+func (s sweep) create(t *testing.T, e *framework.Environment, namespace string, changes ...func(*api.ClusterSpec)) *sweepRun {
+	t.Helper()
+	r := &sweepRun{pageRun: newPageRun(t, e, manualPage{namespace: namespace}), flavor: tested}
+	r.cluster, r.bucket = r.key("demo"), newBucket(t, r.page.namespace, "sweep")
+	if s.flavor != tested.Name {
+		var err error
+		r.flavor, err = framework.ParseFlavor(string(s.flavor), framework.NewestMariaDB, "")
+		must(t, err)
+		must(t, loadServer(e, r.flavor))
+	}
+	c := r.flavor.SmallCluster(r.cluster, s.instances)
+	if s.group {
+		c = framework.AsGroup(c)
+	}
 	c.Spec.MinReadySeconds, c.Spec.SmartShutdownTimeout = new(int32(1)), new(int32(2))
-	c.Spec.Backup = &api.BackupConfiguration{Store: newBucket(t, namespace, "sweep").Store()}
-	for _, change := range changes {
+	c.Spec.Backup = &api.BackupConfiguration{Store: r.bucket.Store()}
+	if s.prepare != nil {
+		s.prepare(t, r, &c.Spec)
+	}
+	for _, change := range slices.Insert(changes, 0, s.initial) {
 		if change != nil {
 			change(&c.Spec)
 		}
 	}
 	must(t, e.Client.Create(t.Context(), c))
-	return &sweepRun{r, r.key(c.Name)}
+	return r
 }
 
 // await waits for a state of the Cluster.
