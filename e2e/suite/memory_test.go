@@ -63,6 +63,7 @@ func TestALoadNearTheMemoryLimit(t *testing.T) {
 	printed, code := load(dump)
 	g.Expect(code).To(BeZero(), printed)
 	g.Expect(asRoot(t, e, key, instance, "SELECT COUNT(*), SUM(LENGTH(data)) FROM app.large")).To(Equal([]string{"601", "150000000"}))
+	resultsOfAnySize(t, shell, "kubectl cnmsql mysql "+key.Name)
 	db, err := e.Database(t.Context(), key)
 	must(t, err)
 	must(t, e.AwaitArchived(t.Context(), db, readyWithin))
@@ -72,4 +73,23 @@ func TestALoadNearTheMemoryLimit(t *testing.T) {
 	printed, code = load("DO SLEEP(3);\nKILL CONNECTION_ID();\n" + dump)
 	g.Expect(code).To(Equal(1))
 	g.Expect(printed).To(ContainSubstring("ERROR"))
+}
+
+func resultsOfAnySize(t *testing.T, shell *framework.Shell, client string) {
+	t.Helper()
+	const gigabyte = `"SELECT REPEAT('x', 3000) FROM app.large a, app.large b"`
+	for _, tc := range []struct{ command, out, errs string }{
+		{command: client + " -- -e " + gigabyte + " | wc -l", out: "361202\n"},
+		{command: client + " -- -e 'SELECT id FROM app.large WHERE id < 0'"},
+		{command: client + " -- -e 'SELECT id FROM app.large WHERE id = 1'", out: "id\n1\n"},
+		{command: client + " -- -se 'SELECT id FROM app.large WHERE id = 1'", out: "1\n"},
+		{command: client + " -- -e 'SELECT nonsense'", errs: "ERROR 1054"},
+		{command: "echo " + gigabyte + " | " + client, errs: "ERROR 2008"},
+		{command: `printf "DO '%0200000000d';" 0 | ` + client, errs: "spec.resources.limits.memory"},
+	} {
+		out, errs, err := shell.Piped(t.Context(), tc.command, "")
+		if out != tc.out || !strings.Contains(errs, tc.errs) || (err == nil) != (tc.errs == "") {
+			t.Errorf("%s printed %.100q and %.300q: %v", tc.command, out, errs, err)
+		}
+	}
 }

@@ -201,16 +201,16 @@ func TestTheClientIsStartedInThePodAndNoPasswordLeavesIt(t *testing.T) {
 		args, want []string
 	}{
 		{[]string{"mysql"}, []string{"exec", "--namespace", "a", "--quiet", "--stdin", "c1-1", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "root", "piped"}},
-		{[]string{"shell", "c1", "2", "--context", "prod", "--as=me", "--as-group=g", "--as-group=h", "--", "-e", "SELECT 1"},
-			[]string{"--as=me", "--as-group=g", "--as-group=h", "--context=prod", "exec", "--namespace", "a", "--quiet", "c1-2", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "root", "typed", "-e", "SELECT 1"}},
+		{[]string{"shell", "c1", "2", "--context", "prod", "--as=me", "--as-group=g", "--as-group=h", "--", "-e", "DO 1"},
+			[]string{"--as=me", "--as-group=g", "--as-group=h", "--context=prod", "exec", "--namespace", "a", "--quiet", "c1-2", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "root", "typed", "-e", "DO 1"}},
 		{[]string{"mysql", "c1", "--", "-n", "x"},
 			[]string{"exec", "--namespace", "a", "--quiet", "--stdin", "c1-1", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "root", "piped", "-n", "x"}},
 		{[]string{"mysql", "2"},
 			[]string{"exec", "--namespace", "a", "--quiet", "--stdin", "c1-2", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "root", "piped"}},
-		{[]string{"mysql", "--account", "app", "--", "-e", "SELECT 1"},
-			[]string{"exec", "--namespace", "a", "--quiet", "c1-1", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "app", "typed", "--database=app", "-e", "SELECT 1"}},
-		{[]string{"mysql", "--", "-sNe", "SELECT 1"},
-			[]string{"exec", "--namespace", "a", "--quiet", "c1-1", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "root", "typed", "-sNe", "SELECT 1"}},
+		{[]string{"mysql", "--account", "app", "--", "-e", "DO 1"},
+			[]string{"exec", "--namespace", "a", "--quiet", "c1-1", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "app", "typed", "--database=app", "-e", "DO 1"}},
+		{[]string{"mysql", "--", "-sNe", "DO 1"},
+			[]string{"exec", "--namespace", "a", "--quiet", "c1-1", "--container", "mysql", "--", "sh", "-c", login(flavor.Default()), "mysql", "root", "typed", "-sNe", "DO 1"}},
 	} {
 		if _, err := w.call(tc.args...); err != nil || !slices.Equal(ran, tc.want) {
 			t.Errorf("%q: %v\nran  %q\nwant %q", tc.args, err, ran, tc.want)

@@ -56,6 +56,7 @@ func mysqlCommand(o Options) *cobra.Command {
 			"Without -e, piped input is run as a script. In a script, client commands such as \\G and source are errors with newer clients, " +
 			"a dump's mysql schema is skipped, and statements that turn off the binary log or change the operator's accounts are refused. " +
 			"The connection uses utf8mb4, and a long script reports its progress on standard error. " +
+			"The redirected result of one query with -e may have any size. Other results fail with error 2008 if they exceed the Pod's free memory: add --quick after --. " +
 			"Requires kubectl in the PATH and permission to create pods/exec. " + namesInstance + " " + namesCluster,
 		Example: "  kubectl cnmsql mysql demo\n" +
 			"  kubectl cnmsql mysql demo 2 -- -e 'SHOW REPLICA STATUS\\G'\n" +
@@ -110,24 +111,31 @@ func runClient(cmd *cobra.Command, o Options, c *api.Cluster, instance, account 
 		return err
 	}
 	kubectl := slices.Concat(passedOn(cmd), []string{"exec", "--namespace", c.Namespace, "--quiet"})
+	container := []string{instance, "--container", objects.ContainerMySQL, "--"}
+	memory, err := spareMemory(cmd.Context(), o, slices.Concat(kubectl, container), c.Spec.Resources.Limits.Memory().Value())
+	if err != nil {
+		return err
+	}
 	// A client that gets its statement as an argument must not consume the input of a calling script.
 	reads := o.Terminal || !slices.ContainsFunc(rest, isStatement)
 	if reads {
 		kubectl = append(kubectl, "--stdin")
 	}
+	start := memory.ulimit() + login(d)
 	// Redirected output is not formatted for a terminal.
 	if o.Terminal && o.screen().Width > 0 {
 		kubectl = append(kubectl, "--tty")
+	} else {
+		start, rest = streamRows(d, start, rest)
 	}
-	kubectl = append(kubectl, instance, "--container", objects.ContainerMySQL, "--", "sh", "-c", login(d), "mysql", account)
-	kubectl = append(kubectl, inputKind(o, rest))
+	kubectl = slices.Concat(kubectl, container, []string{"sh", "-c", start, "mysql", account, inputKind(o, rest)})
 	if o.Terminal || !reads {
 		return o.Kubectl(cmd.Context(), nil, append(kubectl, rest...)...)
 	}
 	progress := startProgress(o.In, o.Err)
 	defer progress.stop()
 	o.In, o.Err = progress, progress
-	sql := newScript(o, c, d, rest)
+	sql := newScript(o, c, d, rest, memory)
 	err = o.Kubectl(cmd.Context(), sql, append(kubectl, rest...)...)
 	return cmp.Or(sql.err(), err)
 }

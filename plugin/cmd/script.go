@@ -20,12 +20,13 @@ type script struct {
 	failure atomic.Pointer[error]
 }
 
-func newScript(o Options, c *api.Cluster, d *flavor.Dialect, clientArgs []string) *script {
+func newScript(o Options, c *api.Cluster, d *flavor.Dialect, clientArgs []string, memory clientMemory) *script {
 	return &script{filter: dumpfilter.New(o.In, dumpfilter.Options{
 		Dialect:       d,
 		Database:      defaultDatabase(clientArgs),
 		Heartbeat:     c.HeartbeatEnabled() || d.IsMariaDB(),
 		CaseSensitive: !mycnf.Enabled(c.Spec.MySQL.Parameters, c.Spec.MySQL.AdditionalConfigFiles, "lower_case_table_names"),
+		MaxStatement:  memory.maxStatement(),
 		Skipping: func(schema string, line int) {
 			what := "the mysql schema, which would replace the operator's accounts. " + d.Scripts().SchemaAdvice
 			switch schema {

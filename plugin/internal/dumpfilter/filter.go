@@ -27,6 +27,8 @@ type Options struct {
 	Heartbeat bool
 	// CaseSensitive is whether the server tells a database MySQL from mysql.
 	CaseSensitive bool
+	// MaxStatement is the size in bytes of the largest statement that may fit into the server's container; 0 for any.
+	MaxStatement int64
 	// Skipping is called once per schema, when its first statement is skipped.
 	Skipping func(schema string, line int)
 }
@@ -76,6 +78,10 @@ func (f *Filter) next() ([]byte, error) {
 	statement, err := f.scanner.Next()
 	if err != nil {
 		return nil, err
+	}
+	if size := int64(len(statement.Raw)); f.o.MaxStatement > 0 && size > f.o.MaxStatement {
+		return nil, &Refusal{Line: statement.Line, Reason: fmt.Sprintf(
+			"a statement of %d MiB would exhaust the server's memory: split it, or raise spec.resources.limits.memory", size>>20)}
 	}
 	head := headOf(statement)
 	if len(head) < 2 {
