@@ -22,10 +22,10 @@ func defaults() *admission.Webhook {
 // mutate converts shorthand to its stored form and adds the defaults that a stored Cluster keeps.
 func mutate(_ context.Context, request admission.Request) admission.Response {
 	raw, errs := expandShorthand(request.Object.Raw)
-	if len(errs) > 0 {
+	if errs = append(errs, wrongUnits(raw)...); len(errs) > 0 {
 		return admission.Denied(limits.First(errs).ToAggregate().Error())
 	}
-	// The schema has the better message for an object that does not decode.
+	// The schema has the better message for any other object that does not decode.
 	if c := decode(raw); c != nil && c.DeletionTimestamp == nil {
 		var err error
 		if raw, err = addDefaults(raw, c, decode(request.OldObject.Raw)); err != nil {
