@@ -3,6 +3,7 @@ package framework
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -61,7 +62,7 @@ func (d *Database) StartWriterOn(ctx context.Context, table string, hosts ...str
 			w.write(running, host, db)
 		})
 	}
-	if err := w.AwaitAcknowledged(ctx, time.Now(), time.Minute); err != nil {
+	if err := errors.Join(w.AwaitAcknowledged(ctx, time.Now(), time.Minute), w.startAwkward(running, d, hosts[0])); err != nil {
 		w.Stop()
 		return nil, err
 	}
