@@ -5,6 +5,8 @@ FENCING     ?=
 AUTO_REINIT ?=
 # make e2e: how long TestNoFalseFailover saturates the cores.
 SATURATION ?= 2m
+# make soak: how long it runs, from 30m to 2h.
+SOAK ?= 1h
 
 ##@ The lab
 .PHONY: lab-up lab-down bin/kubectl demo-prepare demo-operator demo-program demo-programs demo-downloads
@@ -43,7 +45,7 @@ demo-downloads:
 	@$(if $(CONTEXT),,$(if $(mariadb),$(LAB) mariadb-image 11.8 >/dev/null,$(if $(older-mysql),$(LAB) mysql-image $(older-mysql) >/dev/null)))
 
 ##@ Tests on the lab
-.PHONY: test-lab test-demo test-e2e e2e chaos test-lab-end test-cgroup2
+.PHONY: test-lab test-demo test-e2e e2e soak chaos test-lab-end test-cgroup2
 # A running lab is reused, grown to three nodes and left running; otherwise one is started and stopped.
 test-lab: bin/kubectl ## Run test-demo and test-e2e, and the targets of BESIDE (test-unit) in parallel
 	@.ci/with-lab .ci/layers test-demo test-e2e -- $${BESIDE-test-unit}
@@ -59,6 +61,9 @@ test-e2e: build image bin/kubectl ## Run one end-to-end test for each feature
 
 e2e: ## Run all end-to-end tests (FEATURE= or E2E="-run TestX")
 	@CNMSQL_TEST_ALL=1 $(MAKE) test-e2e
+
+soak: ## Run both flavors under faults, and check that nothing leaks (SOAK=1h)
+	@CNMSQL_SOAK=$(SOAK) $(MAKE) test-e2e E2E="-run TestSoak"
 
 chaos: build image bin/kubectl ## Inject random faults while clients write (SEED= DURATION= PROXY=1)
 	@cd e2e && $(TELL) "compiling the chaos runner" go build -o ../bin/chaos ./chaos
