@@ -46,6 +46,7 @@ type BackupConfiguration struct {
 
 // Period is a number of days, weeks or months of 30 days: 30d, 8w, 6m.
 // +kubebuilder:validation:Pattern=`^[1-9][0-9]{0,3}[dwm]$`
+// +kubebuilder:validation:XValidation:rule="self.matches('^[1-9][0-9]*[dwm]$')",message="write days, weeks or months, such as 30d, 8w or 12m"
 type Period string
 
 // Duration is the length of the period; 0 for the empty one.
@@ -90,12 +91,14 @@ type JobTemplate struct {
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$`
 	// +kubebuilder:validation:MaxLength=16
+	// +kubebuilder:validation:XValidation:rule="self.matches('[0-9](ms|s|m|h)$')",message="use the unit s, m or h, such as 168h for a week"
 	// +optional
 	TTL *metav1.Duration `json:"ttl,omitempty"`
 	// Deadline is how long a Job may run before it fails. Default: 24h.
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$`
 	// +kubebuilder:validation:MaxLength=16
+	// +kubebuilder:validation:XValidation:rule="self.matches('[0-9](ms|s|m|h)$')",message="use the unit s, m or h, such as 168h for a week"
 	// +optional
 	Deadline *metav1.Duration `json:"deadline,omitempty"`
 	// Resources of the Job's container, which runs a mysqld of its own. Default: a request of 100m CPU.

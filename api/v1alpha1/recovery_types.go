@@ -61,6 +61,7 @@ type ExternalCluster struct {
 	// Name identifies the entry. With a store, it is the name of the Cluster that wrote to it.
 	// +kubebuilder:validation:Pattern=`^[a-z]([-a-z0-9]*[a-z0-9])?$`
 	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z][-a-z0-9]*$')",message="use lower-case letters, digits and hyphens, and begin with a letter"
 	Name string `json:"name"`
 
 	Store `json:",inline"`

@@ -1052,6 +1052,9 @@ spec:
                         maxLength: 16
                         pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                         type: string
+                        x-kubernetes-validations:
+                        - message: use the unit s, m or h, such as 168h for a week
+                          rule: self.matches('[0-9](ms|s|m|h)$')
                       labels:
                         additionalProperties:
                           type: string
@@ -1141,6 +1144,9 @@ spec:
                         maxLength: 16
                         pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                         type: string
+                        x-kubernetes-validations:
+                        - message: use the unit s, m or h, such as 168h for a week
+                          rule: self.matches('[0-9](ms|s|m|h)$')
                     type: object
                   objectStore:
                     description: ObjectStore is a bucket or container. Set this or
@@ -1384,6 +1390,9 @@ spec:
                       are deleted, but never the last usable backup. Default: keep everything.
                     pattern: ^[1-9][0-9]{0,3}[dwm]$
                     type: string
+                    x-kubernetes-validations:
+                    - message: write days, weeks or months, such as 30d, 8w or 12m
+                      rule: self.matches('^[1-9][0-9]*[dwm]$')
                   target:
                     description: 'Target is the instance that backups are copied from.
                       Default: prefer-standby.'
@@ -2131,6 +2140,10 @@ spec:
                       maxLength: 63
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                       type: string
+                      x-kubernetes-validations:
+                      - message: use lower-case letters, digits and hyphens, and begin
+                          with a letter
+                        rule: self.matches('^[a-z][-a-z0-9]*$')
                     objectStore:
                       description: ObjectStore is a bucket or container. Set this
                         or volumeStore.
@@ -2628,6 +2641,10 @@ spec:
                       such as "8.4".
                     pattern: ^[0-9]{1,2}\.[0-9]{1,2}$
                     type: string
+                    x-kubernetes-validations:
+                    - message: write the first two numbers of the version, such as
+                        '8.4'
+                      rule: self.matches('^[0-9]+[.][0-9]+$')
                 required:
                 - kind
                 - name

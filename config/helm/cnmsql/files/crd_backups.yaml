@@ -1008,6 +1008,9 @@ spec:
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
+                    x-kubernetes-validations:
+                    - message: use the unit s, m or h, such as 168h for a week
+                      rule: self.matches('[0-9](ms|s|m|h)$')
                   labels:
                     additionalProperties:
                       type: string
@@ -1144,6 +1147,9 @@ spec:
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
+                    x-kubernetes-validations:
+                    - message: use the unit s, m or h, such as 168h for a week
+                      rule: self.matches('[0-9](ms|s|m|h)$')
                 type: object
               logical:
                 description: Logical selects what method logical dumps.

@@ -70,6 +70,10 @@ spec:
                         such as "8.4".
                       pattern: ^[0-9]{1,2}\.[0-9]{1,2}$
                       type: string
+                      x-kubernetes-validations:
+                      - message: write the first two numbers of the version, such
+                          as '8.4'
+                        rule: self.matches('^[0-9]+[.][0-9]+$')
                   required:
                   - image
                   - series

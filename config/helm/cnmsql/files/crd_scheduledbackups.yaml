@@ -1033,6 +1033,9 @@ spec:
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
+                    x-kubernetes-validations:
+                    - message: use the unit s, m or h, such as 168h for a week
+                      rule: self.matches('[0-9](ms|s|m|h)$')
                   labels:
                     additionalProperties:
                       type: string
@@ -1169,6 +1172,9 @@ spec:
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
+                    x-kubernetes-validations:
+                    - message: use the unit s, m or h, such as 168h for a week
+                      rule: self.matches('[0-9](ms|s|m|h)$')
                 type: object
               logical:
                 description: Logical selects what method logical dumps.
@@ -1212,6 +1218,9 @@ spec:
                   data is deleted only with reclaimPolicy Delete. Default: no limit.
                 pattern: ^[1-9][0-9]{0,3}[dwm]$
                 type: string
+                x-kubernetes-validations:
+                - message: write days, weeks or months, such as 30d, 8w or 12m
+                  rule: self.matches('^[1-9][0-9]*[dwm]$')
               schedule:
                 description: 'Schedule is a cron expression with six fields, seconds
                   first: "0 0 3 * * *" is 03:00 every day.'
