@@ -28,6 +28,8 @@ type Statement struct {
 	Head string
 	// Running is false if the session has no statement.
 	Running bool
+	// FreesSpace is true if the statement drops or truncates a table, a partition or a database.
+	FreesSpace bool
 	// cut is set if the server may have left out a part of Head.
 	cut bool
 }
@@ -49,6 +51,7 @@ func statements(ctx context.Context, q sqlconn.Querier, query string) (list []St
 		s := Statement{Session: c, Running: text != ""}
 		s.Seconds, _ = strconv.ParseInt(column(columns, values, "Time"), 10, 64) // NULL for a thread that is starting
 		s.Head, s.cut = headOf(text)
+		s.FreesSpace = freesSpace(text)
 		list = append(list, s)
 		return err
 	})
@@ -56,6 +59,19 @@ func statements(ctx context.Context, q sqlconn.Querier, query string) (list []St
 		return nil, fmt.Errorf("reading the process list: %w", err)
 	}
 	return list, nil
+}
+
+func freesSpace(statement string) bool {
+	r := sqltoken.Mode{}.Reader(statement)
+	if !r.Take("ALTER", "TABLE") {
+		return r.Take("TRUNCATE") || r.Take("DROP") && r.Is("TABLE", "TABLES", "DATABASE", "SCHEMA")
+	}
+	for ; !r.Done(); r.Advance() {
+		if r.Take("DROP", "PARTITION") || r.Take("TRUNCATE", "PARTITION") {
+			return true
+		}
+	}
+	return false
 }
 
 func headOf(statement string) (head string, cut bool) {

@@ -23,3 +23,15 @@ func TestWholeStatementsAreReadOnlyIfKeywordsMayBeMissing(t *testing.T) {
 		}
 	}
 }
+
+func TestStatementsThatFreeSpaceAreRecognized(t *testing.T) {
+	for statement, want := range map[string]bool{
+		"/* job */ drop table t": true, "DROP SCHEMA s": true, "TRUNCATE t": true, "ALTER TABLE s.t DROP PARTITION p": true,
+		"DROP TEMPORARY TABLE t": false, "DROP USER u": false, "ALTER TABLE t DROP COLUMN c": false, "DELETE FROM t": false,
+		"ALTER TABLE t COMMENT 'DROP PARTITION'": false, "": false,
+	} {
+		if got := freesSpace(statement); got != want {
+			t.Errorf("%q: %t", statement, got)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/internal/control/report"
+	"cnmsql.co/operator/instance/internal/diskfull"
 	"cnmsql.co/operator/instance/manager/internal/credentials"
 	"cnmsql.co/operator/instance/manager/internal/subsystem"
 	"cnmsql.co/operator/instance/mysql"
@@ -41,6 +42,7 @@ type Subsystem struct {
 	Process  *agent.Instance
 	SQL      *mysql.Server
 	Stopping agent.Stopping
+	guard    *diskfull.Guard
 }
 
 // New builds the subsystem.
@@ -63,15 +65,17 @@ func New(o Options) *Subsystem {
 		PinSource:      o.Callbacks.PinPeers,
 		Log:            o.Log.WithName("mysql"),
 	})
+	s.guard = s.newGuard()
 	return s
 }
 
 // Hooks connects the subsystem to the manager.
 func (s *Subsystem) Hooks() subsystem.Hooks {
 	return subsystem.Hooks{
+		Loops: []subsystem.Loop{s.guard.Run},
 		Report: func(o *report.Options) {
 			o.Server, o.Stopping, o.LoginRefused = s.Process, s.Stopping.Requested, s.SQL.RefusesLogin
-			o.Volumes = volumes(s.Paths)
+			o.Volumes = volumes(s.Paths, s.guard.Full)
 			o.AwaitBinaryLog = func(ctx context.Context) error { return mysql.AwaitBinaryLog(ctx, s.SQL) }
 		},
 		SaveFrozen: func(e *subsystem.Exec) error {

@@ -8,19 +8,21 @@ import (
 	"golang.org/x/sys/unix"
 
 	"cnmsql.co/operator/instance/internal/config"
+	"cnmsql.co/operator/instance/internal/diskfull"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 // volumes returns a probe for each file system that the server writes to. A probe may return no result.
-func volumes(p config.Paths) []func() []protocol.Volume {
-	all := []func() []protocol.Volume{func() []protocol.Volume { return volume(protocol.VolumeData, p.Data) }}
+func volumes(p config.Paths, full func(root string) bool) []func() []protocol.Volume {
+	all := []func() []protocol.Volume{func() []protocol.Volume { return volume(protocol.VolumeData, p.Data, full(p.Data)) }}
 	if p.BinlogVolume() {
-		all = append(all, func() []protocol.Volume { return volume(protocol.VolumeBinlog, p.Binlog) })
+		all = append(all, func() []protocol.Volume { return volume(protocol.VolumeBinlog, p.Binlog, full(p.Binlog)) })
 	}
 	return all
 }
 
-func volume(name, path string) []protocol.Volume {
+// volume reports as available only what clients may use: not the released reserve, and nothing while the volume is full.
+func volume(name, path string, full bool) []protocol.Volume {
 	var s unix.Statfs_t
 	if err := unix.Statfs(path, &s); err != nil {
 		if failure := diskFailure(err); failure != "" {
@@ -30,8 +32,12 @@ func volume(name, path string) []protocol.Volume {
 	}
 	failure := probeWrite(filepath.Join(path, "cnmsql-trial"))
 	block := uint64(max(s.Bsize, 0)) // #nosec G115 -- not negative
+	available := s.Bavail * block
+	if available -= min(available, diskfull.Owed(path)); full {
+		available = 0
+	}
 	return []protocol.Volume{{
-		Name: name, SizeBytes: s.Blocks * block, AvailableBytes: s.Bavail * block, ReadOnly: s.Flags&unix.ST_RDONLY != 0, Error: failure,
+		Name: name, SizeBytes: s.Blocks * block, AvailableBytes: available, ReadOnly: s.Flags&unix.ST_RDONLY != 0, Error: failure,
 	}}
 }
 

@@ -51,7 +51,7 @@ func newGroup(o *Options, events *scheduler.Scheduler) *group {
 	g := &group{Options: o, sql: sql, events: events}
 	g.Loop = grouploop.New(grouploop.Options{
 		Name: o.Instance, Instance: o.Server.Process, Server: sql, Watcher: o.Watcher, Peers: o.Control.Peers, Stopping: &o.Server.Stopping,
-		Clock: clock.Boot{}, StateDir: o.Layout.State, StaleLogin: o.Credentials.Keyring.MemberStale, NoRoom: o.Reports.NoRoom,
+		Clock: clock.Boot{}, StateDir: o.Layout.State, StaleLogin: o.Credentials.Keyring.MemberStale, NoRoom: o.Server.CannotWrite,
 		Seed: func(instance string) string {
 			return net.JoinHostPort(api.InstanceHost(o.Namespace, instance), strconv.Itoa(int(o.Port(instance))))
 		},

@@ -172,8 +172,8 @@ func (p *Purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 	}
 	// Recorded first: a statement that fails may have deleted some of the files.
 	p.recordUncovered(d.Uncovered, facts.Covered)
-	if err := p.Execute(ctx, p.Dialect.OrDefault().Replication.Purge(d.Before)); err != nil {
-		d = archiver.Purged{KeptBy: protocol.HoldServer}
+	if held, err := p.purgeBefore(ctx, d.Before, usage); err != nil {
+		d = archiver.Purged{KeptBy: held}
 		return false, fmt.Errorf("purging the binary logs before %s: %w", d.Before, err)
 	}
 	// The statement succeeds even if the server keeps a file that a replica is reading.
@@ -198,6 +198,16 @@ func (p *Purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 		p.Log.V(1).Info("purged binary logs", "before", before)
 	}
 	return true, nil
+}
+
+// purgeBefore runs the statement, and returns what keeps the files if it fails. It has no timeout: an abandoned statement
+// would keep waiting in the server, and each repeat would take another connection.
+func (p *Purger) purgeBefore(ctx context.Context, file string, usage archiver.Usage) (protocol.BinlogHold, error) {
+	err := p.Execute(context.WithoutCancel(ctx), p.Dialect.OrDefault().Replication.Purge(file))
+	if err == nil || usage.Nominal == 0 && usage.Available < spaceToRotate {
+		return "", err // A purge needs disk space too.
+	}
+	return protocol.HoldServer, err
 }
 
 // gather reads the facts of a purge, except the peers. allowed is false if the user keeps all binary logs.

@@ -1,6 +1,8 @@
 package supervisor
 
 import (
+	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/backup/archiver"
 	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 func TestAStatusFromBeforeARecoveryCoversNoReusedGTIDs(t *testing.T) {
@@ -27,6 +30,20 @@ func TestAStatusFromBeforeARecoveryCoversNoReusedGTIDs(t *testing.T) {
 		p := &Purger{Source: &Source{Cluster: func() *api.Cluster { return c }}}
 		if covered, _ := p.coverage(c, server); covered.String() != name+want {
 			t.Errorf("uploaded %s after the recovery: covered %s, want %s", uploaded, covered, want)
+		}
+	}
+}
+
+func TestAPurgeIsNotAbandonedAndBlamesNoReaderForAFullVolume(t *testing.T) {
+	p := &Purger{Source: &Source{}, Execute: func(ctx context.Context, _ string) error {
+		if ctx.Done() != nil {
+			t.Error("the statement can be abandoned, and would then be repeated")
+		}
+		return errors.New("refused")
+	}}
+	for available, want := range map[uint64]protocol.BinlogHold{0: "", 1 << 30: protocol.HoldServer} {
+		if held, err := p.purgeBefore(t.Context(), "binlog.000002", archiver.Usage{Available: available}); held != want || err == nil {
+			t.Errorf("with %d bytes free: kept by %q, %v", available, held, err)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"cnmsql.co/operator/instance/internal/backup/archiver"
 	"cnmsql.co/operator/instance/internal/binlog/logspace"
+	"cnmsql.co/operator/instance/internal/diskfull"
 )
 
 // pausePerFile spaces the walks through a volume, so that they take under 1% of a CPU with any number of tables.
@@ -38,6 +39,9 @@ func (g *gauge) read(logDir string, requested uint64, now time.Time) ([]archiver
 	if err != nil {
 		return nil, err
 	}
+	// Writes resume only once a released reserve fits again.
+	owed := min(diskfull.Owed(filepath.Dir(logDir)), actual.Available)
+	actual.Used, actual.Available = actual.Used+owed, actual.Available-owed
 	usages := []archiver.Usage{actual}
 	if requested > 0 && actual.Size()/2 > requested {
 		if now.Before(g.nextWalk) {
@@ -67,7 +71,7 @@ func nominalUsage(requested, data, logs uint64) archiver.Usage {
 func diskUsage(logDir string) (data, logs uint64, files int) {
 	_ = filepath.WalkDir(filepath.Dir(logDir), func(path string, _ fs.DirEntry, _ error) error {
 		var s unix.Stat_t
-		if unix.Lstat(path, &s) == nil {
+		if filepath.Base(path) != diskfull.ReserveFile && unix.Lstat(path, &s) == nil {
 			files++
 			// A sparse file has fewer blocks than its size, and a preallocated one more.
 			size := uint64(max(min(s.Size, s.Blocks*512), 0))

@@ -1,0 +1,61 @@
+package diskfull
+
+import (
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	. "github.com/onsi/gomega"
+)
+
+const mib = 1 << 20
+
+func TestLimitsOfAVolume(t *testing.T) {
+	for name, c := range map[string]struct {
+		available, held, owed uint64
+		was, full, restorable bool
+	}{
+		"new":                           {available: 200, restorable: true},
+		"nearly full without a reserve": {available: 31},
+		"complete":                      {available: 200, held: 16},
+		"grown":                         {available: 200, held: 10, restorable: true},
+		"almost full":                   {available: 9, held: 16},
+		"full":                          {available: 7, held: 16, full: true},
+		"released, after a restart":     {available: 23, owed: 16, full: true},
+		"too little was freed":          {available: 31, owed: 16, was: true, full: true},
+		"enough was freed":              {available: 32, owed: 16, was: true, restorable: true},
+	} {
+		s := space{available: c.available, reserve: 16, held: c.held, owed: c.owed}
+		if s.full(c.was) != c.full || s.restorable() != c.restorable {
+			t.Errorf("%s: full %t, restorable %t", name, s.full(c.was), s.restorable())
+		}
+	}
+}
+
+func TestTheReserveIsReleasedOnlyWhenClientsCannotUseIt(t *testing.T) {
+	g, root := NewWithT(t), t.TempDir()
+	if err := syscall.Mount("tmpfs", root, "tmpfs", 0, "size=20m"); err != nil {
+		t.Skipf("cannot mount a small file system: %v", err)
+	}
+	t.Cleanup(func() { _ = syscall.Unmount(root, syscall.MNT_DETACH) })
+	v := &Volume{Root: root, Requested: func() uint64 { return 0 }}
+	guard, rows := &Guard{Volumes: []*Volume{v}, Lock: &Lock{}}, filepath.Join(root, "rows")
+	held := func(server Server) int {
+		g.Expect(guard.check(v, server)).To(Succeed())
+		bytes, _ := readReserve(root)
+		return int(bytes)
+	}
+	g.Expect(held(Stopped)).To(BeZero(), "the volume may be foreign, or needed for a clone")
+	for _, server := range []Server{Stopped, ReadOnly, Writable} {
+		g.Expect(held(Writable)).To(Equal(mib))
+		g.Expect(guard.Full(root)).To(BeFalse())
+		g.Expect(os.WriteFile(rows, make([]byte, 20*mib), 0o600)).To(MatchError(syscall.ENOSPC))
+		g.Expect(held(Writable)).To(Equal(mib))
+		guard.Lock.held.Store(server == Writable)
+		g.Expect(held(server)).To(BeZero())
+		g.Expect(held(server)).To(BeZero())
+		g.Expect(guard.Full(root)).To(BeTrue())
+		g.Expect(os.Remove(rows)).To(Succeed())
+	}
+}

@@ -1,0 +1,65 @@
+package dbserver
+
+import (
+	"cmp"
+	"database/sql"
+	"slices"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/internal/binlog/logspace"
+	"cnmsql.co/operator/instance/internal/diskfull"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func (s *Subsystem) newGuard() *diskfull.Guard {
+	g := &diskfull.Guard{
+		Server: s.state, Log: s.Log.WithName("volume"),
+		Lock: &diskfull.Lock{Open: func() *sql.DB { return mysql.OpenPool(s.SQL) }, Dialect: s.SQL.Dialect()},
+	}
+	add := func(root string, size func(*api.Cluster) uint64) {
+		g.Volumes = append(g.Volumes, &diskfull.Volume{Root: root, Requested: func() uint64 {
+			if c := s.Cluster(); c != nil {
+				return size(c)
+			}
+			return 0
+		}})
+	}
+	add(s.Paths.Data, requestedDataSize)
+	if s.Paths.BinlogVolume() {
+		add(s.Paths.Binlog, logspace.RequestedSize)
+	}
+	return g
+}
+
+func requestedDataSize(c *api.Cluster) uint64 {
+	size := c.Spec.Storage.Size
+	grown := cmp.Or(cmp.Or(c.Status.GrownStorage, &api.GrownStorage{}).Size, &size)
+	return uint64(max(size.Value(), grown.Value(), 0))
+}
+
+func (s *Subsystem) state() diskfull.Server {
+	if !s.Process.Running() {
+		return diskfull.Stopped
+	}
+	switch m := s.Reports.Report().MySQL; {
+	case m == nil:
+		return diskfull.Unknown
+	case m.Closed():
+		return diskfull.ReadOnly
+	}
+	return diskfull.Writable
+}
+
+// CannotWrite is Reports.NoRoom, except for a replica that is using its reserve. That must stay in its group, to receive
+// the statement that frees space.
+func (s *Subsystem) CannotWrite() bool {
+	if !s.Reports.NoRoom() {
+		return false
+	}
+	r := s.Reports.Report()
+	return !r.MySQL.Closed() || s.guard.Exhausted() || slices.ContainsFunc(r.Volumes, func(v protocol.Volume) bool {
+		v.Full = false
+		return v.Trouble() != ""
+	})
+}
