@@ -19,6 +19,9 @@ const (
 	closeWithin     = 16
 	// failWithin is how long a running statement gets to fail on an exhausted volume, so that it does not use the reserve.
 	failWithin = 3 * time.Second
+	// replicaDelay is how much longer a replica is reported as full. A DROP frees space on all instances at once, and a
+	// replica that reported it first would replace the primary.
+	replicaDelay = 10 * time.Second
 )
 
 // Server is the state of mysqld.
@@ -39,9 +42,10 @@ type Volume struct {
 	// Requested returns the size in the spec, or 0 if that is unknown.
 	Requested func() uint64
 
-	full, exhausted atomic.Bool
-	exhaustedFor    clock.Since
-	space           space
+	reported, exhausted   atomic.Bool
+	full                  bool
+	exhaustedFor, freeFor clock.Since
+	space                 space
 }
 
 // Guard manages the reserves of an instance's volumes, and blocks writes while one is full.
@@ -57,7 +61,7 @@ type Guard struct {
 
 // Full reports whether the volume with this root has no space left for clients.
 func (g *Guard) Full(root string) bool {
-	return slices.ContainsFunc(g.Volumes, func(v *Volume) bool { return v.Root == root && v.full.Load() })
+	return slices.ContainsFunc(g.Volumes, func(v *Volume) bool { return v.Root == root && v.reported.Load() })
 }
 
 // Exhausted reports whether a volume has no space left at all.
@@ -94,8 +98,8 @@ func (g *Guard) round(ctx context.Context) (err error) {
 		g.readOnly = server != Writable
 	}
 	for _, v := range g.Volumes {
-		err = errors.Join(err, g.check(v, server))
-		full = full || v.full.Load()
+		err = errors.Join(err, g.check(v, server, clock.Boot{}.Now()))
+		full = full || v.full
 	}
 	if full && !g.readOnly {
 		g.Lock.begin(ctx, g.Log)
@@ -105,18 +109,20 @@ func (g *Guard) round(ctx context.Context) (err error) {
 	return err
 }
 
-func (g *Guard) check(v *Volume, server Server) error {
+func (g *Guard) check(v *Volume, server Server, now time.Duration) error {
 	s, err := measure(v.Root, v.Requested())
 	if err != nil {
 		return err
 	}
-	v.space = s
-	full := s.full(v.full.Load())
-	if v.full.Swap(full) != full {
+	full := s.full(v.full)
+	if v.full != full {
 		g.Log.Info("the state of a volume changed", "volume", v.Root, "full", full, "availableBytes", s.available)
 	}
+	v.space, v.full = s, full
+	delayed := v.freeFor.Track(!full, now) < replicaDelay && server == ReadOnly && v.reported.Load()
+	v.reported.Store(full || delayed)
 	v.exhausted.Store(s.available < exhaustedBelow)
-	stuck := v.exhaustedFor.Track(v.exhausted.Load() && g.Lock.requested.Load(), clock.Boot{}.Now()) >= failWithin
+	stuck := v.exhaustedFor.Track(v.exhausted.Load() && g.Lock.requested.Load(), now) >= failWithin
 	// A replica uses its reserve at once, to reach the statement that frees space. A start creates temporary files.
 	needed := full && (server == ReadOnly || g.Lock.held.Load() || stuck) || server == Stopped && s.available < s.reserve
 	switch {

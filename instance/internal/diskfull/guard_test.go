@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
 )
@@ -41,8 +42,9 @@ func TestTheReserveIsReleasedOnlyWhenClientsCannotUseIt(t *testing.T) {
 	t.Cleanup(func() { _ = syscall.Unmount(root, syscall.MNT_DETACH) })
 	v := &Volume{Root: root, Requested: func() uint64 { return 0 }}
 	guard, rows := &Guard{Volumes: []*Volume{v}, Lock: &Lock{}}, filepath.Join(root, "rows")
+	var now time.Duration
 	held := func(server Server) int {
-		g.Expect(guard.check(v, server)).To(Succeed())
+		g.Expect(guard.check(v, server, now)).To(Succeed())
 		bytes, _ := readReserve(root)
 		return int(bytes)
 	}
@@ -58,4 +60,17 @@ func TestTheReserveIsReleasedOnlyWhenClientsCannotUseIt(t *testing.T) {
 		g.Expect(guard.Full(root)).To(BeTrue())
 		g.Expect(os.Remove(rows)).To(Succeed())
 	}
+	g.Expect(held(ReadOnly)).To(Equal(mib))
+	g.Expect(guard.Full(root)).To(BeTrue(), "a replica reports space after the primary")
+	now += replicaDelay
+	held(ReadOnly)
+	g.Expect(guard.Full(root)).To(BeFalse())
+
+	// A commit that waits for the disk delays the lock.
+	guard.Lock.held.Store(false)
+	guard.Lock.requested.Store(true)
+	g.Expect(os.WriteFile(rows, make([]byte, 20*mib), 0o600)).To(MatchError(syscall.ENOSPC))
+	g.Expect(held(Writable)).To(Equal(mib))
+	now += failWithin
+	g.Expect(held(Writable)).To(BeZero())
 }
