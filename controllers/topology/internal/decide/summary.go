@@ -195,7 +195,7 @@ func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) stri
 		return fmt.Sprintf("%s has diverged from the primary (%s); kubectl cnmsql errant shows these transactions, and "+
 			"kubectl cnmsql reinit %s %s discards its data and re-clones it", name, p.Divergence(name).GTIDSet, p.Cluster.Name, name)
 	case slices.Contains(p.Status.ReplicationBrokenInstances, name):
-		return name + " " + p.Standing(name).Problem()
+		return plan.Join(name+" "+p.Standing(name).Problem(), i.StorageProblem())
 	case i.StorageProblem() != "":
 		return name + " cannot write: " + i.StorageProblem()
 	case withheld(p, i) != "":

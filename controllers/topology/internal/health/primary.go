@@ -79,6 +79,10 @@ func Primary(view *plan.View, i *snapshot.Instance) (Sign, Verdict) {
 			continue
 		}
 		if v := s.judge(view, i); v.State != Unknown {
+			// A full volume also stops or hangs a server.
+			if problem := i.StorageProblem(); problem != "" && v.State != StorageFailed {
+				v.Why = plan.Join(v.Why, problem)
+			}
 			return s, v
 		}
 	}

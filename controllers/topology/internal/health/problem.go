@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -46,6 +47,7 @@ func Problem(i *snapshot.Instance) (message, reason string) {
 		return fmt.Sprintf("%s: the server hangs: %s; its instance manager restarts it unless it recovers", i.Name, hang.Describe()), api.ReasonServerHung
 	}
 	if fault := serverProblem(i.Report.Server); fault != "" {
+		fault = plan.Join(fault, i.StorageProblem())
 		return fmt.Sprintf("%s: the server %s", i.Name, withRemedy(fault, i.Name, serverCause(i.Report.Server))), api.ReasonServerDoesNotStart
 	}
 	return "", ""

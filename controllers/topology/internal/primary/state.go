@@ -18,7 +18,7 @@ import (
 // it cannot hand over. That applies only if a replica could take over, because it still serves reads.
 func Evidence(p *plan.Plan, i *snapshot.Instance) health.Verdict {
 	_, v := health.Primary(p.View, i)
-	if v.State != health.StorageFailed || v.Again > 0 {
+	if v.State != health.StorageFailed || v.Again > 0 || onlyOne(p) {
 		return v
 	}
 	if h := FailoverCooldown(p); h.Active() {

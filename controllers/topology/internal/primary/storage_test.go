@@ -10,6 +10,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
 	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 func TestPrimaryOnAFullVolumeIsReplacedByAReplicaWithSpace(t *testing.T) {
@@ -122,4 +123,16 @@ func TestLossMayBeAcceptedForAPrimaryThatCannotWrite(t *testing.T) {
 	if d.Code != "LossAccepted" {
 		t.Errorf("rule %s", d.Rule)
 	}
+}
+
+func TestAFullVolumeIsNamedWhenItHasStoppedTheServer(t *testing.T) {
+	w := Healthy().DiskSpace(0, 1)
+	r := w.Inst(1).Report
+	r.MySQL, r.Server.State = nil, protocol.ServerDown
+	Want(t, w.Decide(), HasMessage("c1-1", "data volume is full"))
+
+	w = Healthy().DiskSpace(0, 2)
+	r = w.Inst(2).Report
+	r.MySQL, r.Server.State, r.Server.FailedStarts = nil, protocol.ServerDown, 1
+	Want(t, w.Decide(), HasMessage("c1-2", "data volume is full"))
 }
