@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/backup/stores"
 	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/finalizers"
 )
 
 // A failed delete Job is retried after a pause that grows with the time since the Backup was deleted.
@@ -87,6 +88,9 @@ func (r *reconciler) deleteData(ctx context.Context, b *api.Backup) (time.Durati
 func (r *reconciler) startDelete(ctx context.Context, b *api.Backup, state jobs.State) (time.Duration, error) {
 	slow, name := blockedPolls*r.poll, jobName(b, "delete")
 	if !state.Exists {
+		if held := finalizers.Holding("Backup", b); held != "" {
+			return slow, r.deleting(ctx, b, held)
+		}
 		other, err := jobs.Deleting(ctx, r.client, b.Namespace, b.Spec.Cluster.Name)
 		if err != nil {
 			return 0, err

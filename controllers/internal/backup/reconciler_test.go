@@ -43,6 +43,7 @@ func TestOnAnAPIServer(t *testing.T) {
 
 		"a delete Job keeps the settings of a deleted Cluster": {withIdentity, deleteWithFormerSettings},
 		"deleting a pending Backup needs no Job":               {beingRecovered, deletePending},
+		"a held back deletion keeps the data":                  {nil, deleteHeld},
 		"deleting a running Backup stops its Job first":        {nil, deleteRunning},
 		"deleting a failed Backup removes its parts":           {onVolume, deleteFailed},
 		"a failed deletion is retried and Retain releases it":  {nil, deleteDenied},
@@ -232,6 +233,22 @@ func deletePending(w *world) {
 	w.delete(b)
 	w.awaitGone(b.Name, b)
 	w.Expect(w.jobs()).To(BeEmpty())
+}
+
+func deleteHeld(w *world) {
+	b := w.backup("b1", reclaimDelete)
+	w.await(b, api.ReasonBackupJobPending)
+	finalizers := func(others string) {
+		patch := `{"metadata":{"finalizers":[` + others + `"` + api.FinalizerBackupFiles + `"]}}`
+		w.Expect(w.Client.Patch(w.t.Context(), b, client.RawPatch(client.Merge.Type(), []byte(patch)))).To(Succeed())
+	}
+	finalizers(`"example.com/hold",`)
+	w.delete(b)
+	w.Eventually(func() []metav1.Condition { _ = w.get(b.Name, b); return b.Status.Conditions }).
+		Should(ContainElement(HaveField("Message", ContainSubstring("example.com/hold"))))
+	w.Expect(w.jobs()).To(BeEmpty())
+	finalizers("")
+	w.Expect(w.deleteTask(b).Delete.BackupID).To(BeEquivalentTo(b.UID))
 }
 
 func deleteRunning(w *world) {

@@ -18,7 +18,7 @@ func (p *plan) findDeleted(f *facts) {
 	slices.Sort(p.deleted)
 }
 
-// keptBy is claims.KeptByPod for any Pod with an instance's name, whoever owns it.
+// keptBy is claims.KeptByPod for any Pod with an instance's name, regardless of its owner.
 func (f *facts) keptBy(pod *corev1.Pod) (names []string) {
 	if pod.Spec.NodeName == "" || pod.DeletionTimestamp != nil {
 		return nil

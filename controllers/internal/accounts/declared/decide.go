@@ -11,6 +11,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/finalizers"
 )
 
 // snapshot is everything that a decision depends on.
@@ -127,10 +128,17 @@ func (s *snapshot) needsSecret(sub *subject) bool {
 	return true
 }
 
+// heldRecheck is how often a deletion that waits for another finalizer is checked.
+const heldRecheck = 10 * time.Second
+
 // schedule decides whether to send a valid subject now.
 func (s *snapshot) schedule(st *step) {
 	request := st.declaration
 	if st.deleting() {
+		if held := finalizers.Holding("the object", st.object); held != "" {
+			st.result, st.due = failure(api.ReasonForeignObject, "%s", held), s.now.Add(heldRecheck)
+			return
+		}
 		if st.heir = s.heir(st.subject); st.heir != nil {
 			request.Schema = nil
 		}

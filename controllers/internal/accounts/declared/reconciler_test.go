@@ -213,6 +213,21 @@ func TestADeletionWaitsForThePrimaryUntilThePolicyIsRetain(t *testing.T) {
 	w.hasPassword("eve", "first-secret")
 }
 
+func TestAHeldBackDeletionDropsNothing(t *testing.T) {
+	w := newWorld(t)
+	ann := w.user("ann", "", api.DropPolicyDelete)
+	w.settle()
+	w.edit(ann, func() { ann.Finalizers = append(ann.Finalizers, "example.com/hold") })
+	w.delete(ann)
+	w.settle()
+	w.hasPassword("ann", "first-secret")
+	w.shows(ann, api.ReasonForeignObject, "example.com/hold")
+	w.edit(ann, func() { ann.Finalizers = []string{api.FinalizerDrop} })
+	w.settle()
+	w.gone(ann)
+	w.hasPassword("ann", "")
+}
+
 func TestADeletedObjectLeavesAnAccountThatItNeverOwned(t *testing.T) {
 	w := newWorld(t)
 	w.server.accounts["ann@%"] = account{password: "manual"}

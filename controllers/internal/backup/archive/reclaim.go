@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/finalizers"
 )
 
 const (
@@ -107,6 +108,11 @@ func (p *pass) startDeletion(ctx context.Context, name string) (release bool, er
 	c := p.cluster
 	// The garbage collector would delete or orphan the Job until it has removed its own finalizer.
 	if controllerutil.ContainsFinalizer(c, metav1.FinalizerDeleteDependents) || controllerutil.ContainsFinalizer(c, metav1.FinalizerOrphanDependents) {
+		return false, nil
+	}
+	if held := finalizers.Holding("Cluster", c); held != "" {
+		p.warnBlocked(held)
+		p.after = statusInterval
 		return false, nil
 	}
 	pods := &corev1.PodList{}

@@ -63,6 +63,8 @@ func TestOnAnAPIServer(t *testing.T) {
 		{"the archive is deleted after its writers have stopped", deletes, reclaimsArchive},
 		{"Retain releases a Cluster whose archive cannot be deleted", deletes, retainReleases},
 		{"a terminating namespace releases the Cluster", deletes, namespaceReleases},
+		{"a held back deletion keeps the Pods and the archive", deletes, heldClusterKeepsArchive},
+		{"a held back deletion of the store's PVC keeps its server", func(c *api.Cluster) { c.Spec.Backup.Store = volume }, heldClaimKeepsServer},
 		{"orphaned instances keep their archive", deletes, orphansKeepArchive},
 		{"the shipped permissions and watches suffice", func(c *api.Cluster) { deletes(c); c.Spec.Backup.Store = volume }, underAManager},
 	} {

@@ -74,6 +74,11 @@ func (p *pass) readClaim(ctx context.Context, field, name string) (*corev1.Persi
 	if err != nil {
 		return nil, fmt.Errorf("reading PersistentVolumeClaim %s: %w", name, err)
 	}
+	if claim.DeletionTimestamp != nil {
+		// A change of the Deployment would replace the Pod that holds back the deletion.
+		return nil, protocol.Failf(protocol.CauseStoreMisconfigured, "%s.volumeStore.claimName: the deletion of PVC %s is pending, and the backups "+
+			"are lost once the store's Pod stops: set the reclaim policy of the PersistentVolume to Retain and bind it to a new PVC", field, name)
+	}
 	return claim, nil
 }
 

@@ -38,6 +38,9 @@ func (k Checker) Resolved(ctx context.Context, c *api.Cluster, present *corev1.P
 			return nil, fmt.Errorf("reading %s %s: %w", r.kind, r.name, err)
 		}
 		what, reason := "the "+r.kind+" "+r.name, api.ReasonServerDoesNotStart
+		if err == nil && r.kind == kindClaim {
+			return &Refusal{Reason: reason, Message: fmt.Sprintf("%s was deleted, and would be lost with the Pod: save its data, and correct %s", what, r.field)}, nil
+		}
 		if err == nil {
 			what = "the key " + r.key + " of " + what
 		}
@@ -64,8 +67,9 @@ func (k Checker) exists(ctx context.Context, namespace string, r reference) (boo
 		_, binary := m.BinaryData[r.key]
 		return err == nil && (found || binary || r.key == ""), err
 	default:
-		err := k.Live.Get(ctx, key, &corev1.PersistentVolumeClaim{})
-		return err == nil, err
+		claim := &corev1.PersistentVolumeClaim{}
+		err := k.Live.Get(ctx, key, claim)
+		return err == nil && claim.DeletionTimestamp == nil, err
 	}
 }
 
