@@ -126,12 +126,29 @@ func (r *Reconciler) objects(ctx context.Context, read *api.Cluster) (*facts.Fac
 			return nil, err
 		}
 	}
+	if f.ServiceAccounts, err = r.serviceAccounts(ctx, read); err != nil {
+		return nil, err
+	}
 	f.DeletedNodes = r.deletedNodes(ctx, &read.Status)
 	f.VolumeNodes = r.volumeNodes(ctx, f.StrandedClaims())
 	if f.WaitsForVolume() {
 		f.Classes = r.storageClasses(ctx)
 	}
 	return f, nil
+}
+
+// serviceAccounts returns the instances' ServiceAccounts, by instance.
+func (r *Reconciler) serviceAccounts(ctx context.Context, c *api.Cluster) (map[string]*corev1.ServiceAccount, error) {
+	all := map[string]*corev1.ServiceAccount{}
+	for _, name := range c.Status.InstanceNames {
+		account := &corev1.ServiceAccount{}
+		if err := r.Client.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: api.InstanceServiceAccountName(name)}, account); err == nil {
+			all[name] = account
+		} else if !apierrors.IsNotFound(err) {
+			return nil, fmt.Errorf("reading the ServiceAccount of %s: %w", name, err)
+		}
+	}
+	return all, nil
 }
 
 // podReader bypasses the cache while a replica may be excluded for having no Pod on a node. A Pod that the cache does not

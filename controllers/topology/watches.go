@@ -67,6 +67,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	return b.
 		For(&api.Cluster{}, clusterChanged).
 		Owns(&corev1.Pod{}, predicate.ResourceVersionChangedPredicate{}).
+		Owns(&corev1.ServiceAccount{}, predicate.ResourceVersionChangedPredicate{}).
 		Owns(&policyv1.PodDisruptionBudget{}, predicate.GenerationChangedPredicate{}).
 		Watches(&corev1.PersistentVolumeClaim{}, scope.ByLabel(), predicate.ResourceVersionChangedPredicate{}).
 		Watches(&coordinationv1.Lease{}, r.leaseHandler()).

@@ -28,6 +28,8 @@ type Facts struct {
 	Objects objects.Options
 	// Secrets are those of SecretNames that exist.
 	Secrets map[string]bool
+	// ServiceAccounts are those that exist, by instance.
+	ServiceAccounts map[string]*corev1.ServiceAccount
 	// Classes are the storage classes, needed if WaitsForVolume is true; nil if the caller may not read them.
 	Classes *storagev1.StorageClassList
 	// Cordoned are those of Nodes that are unschedulable.
@@ -262,6 +264,7 @@ func (f *Facts) instance(name string, classes *storageClasses, w *timeouts) snap
 		}
 	}
 	f.offlineResize(&i)
+	f.deletions(&i)
 	return i
 }
 
@@ -273,8 +276,8 @@ func (f *Facts) Replaced() string {
 	return ""
 }
 
-// AllReplaced are the instances whose Pods are to be replaced for a restart, a rollout, an offline expansion or a
-// re-clone. Nothing is replaced while the primary changes.
+// AllReplaced are the instances whose Pods are to be replaced for a restart, a rollout, an offline expansion, a new
+// token or a re-clone. Nothing is replaced while the primary changes.
 func (f *Facts) AllReplaced() []string {
 	c := f.Cluster
 	if c.Status.PendingTransition() != nil {
@@ -286,7 +289,7 @@ func (f *Facts) AllReplaced() []string {
 		outdated := pod != nil && restart.Means(name) && pod.Annotations[api.AnnotationRestart] != restart.Value
 		step := c.RecreateStep(name)
 		due := step != nil && pod != nil && step.PodUID == string(pod.UID) && pod.DeletionTimestamp == nil
-		return !outdated && !due && !f.ReinitDue(name) && !f.stopsForResize(name)
+		return !outdated && !due && !f.ReinitDue(name) && !f.stopsForResize(name) && !f.tokenInvalid(name)
 	})
 }
 

@@ -65,6 +65,7 @@ func ruleInputs(c *api.Cluster) *api.Cluster {
 	kept.ObjectMeta = metav1.ObjectMeta{
 		Namespace: all.Namespace, Name: all.Name, UID: all.UID, Generation: all.Generation, ResourceVersion: all.ResourceVersion,
 		CreationTimestamp: all.CreationTimestamp, DeletionTimestamp: all.DeletionTimestamp, ManagedFields: oneshot.Managers(all),
+		Finalizers: all.Finalizers,
 	}
 	for key, value := range all.Annotations {
 		if strings.HasPrefix(key, api.GroupVersion.Group+"/") {

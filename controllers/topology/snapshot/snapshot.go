@@ -60,6 +60,8 @@ type Instance struct {
 	// Volumes are its existing PVCs, data first. MissingVolumes names the others.
 	Volumes        []Volume `json:"volumes,omitempty"`
 	MissingVolumes []string `json:"missingVolumes,omitempty"`
+	// HeldBack names the finalizer that keeps one of its deleted objects from being replaced.
+	HeldBack string `json:"heldBack,omitempty"`
 	// Refused is a request for it that the API server rejects, with the remedy, and RefusedReason the condition reason.
 	// They are empty if nothing is rejected, or the rejection is very recent.
 	Refused       string `json:"refused,omitempty"`
@@ -123,6 +125,8 @@ type Pod struct {
 	Behind bool `json:"behind,omitempty"`
 	// Stuck is set if its server is not running and will not start by itself: it never ran, or has been down too long.
 	Stuck bool `json:"stuck,omitempty"`
+	// TokenInvalid is set if its token names a deleted ServiceAccount.
+	TokenInvalid bool `json:"tokenInvalid,omitempty"`
 	// OtherImage is set if its image differs from the spec's.
 	OtherImage bool `json:"otherImage,omitempty"`
 	// Trouble is why it is not running, and TroubleReason the condition reason. They are empty if it runs or nothing is

@@ -31,6 +31,15 @@ func explainBlockedWrites(p *plan.Plan) {
 	}
 }
 
+// explainFinalizers reports the deleted objects that cannot be replaced yet.
+func explainFinalizers(p *plan.Plan) {
+	for n := range p.Snapshot.Instances {
+		if i := &p.Snapshot.Instances[n]; i.HeldBack != "" && p.IsMember(i.Name) && !strings.Contains(p.Waiting, i.HeldBack) {
+			p.AddNote(i.HeldBack)
+		}
+	}
+}
+
 // withheld is why the operator does not create an instance's Pod; empty if the Pod exists or is about to.
 func withheld(p *plan.Plan, i *snapshot.Instance) string {
 	switch {

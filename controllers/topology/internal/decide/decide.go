@@ -13,6 +13,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/record"
 	"cnmsql.co/operator/controllers/topology/internal/replicacluster"
 	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/internal/finalizers"
 )
 
 // CodeDeleting is the code of the decision about a Cluster that is being deleted, to which no rule is applied.
@@ -79,5 +80,8 @@ func (m mode) run(s *snapshot.Snapshot) plan.Decision {
 func deleting(s *snapshot.Snapshot) plan.Decision {
 	d := plan.Decision{Rule: "the Cluster is being deleted", Code: CodeDeleting, Status: *s.Cluster.Status.DeepCopy()}
 	d.Status.Phase, d.Status.PhaseReason = api.PhaseDeleting, "its Pods are removed; volumes follow their reclaim policy"
+	if held := finalizers.Holding("Cluster", s.Cluster); held != "" {
+		d.Status.PhaseReason = held + "; there is no failover meanwhile"
+	}
 	return d
 }

@@ -51,6 +51,7 @@ func summarize(p *plan.Plan) {
 	}
 	explainBypassedReadOnly(p)
 	explainDeletedClaims(p)
+	explainFinalizers(p)
 	explainRollout(p)
 	explainHeldExpansion(p)
 	if p.Snapshot.SpecProblem != "" && p.Outcome.Message == "" {

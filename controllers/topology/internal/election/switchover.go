@@ -86,6 +86,8 @@ func instanceBlocker(view *plan.View, name string) string {
 		return "it has no Pod"
 	case i.Stopping():
 		return "its Pod is being deleted"
+	case i.Pod.TokenInvalid:
+		return "its ServiceAccount was deleted, so its Pod needs a new token"
 	case view.Diverged(name):
 		return "it has diverged from the primary"
 	case i.StorageProblem() != "":

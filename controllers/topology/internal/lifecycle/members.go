@@ -25,6 +25,7 @@ func Reconcile(p *plan.Plan) {
 	reportRemovedNames(p)
 	trackRepairs(p)
 	reinitialize(p)
+	renewTokens(p)
 	restart(p)
 	for _, name := range p.Status.InstanceNames {
 		ensure(p, name)

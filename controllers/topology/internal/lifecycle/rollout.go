@@ -10,6 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/volumes/claims"
+	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
@@ -22,7 +23,7 @@ func restartOrder(p *plan.Plan) api.RestartOrder {
 
 // RestartPending reports whether an instance's Pod is to be recreated: the user has requested that, or it is due.
 func RestartPending(p *plan.Plan, i *snapshot.Instance) bool {
-	return restartRequested(p, i) || i != nil && i.Pod != nil && i.Pod.Due != "" && p.IsMember(i.Name)
+	return restartRequested(p, i) || restartsForToken(p, i) || i != nil && i.Pod != nil && i.Pod.Due != "" && p.IsMember(i.Name)
 }
 
 // restartRequested reports whether a requested restart of an instance is outstanding. Each Pod carries the request that
@@ -80,6 +81,9 @@ func restartNext(p *plan.Plan, i *snapshot.Instance) string {
 		return p.Standing(i.Name).Handover()
 	}
 	cause := cmp.Or(i.Pod.Due, "a restart was requested")
+	if tokenInvalid(i) {
+		cause = tokenCause
+	}
 	p.Act(plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: cause,
 		Done: plan.OnDone(api.EventRestarting, "recreating Pod %s: %s%s", i.Name, cause, p.Standing(i.Name).OutageWarning())})
 	return ""
@@ -90,7 +94,7 @@ func handsOver(p *plan.Plan, i *snapshot.Instance) bool {
 	if i.Name != p.Status.CurrentPrimary || len(p.Status.InstanceNames) == 1 {
 		return false
 	}
-	if p.Standing(i.Name).Replica().Outside || p.Judge.Primary().Resigns || servesNoWrites(p, i.Name) {
+	if p.Standing(i.Name).Replica().Outside || p.Judge.Primary().Resigns || servesNoWrites(p, i.Name) || tokenInvalid(i) {
 		return false
 	}
 	if UpdatesPrimary(p) {
@@ -188,6 +192,9 @@ func restartCondition(p *plan.Plan, left []string, why string) {
 		p.SetCondition(kind, false, api.ReasonRestartWaits, text)
 	case len(left) > 0:
 		p.SetCondition(kind, true, api.ReasonRestarting, "to be restarted, one at a time: "+names)
+	case len(unknown) > 0 && !slices.ContainsFunc(unknown, func(name string) bool { return !wasRemoved(p, name) }):
+		// The annotation outlasts its request.
+		p.SetCondition(kind, true, api.ReasonRestarted, "nothing is left to restart; a scale-down has removed "+strings.Join(unknown, ", "))
 	case len(unknown) > 0:
 		p.SetCondition(kind, false, api.ReasonUnknownInstance, fmt.Sprintf("the annotation %s names %s, which is not an instance of this Cluster: correct the annotation", api.AnnotationRestart, strings.Join(unknown, ", ")))
 	case before != nil && (before.Reason == api.ReasonRestarting || before.Reason == api.ReasonRestartWaits):
@@ -196,6 +203,11 @@ func restartCondition(p *plan.Plan, left []string, why string) {
 	default:
 		p.SetCondition(kind, true, api.ReasonRestarted, "all requested instances have a new Pod")
 	}
+}
+
+// wasRemoved reports whether a scale-down has removed an instance that is no member, in this pass or before.
+func wasRemoved(p *plan.Plan, name string) bool {
+	return slices.Contains(p.Cluster.Status.InstanceNames, name) || objects.Removed(p.Cluster, name)
 }
 
 // PrimaryRestartDue reports whether the primary is the next to be restarted, and only has to hand over first.
