@@ -35,6 +35,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/reconcile/surge"
+	"cnmsql.co/operator/controllers/internal/relabel"
 	"cnmsql.co/operator/controllers/internal/replicacluster/sourcesecrets"
 	"cnmsql.co/operator/controllers/internal/rollout/catalog"
 	"cnmsql.co/operator/controllers/internal/rollout/managers"
@@ -165,6 +166,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 				Instances: instances, Changes: instances.Changes(), Secrets: secrets, Unavailable: o.Rights.NoAccounts, MaxConcurrentReconciles: n,
 			})
 		},
+		func() error { return relabel.SetupWithManager(mgr) },
 		func() error { return crashes.SetupWithManager(mgr, instances) },
 		func() error { return setupManagers(ctx, background, o, instances) },
 		func() error { return setupBackups(ctx, mgr, o, instances, secrets) },
