@@ -92,6 +92,9 @@ func (s *Shutdown) giveUpRole(order *stop.Order) bool {
 		s.o.Log.Info("waiting for a switchover", "atMost", smart.String())
 		switchover, cancel := order.SwitchoverWait()
 		defer cancel()
+		if awaitsAcknowledgements(cluster) {
+			go func() { s.awaitStoppingPeers(switchover, cluster); cancel() }()
+		}
 		s.until(switchover, smart, func() bool {
 			return s.noSwitchoverComes() || !s.primary(ctx) || s.hangs() || s.noRoom()
 		})
@@ -112,6 +115,9 @@ func (s *Shutdown) giveUpRole(order *stop.Order) bool {
 	}
 	if writable && hasPeers && readOnly && !s.o.Watcher.Deleted() {
 		s.awaitReplica(order.Hurry, cluster)
+	}
+	if !writable {
+		s.outlastPrimary(order)
 	}
 	return readOnly
 }

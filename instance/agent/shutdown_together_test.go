@@ -1,0 +1,51 @@
+package agent
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+func (p *testPeers) setStopping(name string, stopping, readOnly bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	r := p.reports[name]
+	r.Stopping, r.MySQL = stopping, new(*r.MySQL)
+	r.MySQL.ReadOnly, r.MySQL.SuperReadOnly = readOnly, readOnly
+	p.reports[name] = r
+}
+
+func TestAStoppingAckerWaitsOnlyForAStoppingPrimary(t *testing.T) {
+	for stopping, want := range map[bool]time.Duration{false: signalSpread, true: 4 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t)
+			w.replica()
+			w.api.StoredCluster.Status.SemiSync = &api.SemiSyncStatus{Configured: 1, Effective: 1}
+			w.peers.setStopping("c-1", stopping, false)
+			w.start()
+			e := w.stop()
+			time.Sleep(4 * time.Second)
+			w.peers.setStopping("c-1", stopping, true)
+			if d := e.took(); d < want || d > want+2*time.Second {
+				t.Errorf("took %s, want %s", d, want)
+			}
+		})
+	}
+}
+
+func TestAPrimaryAwaitsNoSwitchoverToStoppingAckers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.acknowledgedPrimary()
+		w.start()
+		w.peers.setStopping("c-1", true, true)
+		e := w.stop()
+		time.Sleep(2 * time.Second)
+		w.peers.setStopping("c-3", true, true)
+		if d := e.took(); d < 2*time.Second || d > 4*time.Second {
+			t.Errorf("took %s", d)
+		}
+	})
+}
