@@ -63,9 +63,7 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 			err = errors.Join(err, r.restore(ctx, c, &corev1.PersistentVolumeClaim{}, claim.Name, want))
 		}
 	}
-	if c.UsesLease() {
-		err = errors.Join(err, r.restore(ctx, c, &coordinationv1.Lease{}, c.LeaseName(), labels.Set{api.LabelCluster: c.Name}))
-	}
+	err = errors.Join(err, r.restore(ctx, c, &coordinationv1.Lease{}, c.LeaseName(), labels.Set{api.LabelCluster: c.Name}))
 	return ctrl.Result{}, err
 }
 

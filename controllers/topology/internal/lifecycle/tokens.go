@@ -26,15 +26,15 @@ func restartStopsWrites(p *plan.Plan) bool {
 	return tokenInvalid(p.Primary()) && (!p.Judge.Traits().Quorum || len(p.Status.InstanceNames) == 1)
 }
 
-// renewTokens reports the Pods without a valid token. Once there is no healthy primary, it replaces them without waiting
-// for one.
+// renewTokens reports the Pods without a valid token. Once the primary is lost, it replaces them without waiting for
+// another.
 func renewTokens(p *plan.Plan) {
 	names := p.Names(func(i *snapshot.Instance) bool { return tokenInvalid(i) && p.IsMember(i.Name) })
 	if len(names) == 0 {
 		return
 	}
 	p.AddWait(fmt.Sprintf("the ServiceAccount of %s was deleted, so the API server rejects the Pod's token", strings.Join(names, ", ")))
-	if sourceProblem(p) == "" || p.Judge.Primary().Unreachable {
+	if !needsSuccessor(p) {
 		if restartStopsWrites(p) {
 			p.AddWait("Kubernetes renews it within an hour; to renew it now, with a short outage, run kubectl cnmsql restart " + p.Cluster.Name)
 		}
@@ -46,6 +46,11 @@ func renewTokens(p *plan.Plan) {
 				Done: plan.OnDone(api.EventInstanceReplaced, "recreating Pod %s: %s", name, tokenCause)})
 		}
 	}
+}
+
+// needsSuccessor reports whether writes resume only once an instance reaches the API server. A slow primary does not count.
+func needsSuccessor(p *plan.Plan) bool {
+	return p.Pending() != nil || p.Judge.Primary().Failed
 }
 
 // neededByPeers reports whether an instance must keep running for its group, or for the commits of a writable primary.
