@@ -1,6 +1,7 @@
 package controllers
 
-// These markers are all of the operator's permissions. `make manifests` writes them to config/rbac/role.yaml.
+// These markers are all of the operator's permissions, except config/operator/namespace_teardown.yaml.
+// `make manifests` writes them to config/rbac/role.yaml.
 //
 // Grant no verb without a call that needs it. The operator deletes a PVC in
 // only three cases. The user has requested a re-clone, and the stored status names the PVC by its UID

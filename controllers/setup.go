@@ -41,6 +41,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/rollout/managers"
 	rollout "cnmsql.co/operator/controllers/internal/rollout/reconciler"
 	"cnmsql.co/operator/controllers/internal/rollout/settings"
+	"cnmsql.co/operator/controllers/internal/teardown"
 	"cnmsql.co/operator/controllers/internal/volumes"
 	"cnmsql.co/operator/controllers/lease"
 	"cnmsql.co/operator/controllers/policies"
@@ -167,6 +168,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 			})
 		},
 		func() error { return relabel.SetupWithManager(mgr) },
+		func() error { return teardown.SetupWithManager(background) },
 		func() error { return crashes.SetupWithManager(mgr, instances) },
 		func() error { return setupManagers(ctx, background, o, instances) },
 		func() error { return setupBackups(ctx, mgr, o, instances, secrets) },

@@ -9,6 +9,7 @@ resources:
 - ../certmanager
 - ../webhook
 - ../admission
+- namespace_teardown.yaml
 labels:
 - pairs:
     app.kubernetes.io/part-of: cnmsql

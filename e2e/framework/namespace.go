@@ -34,7 +34,7 @@ func (e *Environment) FreshNamespace(ctx context.Context, name string, labels ma
 
 // DeleteNamespace deletes the Clusters in a namespace, waits for their Pods, and deletes the namespace. While a
 // terminating namespace has Pods, Kubernetes rechecks it only after half their grace period, which is long for database
-// servers.
+// servers. The operator shortens that wait, but a test may have stopped it.
 func (e *Environment) DeleteNamespace(ctx context.Context, name string) error {
 	// Without the namespace, the Cluster CRD may not be installed yet.
 	err := e.Client.Get(ctx, client.ObjectKey{Name: name}, &corev1.Namespace{})

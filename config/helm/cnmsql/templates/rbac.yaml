@@ -1,7 +1,7 @@
 {{- $prefix := include "cnmsql.prefix" . }}
 {{- $reads := and .Values.watchNamespaces .Values.clusterReads }}
 {{- $everywhere := list }}
-{{- if not .Values.watchNamespaces }}{{ $everywhere = append $everywhere "operator" }}{{ end }}
+{{- if not .Values.watchNamespaces }}{{ $everywhere = list "operator" "operator-namespace-teardown" }}{{ end }}
 {{- if $reads }}{{ $everywhere = append $everywhere "operator-cluster-reads" }}{{ end }}
 {{- range list "role" "cluster_editor_role" "cluster_viewer_role" }}
 {{- $role := $.Files.Get (printf "files/%s.yaml" .) | splitList "\n---\n" | last | fromYaml }}
@@ -26,6 +26,19 @@ metadata:
     {{- include "cnmsql.labels" . | nindent 4 }}
 rules:
 {{ toYaml (.Files.Get "files/cluster_reads.yaml" | splitList "\n---\n" | first | fromYaml).rules }}
+{{- end }}
+{{- if not .Values.watchNamespaces }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $prefix }}operator-namespace-teardown
+  labels:
+    {{- include "cnmsql.labels" . | nindent 4 }}
+rules:
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [patch]
 {{- end }}
 {{- range $everywhere }}
 ---
