@@ -39,7 +39,9 @@ func (p *pass) answerBootstrap(t *api.PrimaryTransition) {
 		p.answer(protocol.BootstrapSpent, why)
 		return
 	}
-	p.d.Membership.Bootstrap = &protocol.BootstrapAnswer{Attempt: t.Attempt, Outcome: protocol.BootstrapStopped, Held: p.f.MySQL.Held()}
+	p.d.Membership.Bootstrap = &protocol.BootstrapAnswer{
+		Attempt: t.Attempt, Outcome: protocol.BootstrapStopped, Held: p.f.MySQL.Held(), Isolated: 1+len(reports) < p.i.MinMembers,
+	}
 	p.d.Why = "waiting for " + cmp.Or(t.To, "the operator") + " to start the group"
 	if target {
 		p.bootstrap(t)

@@ -118,6 +118,11 @@ func (p *pass) join(members []protocol.Report) {
 			return
 		}
 	}
+	if o := p.m.outcomes[Join]; o.failures >= joinTries && o.firstAt >= p.m.server.since {
+		// The cause may be in this process. The server is outside the group, so no client or vote depends on it.
+		p.do(Step{Kind: RestartServer, Why: "restarting mysqld because it keeps failing to join the group"})
+		return
+	}
 	s := Step{Kind: Join, Why: "joining the group"}
 	for _, r := range members {
 		s.Instances = append(s.Instances, r.Instance)

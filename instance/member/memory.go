@@ -74,7 +74,7 @@ type serverMemory struct {
 	// minMembers is the part of Intent.MinMembers that applies; 0 while the server does not serve.
 	minMembers int
 
-	unreadable, silent, writableSecondary, fullSecondary, online, stalled stopwatch
+	unreadable, silent, writableSecondary, fullSecondary, online, stalled, blocked stopwatch
 	// promoted runs while the server is to become the writable primary.
 	promoted stopwatch
 	// readOnlyPrimary runs while madeReadOnly.
@@ -241,6 +241,7 @@ func (m *Memory) observeServer(f Facts) {
 		s.stopped, s.applied = stopwatch{}, false
 	}
 	s.sessions = s.sessions || !f.MySQL.Offline
+	s.blocked.track(g.Blocked, f.Now)
 	s.online.track(g.Serves(), f.Now)
 	secondary := g.Joined() && g.Primary() != "" && g.Primary() != f.Instance
 	s.writableSecondary.track(secondary && !f.MySQL.Closed(), f.Now)

@@ -20,6 +20,8 @@ const (
 	firstRejoin  = time.Second
 	lastRejoin   = 30 * time.Second
 	settledAfter = 30 * time.Second
+	// joinTries is how often in a row START GROUP_REPLICATION may fail before mysqld is restarted, once.
+	joinTries = 10
 	// A RECOVERING server that applies nothing rejoins after recoveryFailing if it reports an error, and otherwise after
 	// recoveryStalled. Both grow with each join, because a single large transaction looks the same.
 	recoveryFailing = 20 * time.Second
@@ -55,6 +57,9 @@ const (
 	outageBound  = 5 * time.Second
 	// silenceBound is how long every read may time out while nothing waits.
 	silenceBound = time.Minute
+	// blockedBound is how long a Blocked group waits for its joiner, which may only be slow. STOP would wait for it too,
+	// and the server refuses group_replication_force_members while its view looks reachable.
+	blockedBound = 10 * time.Second
 	// lockBound is how long a server may take to become the writable primary before clients that lock out its applier
 	// are disconnected.
 	lockBound = 2 * time.Second

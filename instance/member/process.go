@@ -63,6 +63,8 @@ func (p *pass) stuck() string {
 	switch {
 	case m.server.silent.reached(silence, now), stops && m.server.unreadable.reached(silence, now):
 		return "it does not respond"
+	case p.g != nil && m.server.blocked.reached(blockedBound, now):
+		return "its group waits for the vote of an instance whose join broke off"
 	case m.runs(Leave) && p.elapsed(membershipLane) >= bound, m.outcomes[Leave].failingFor >= bound:
 		return "Group Replication does not stop"
 	case m.startsOrStops() && p.elapsed(membershipLane) >= bound:

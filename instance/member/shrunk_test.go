@@ -30,3 +30,29 @@ func TestAGroupThatGrowsWhileAMemberIsAway(t *testing.T) {
 		},
 	})
 }
+
+func TestAGroupOfOneWhoseJoinerHasDied(t *testing.T) {
+	blocked := func(is bool) func(*world) {
+		return func(w *world) { g := group(me); g.Blocked = is; w.become(g) }
+	}
+	for wait, want := range map[time.Duration]int{8 * time.Second: 0, 11 * time.Second: 1} {
+		w := newWorld(t)
+		primary(w)
+		blocked(true)(w)
+		if w.run(wait); len(w.times(RestartServer)) != want || len(w.times(RefuseClients)) != 1 {
+			t.Errorf("after %s: %v", wait, w.kinds())
+		}
+	}
+	check(t, map[string]situation{
+		"serves again if it was only slow": {given: given{primary, blocked(true), after(8 * time.Second), blocked(false)}, steps: steps{AdmitClients}, role: Primary},
+	})
+}
+
+func TestAJoinThatKeepsFailingRestartsTheServerOnce(t *testing.T) {
+	w := newWorld(t)
+	outside(w)
+	failing(Join)(w)
+	if w.run(20 * time.Minute); len(w.times(RestartServer)) != 1 || len(w.times(Join)) < 20 {
+		t.Errorf("restarts at %v, joins at %v", w.times(RestartServer), w.times(Join))
+	}
+}

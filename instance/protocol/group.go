@@ -19,6 +19,9 @@ type Group struct {
 	// instance.
 	View    ViewID        `json:"view,omitempty"`
 	Members []GroupMember `json:"members,omitempty"`
+	// Blocked is true if the group delivers no messages, although the server reaches all of its view. A joiner that dies
+	// before it is in a view keeps its vote.
+	Blocked bool `json:"blocked,omitempty"`
 	// Received is what the group has delivered to this server's relay log, applied or not.
 	Received gtid.Set `json:"received"`
 	// Backlog counts the transactions that wait to be certified or applied.
@@ -68,10 +71,10 @@ func (g *Group) Joined() bool {
 	return g != nil && (g.State == api.MemberOnline || g.State == api.MemberRecovering)
 }
 
-// HasMajority reports whether the server is a member and reaches more than half of its view. A server takes about five
-// seconds to notice that it does not.
+// HasMajority reports whether the server is a member, reaches more than half of its view and is not Blocked. A server
+// takes about five seconds to notice that it does not.
 func (g *Group) HasMajority() bool {
-	if !g.Joined() {
+	if !g.Joined() || g.Blocked {
 		return false
 	}
 	reachable := 0
@@ -149,6 +152,8 @@ type BootstrapAnswer struct {
 	Outcome BootstrapOutcome `json:"outcome"`
 	// Held is all that the stopped server has. It comes with BootstrapStopped.
 	Held gtid.Set `json:"held"`
+	// Isolated comes with it too, if the manager reaches no majority of the instances. They could not join its group.
+	Isolated bool `json:"isolated,omitempty"`
 	// Why explains the other outcomes.
 	Why string `json:"why,omitempty"`
 }

@@ -62,6 +62,8 @@ func failure(view *plan.View, i *snapshot.Instance) string {
 		return "its server is " + string(i.Report.Server.State)
 	case i.Running() && !seenBy(i).Joined():
 		return "it is not in the group"
+	case i.Running() && seenBy(i).Blocked:
+		return "its group waits for the vote of an instance whose join broke off"
 	case i.Running() && !seenBy(i).HasMajority():
 		return "it cannot reach a majority of the group"
 	}

@@ -130,6 +130,9 @@ func waitFor(p *plan.Plan, awaited []string, remedy string) {
 	if len(awaited) > 0 {
 		text = "the group restarts once these instances answer: " + describe(p, awaited)
 	}
+	if g := groupOf(p.View, p.Primary()); g != nil && g.Blocked {
+		text = p.Status.CurrentPrimary + " waits for the vote of an instance whose join broke off; " + text
+	}
 	phase, left := restartTimeLeft(p)
 	if t := pendingBootstrap(p.View); t != nil && t.To == "" && !slices.ContainsFunc(awaited, func(name string) bool { return !canAnswer(p, name) }) {
 		left = max(left, StartTimeout-p.Snapshot.Now.Sub(t.StartedAt.Time))

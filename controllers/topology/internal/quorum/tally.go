@@ -88,17 +88,25 @@ func (t tally) needed() gtid.Set {
 func (t tally) candidate() (name, problem string) {
 	needed := t.needed()
 	var eligible, problems []string
+	formerTarget := ""
 	for _, name := range t.answered {
 		switch missing := needed.Minus(t.held[name]); {
 		case t.view.Diverged(name):
 			problems = append(problems, name+" has diverged")
 		case !t.view.Instance(name).Report.MySQL.WithoutData.Contains(t.strays(name)):
 			problems = append(problems, fmt.Sprintf("%s has errant transactions (%s)", name, t.strays(name)))
+			if t.failures(name) > 0 && missing.IsEmpty() {
+				formerTarget = name
+			}
 		case !missing.IsEmpty():
 			problems = append(problems, fmt.Sprintf("%s lacks %s", name, missing))
 		default:
 			eligible = append(eligible, name)
 		}
+	}
+	if len(eligible) == 0 && formerTarget != "" {
+		// It may have been chosen when it answered alone, and its group has then begun with those transactions.
+		return formerTarget, ""
 	}
 	if len(eligible) == 0 {
 		return "", cmp.Or(strings.Join(problems, ", "), "no member has answered")
@@ -107,12 +115,13 @@ func (t tally) candidate() (name, problem string) {
 }
 
 // compare orders candidates. The lowest version goes first, because older servers cannot join a group of newer ones. The
-// target of the last, failed attempt goes after its equals.
+// target of the last, failed attempt goes after its equals, and so does an instance that the others could not join.
 func (t tally) compare(a, b string) int {
 	x, y := t.view.Instance(a), t.view.Instance(b)
 	return cmp.Or(
 		compareVersions(x.Report.Server.Version, y.Report.Server.Version),
 		t.failures(a)-t.failures(b),
+		t.isolation(a)-t.isolation(b),
 		election.Rank(t.view, a)-election.Rank(t.view, b),
 		cmp.Compare(x.Ordinal, y.Ordinal),
 	)
@@ -137,6 +146,14 @@ func compareVersions(a, b string) int {
 func (t tally) failures(name string) int {
 	e := t.view.Status.LastElection
 	if e != nil && slices.ContainsFunc(e.Candidates, func(c api.Candidate) bool { return c.Instance == name && c.Refused }) {
+		return 1
+	}
+	return 0
+}
+
+// isolation is 1 for an instance that reaches no majority of the instances, and otherwise 0.
+func (t tally) isolation(name string) int {
+	if answer(t.view, name).Isolated {
 		return 1
 	}
 	return 0

@@ -17,6 +17,8 @@ const (
 	expelAfter   = 6 * time.Second
 	// minorityTimeout is group_replication_unreachable_majority_timeout.
 	minorityTimeout = 10 * time.Second
+	// blockedAfter is how long a manager takes to find that its group delivers no messages.
+	blockedAfter = 12 * time.Second
 )
 
 // group is one incarnation of the group: all that follows from one bootstrap. It holds what a majority has decided.
@@ -29,6 +31,10 @@ type group struct {
 	local gtid.Set
 	// history has every view, for the checks.
 	history []*view
+	// lostVoteAt is when the joiner of a single member died between getting its vote and its view; 0 if none has. blocked
+	// is set once the manager has found that out.
+	lostVoteAt time.Duration
+	blocked    bool
 }
 
 // view is the membership with its states and its primary. It is not modified once it is decided.
@@ -168,7 +174,7 @@ func (g *group) alive() bool {
 			n++
 		}
 	}
-	return 2*n > len(g.view.seats)
+	return 2*n > len(g.view.seats) && g.lostVoteAt == 0
 }
 
 // reachedFrom reports whether a node reaches a majority of the view.
@@ -179,7 +185,7 @@ func (g *group) reachedFrom(from *node) bool {
 			n++
 		}
 	}
-	return 2*n > len(g.view.seats)
+	return 2*n > len(g.view.seats) && g.lostVoteAt == 0
 }
 
 // silent reports whether the member sends no messages.
@@ -263,6 +269,7 @@ func (s *seat) tick() {
 			return
 		}
 	}
+	s.noticeLostVote()
 	var suspects, overdue uint64
 	reachable := 0
 	for _, t := range s.known.seats {
@@ -294,6 +301,13 @@ func (s *seat) tick() {
 		s.g.remove(overdue)
 	case !s.online():
 		s.recover()
+	}
+}
+
+func (s *seat) noticeLostVote() {
+	if g := s.g; g.lostVoteAt != 0 && !g.blocked && g.w.now-g.lostVoteAt >= blockedAfter {
+		g.blocked = true
+		s.srv.changed()
 	}
 }
 

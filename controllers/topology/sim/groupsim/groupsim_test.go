@@ -129,3 +129,20 @@ func TestAStoryTellsTheFaultAndWhatFollows(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInterruptedBootstrapKeepsWhatItsTargetWroteAlone(t *testing.T) { mustHold(t, Random(3787)) }
+
+func TestAJoinThatBreaksOffNeedsNoHelp(t *testing.T) {
+	broken := 0
+	for seed := range uint64(20) {
+		p := Plan{Config: Config{Instances: 3}, Seed: seed, Faults: []Fault{{Kind: KillAll}, {Kind: KillServer, At: time.Second, For: time.Minute, During: DuringJoin}}}
+		story, r := Tell(p)
+		if r.Violation != nil || r.Helped > 0 || r.GivenUp > 0 || r.Excuse != "" {
+			t.Fatalf("%+v\n%s", r, story)
+		}
+		broken += strings.Count(story, "dies with a vote")
+	}
+	if broken == 0 {
+		t.Error("no join broke off")
+	}
+}

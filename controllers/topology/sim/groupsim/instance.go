@@ -177,6 +177,7 @@ func (i *instance) killServer() {
 	if s == nil {
 		return
 	}
+	s.breakOffJoin()
 	s.p.dead, s.ready, i.server = true, false, nil
 	s.vacate()
 	if m := i.manager; m != nil {

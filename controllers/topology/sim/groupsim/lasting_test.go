@@ -45,3 +45,11 @@ func TestARestartWhoseTargetLosesTheAPIServerIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestAGroupIsNotRestartedOnAnIsolatedInstance(t *testing.T) {
+	for _, seed := range []uint64{163, 264, 1943} {
+		if r := mustHold(t, Lasting(seed)); r.Resumed != 1 {
+			t.Errorf("seed %d: %+v", seed, r)
+		}
+	}
+}

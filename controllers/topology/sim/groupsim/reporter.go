@@ -12,6 +12,7 @@ type shape struct {
 	server                *server
 	changes               int
 	provisioning          *protocol.Provision
+	isolated              bool
 	stopping, errant      bool
 	volumeHangs           bool
 	role, doing, attempt  string
@@ -34,7 +35,7 @@ func (m *manager) updateShape() {
 		s.changes = s.server.changes
 	}
 	if a := d.Membership.Bootstrap; a != nil {
-		s.answered, s.outcome = a.Attempt, a.Outcome
+		s.answered, s.outcome, s.isolated = a.Attempt, a.Outcome, a.Isolated
 	}
 	if c := m.cluster; c != nil {
 		s.generation = c.Status.CurrentPrimaryGeneration

@@ -69,6 +69,7 @@ func (s *server) read() *protocol.MySQL {
 			s.members = seat.rows()
 		}
 		g.State, g.View, g.Members, g.Protocol = seat.stateOf(seat), seat.known.id, s.members, "8.0.27"
+		g.Blocked = seat.g.blocked
 		if seat.viewHidden {
 			g.View = ""
 		}
@@ -147,6 +148,14 @@ func (w *world) runClient() {
 		}
 	}
 	w.after(nil, w.between(50*time.Millisecond, 2*time.Second), w.runClient)
+}
+
+// breakOffJoin is the worst outcome of a crash during a join: the server has got a vote, but no view.
+func (s *server) breakOffJoin() {
+	if g := s.findGroup(); s.searching && g != nil && len(g.view.seats) == 1 {
+		s.say("dies with a vote in a group of one")
+		g.lostVoteAt = s.w.now
+	}
 }
 
 // vacate ends the server's membership without notifying the other members.

@@ -72,9 +72,9 @@ func (s *Server) Read(ctx context.Context) (*protocol.MySQL, error) {
 		if !m.Group.Joined() {
 			s.view.Clear()
 			s.protocol.Clear()
-			return m, nil
 		}
-		if s.addView(ctx, m.Group) || tries == readTries {
+		if !m.Group.Joined() || s.addView(ctx, m.Group) || tries == readTries {
+			m.Group.Blocked = s.blocked(ctx, m)
 			return m, nil
 		}
 	}

@@ -29,6 +29,8 @@ type Server struct {
 	changing *semaphore.Weighted
 	view     cache.Value[view]
 	protocol cache.Value[string]
+
+	consensus consensus
 }
 
 // New makes no connection.
