@@ -39,7 +39,7 @@ func (r *reconciler) follow(ctx context.Context, b *api.Backup) error {
 	switch {
 	case err != nil:
 		return err
-	case state.Interrupted() && b.Status.Retries < jobs.MaxRetries:
+	case (state.Interrupted() || r.lostDonor(b, state)) && b.Status.Retries < jobs.MaxRetries:
 		return r.announceRetry(ctx, b, state.Result.Failure.Message)
 	case state.Result != nil && state.Result.Failure != nil:
 		return r.fail(ctx, b, string(state.Result.Failure.Cause), state.Result.Failure.Message)

@@ -43,6 +43,21 @@ func evicted(w *world) {
 	w.Expect(b.Status.Phase).To(Equal(api.BackupFailed))
 }
 
+func donorDown(w *world) {
+	failed := protocol.JobResult{Failure: &protocol.Failure{Cause: protocol.CauseCloneFailed, Message: "connection refused"}}
+	b := w.backup("b1", nil)
+	w.await(b, api.ReasonBackupJobPending)
+	first := b.Status.InstanceName
+	w.secret("c1-2-server-tls", "ca.crt")
+	w.down.Store(&first)
+	w.FinishJob(w.t, w.ns, b.Status.JobName, failed)
+	w.Eventually(func() string { w.await(b, api.ReasonBackupJobPending); return b.Status.InstanceName }).ShouldNot(Equal(first))
+
+	w.FinishJob(w.t, w.ns, b.Status.JobName, failed)
+	w.await(b, string(protocol.CauseCloneFailed))
+	w.Expect(b.Status.Retries).To(BeEquivalentTo(1), "a failure with a healthy donor is final")
+}
+
 func evictedWithoutCluster(w *world) {
 	b := w.backup("b1", nil)
 	w.await(b, api.ReasonBackupJobPending)

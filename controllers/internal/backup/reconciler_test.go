@@ -38,6 +38,7 @@ func TestOnAnAPIServer(t *testing.T) {
 		"earlier managers get a full backup":     {nil, fullForOldManagers},
 
 		"an evicted backup is retried a limited number of times": {nil, evicted},
+		"a backup whose donor is down chooses another":           {nil, donorDown},
 		"an evicted backup ends with its Cluster":                {nil, evictedWithoutCluster},
 		"the scratch volume fits the donor and is not retained":  {retainedScratch, scratchVolume},
 

@@ -6,7 +6,17 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/jobs"
+	"cnmsql.co/operator/instance/protocol"
 )
+
+// lostDonor reports whether a copy failed while its donor was down. The Job can only retry that donor, and not for long.
+func (r *reconciler) lostDonor(b *api.Backup, job jobs.State) bool {
+	if job.Result == nil || job.Result.Failure == nil || job.Result.Failure.Cause != protocol.CauseCloneFailed {
+		return false
+	}
+	donor, _, reachable := r.instances.Report(clusterKey(b), b.Status.InstanceName)
+	return !reachable || !serving(&donor) || donor.Server.Since.After(job.Created)
+}
 
 // announceRetry records that an interrupted backup starts again, before its Job is deleted.
 func (r *reconciler) announceRetry(ctx context.Context, b *api.Backup, why string) error {

@@ -47,6 +47,8 @@ type world struct {
 	polls    atomic.Int64
 	// oldManagers makes the instances report no capabilities.
 	oldManagers atomic.Bool
+	// down names an instance whose server is down.
+	down atomic.Pointer[string]
 }
 
 func newWorld(t *testing.T, server *apitest.Server, change func(*api.Cluster)) *world {
@@ -85,6 +87,9 @@ func (w *world) Report(_ types.NamespacedName, instance string) (protocol.Report
 	r := *healthyReports()[instance]
 	if r.ClusterUID = string(w.cluster.UID); !w.oldManagers.Load() {
 		r.Capabilities = protocol.Capabilities()
+	}
+	if down := w.down.Load(); down != nil && *down == instance {
+		r.MySQL, r.Server.State = nil, protocol.ServerDown
 	}
 	return r, 0, true
 }

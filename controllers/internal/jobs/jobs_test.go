@@ -163,6 +163,11 @@ func TestAutoscalersLeaveARunningJobAlone(t *testing.T) {
 
 func TestOnlyAPodThatWasStoppedFromOutsideIsInterrupted(t *testing.T) {
 	const stopped, denied = `{"failure":{"cause":"Failed"}}`, `{"failure":{"cause":"StoreAccessDenied"}}`
+	exit := func(code int32, reason string) func(*batchv1.Job, *corev1.Pod) {
+		return func(_ *batchv1.Job, pod *corev1.Pod) {
+			pod.Status.ContainerStatuses[0].State.Terminated = &corev1.ContainerStateTerminated{ExitCode: code, Reason: reason}
+		}
+	}
 	evicted := func(_ *batchv1.Job, pod *corev1.Pod) {
 		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}}
 	}
@@ -178,6 +183,14 @@ func TestOnlyAPodThatWasStoppedFromOutsideIsInterrupted(t *testing.T) {
 		"evicted after a failure": {denied, evicted, false},
 		"deleted":                 {stopped, func(_ *batchv1.Job, pod *corev1.Pod) { pod.DeletionTimestamp = &metav1.Time{} }, true},
 		"node shutdown":           {stopped, func(_ *batchv1.Job, pod *corev1.Pod) { pod.Status.Reason = "Terminated" }, true},
+		"killed":                  {"", exit(137, "Error"), true},
+		"node reboot":             {"", exit(255, "Unknown"), true},
+		"OOM-killed":              {"", exit(137, "OOMKilled"), false},
+		"crashed":                 {"", exit(2, "Error"), false},
+		"killed with its Job": {"", func(job *batchv1.Job, pod *corev1.Pod) {
+			exit(137, "Error")(job, pod)
+			job.DeletionTimestamp = &metav1.Time{}
+		}, false},
 		"deleted with its Job": {stopped, func(job *batchv1.Job, pod *corev1.Pod) {
 			job.DeletionTimestamp, pod.DeletionTimestamp = &metav1.Time{}, &metav1.Time{}
 		}, false},

@@ -39,7 +39,7 @@ type State struct {
 // MaxRetries is how often a backup, a verification or a restore starts again after an interruption.
 const MaxRetries = 5
 
-// Interrupted reports whether the Job's Pod was evicted or deleted, so that another attempt may succeed.
+// Interrupted reports whether the Job's Pod was evicted, deleted or killed, so that another attempt may succeed.
 func (s State) Interrupted() bool {
 	return s.Result != nil && s.Result.Failure != nil && s.Result.Failure.Cause == protocol.CauseInterrupted
 }
@@ -109,7 +109,11 @@ func resultOf(job *batchv1.Job, pods []corev1.Pod) *protocol.JobResult {
 		result = podResult(kind, &pods[0])
 		// A stopped task does not know why it was stopped. Deleting the Job itself is a cancellation, not an
 		// interruption.
-		if why := disruption(&pods[0]); why != "" && job.DeletionTimestamp == nil && unexplained(result) {
+		switch why := disruption(&pods[0]); {
+		case !unexplained(result):
+		case job.DeletionTimestamp != nil:
+			result.Failure.Cause = protocol.CauseOther
+		case why != "":
 			result = interrupted("Pod %s was %s", pods[0].Name, why)
 		}
 	}
@@ -141,7 +145,7 @@ func disruption(pod *corev1.Pod) string {
 }
 
 func unexplained(r *protocol.JobResult) bool {
-	return r != nil && r.Failure != nil && r.Failure.Cause == protocol.CauseOther
+	return r != nil && r.Failure != nil && (r.Failure.Cause == protocol.CauseOther || r.Failure.Cause == protocol.CauseInterrupted)
 }
 
 func interrupted(format string, args ...any) *protocol.JobResult {
@@ -161,6 +165,9 @@ func finished(job *batchv1.Job) *batchv1.JobCondition {
 	return nil
 }
 
+// exitKilled is the exit code after SIGKILL.
+const exitKilled = 137
+
 func podResult(kind string, pod *corev1.Pod) *protocol.JobResult {
 	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		exit := c.State.Terminated
@@ -176,6 +183,8 @@ func podResult(kind string, pod *corev1.Pod) *protocol.JobResult {
 		case pod.Status.Reason != "": // an eviction explains more than the exit code
 		case result != nil:
 			return result
+		case exit.ExitCode == exitKilled || exit.Reason == "Unknown": // The runtime reports Unknown after a reboot.
+			return interrupted("container %s of Pod %s was killed; if that recurs, check the node and the memory limit in jobTemplate.resources", c.Name, pod.Name)
 		default:
 			return failure("container %s of Pod %s exited with code %d and no result: %s",
 				c.Name, pod.Name, exit.ExitCode, cmp.Or(tail(exit.Message), exit.Reason))
