@@ -18,17 +18,22 @@ import (
 // nextPodHolds is how long the result of a check is reused. A request may wait for minutes, with frequent passes.
 const nextPodHolds = 5 * time.Second
 
+// nextPodTimeout bounds a check, which makes several requests in a row.
+const nextPodTimeout = 20 * time.Second
+
 // nextPods is the last check of the replacements of a Cluster's instances.
 type nextPods struct {
 	// inputs identifies what was checked.
 	inputs string
-	at     time.Time
+	until  time.Time
+	// running delivers the result. It is nil once that is in refused.
+	running chan map[string]string
 	// refused is why a replacement would fail, by instance.
 	refused map[string]string
 }
 
-// replacementsRefused checks the replacement of every instance that is to be restarted or re-cloned. The checks run
-// concurrently under one timeout: they call third-party webhooks, and a failover may be waiting for this pass.
+// replacementsRefused checks the replacement of every instance that is to be restarted or re-cloned. The checks call
+// third-party webhooks, and a failover may be waiting for this pass. So a later pass gets the result of a slow check.
 func (r *Reconciler) replacementsRefused(ctx context.Context, f *facts.Facts) map[string]string {
 	c, names := f.Cluster, f.AllReplaced()
 	if len(names) == 0 {
@@ -42,11 +47,37 @@ func (r *Reconciler) replacementsRefused(ctx context.Context, f *facts.Facts) ma
 			inputs = append(inputs, pod.UID, c.ForInstance(name).Revision())
 		}
 	}
-	result := nextPods{inputs: fmt.Sprintln(inputs...), refused: map[string]string{}}
-	if last, _ := r.nextPods.Get(key); last.inputs == result.inputs && r.Now().Sub(last.at) < nextPodHolds {
-		return last.refused
+	check, _ := r.nextPods.Get(key)
+	if id := fmt.Sprintln(inputs...); check.inputs != id || !r.Now().Before(check.until) {
+		check = nextPods{inputs: id, until: r.Now().Add(nextPodTimeout + 2*nextPodHolds), running: make(chan map[string]string, 1)}
+		own, running := *f, check.running
+		own.Cluster = c.DeepCopy()
+		go func() { running <- r.checkReplacements(context.WithoutCancel(ctx), &own, names) }()
+		select {
+		case refused := <-running:
+			running <- refused
+		case <-time.After(optionalTimeout):
+		}
 	}
-	call, cancel := context.WithTimeout(ctx, optionalTimeout)
+	select {
+	case check.refused = <-check.running:
+		check.running, check.until = nil, r.Now().Add(nextPodHolds)
+	default:
+	}
+	r.nextPods.Put(key, check)
+	if check.running == nil {
+		return check.refused
+	}
+	waiting := map[string]string{}
+	for _, name := range names {
+		waiting[name] = "the dry run of its Pod has not finished; if that lasts, check the admission webhooks for Pods"
+	}
+	return waiting
+}
+
+// checkReplacements returns why a replacement would fail, by instance.
+func (r *Reconciler) checkReplacements(ctx context.Context, f *facts.Facts, names []string) map[string]string {
+	call, cancel := context.WithTimeout(ctx, nextPodTimeout)
 	defer cancel()
 	refusals, errs := make([]*preflight.Refusal, len(names)), make([]error, len(names))
 	var group sync.WaitGroup
@@ -54,19 +85,18 @@ func (r *Reconciler) replacementsRefused(ctx context.Context, f *facts.Facts) ma
 		group.Go(func() { refusals[n], errs[n] = r.checkReplacement(call, f, name) })
 	}
 	group.Wait()
-	result.at = r.Now()
+	refused := map[string]string{}
 	for n, name := range names {
 		switch {
 		case errs[n] != nil && call.Err() != nil:
-			result.refused[name] = "the dry run of its Pod timed out: check the admission webhooks for Pods"
+			refused[name] = "the dry run of its Pod timed out: check the admission webhooks for Pods"
 		case errs[n] != nil:
-			result.refused[name] = "the check of its replacement failed: " + errs[n].Error()
+			refused[name] = "the check of its replacement failed: " + errs[n].Error()
 		case refusals[n] != nil:
-			result.refused[name] = refusalText(refusals[n], result.at)
+			refused[name] = refusalText(refusals[n], r.Now())
 		}
 	}
-	r.nextPods.Put(key, result)
-	return result.refused
+	return refused
 }
 
 // checkReplacement returns nil if an instance's Pod and, for a re-clone, its PVCs can be replaced.
