@@ -83,6 +83,8 @@ var incidental = regexp.MustCompile(strings.Join([]string{
 	// MariaDB chooses this itself, and differently on a cloned data directory.
 	`^server .*\.innodb_log_file_buffering$`,
 	`^server .*\.gtid_(executed|purged|owned|binlog_state|\w+_pos)$`,
+	// The seeds are the members at the time of the last join, and are set again before the next.
+	`^server .*\.group_replication_group_seeds$`,
 }, "|"))
 
 var tokenVolume = regexp.MustCompile(`^kube-api-access-\w+$`)
