@@ -27,6 +27,23 @@ func reasonOf(b *api.Backup, conditionType string) string {
 	return ""
 }
 
+// AwaitsJob reports whether a Backup's Job is due and has not started.
+func AwaitsJob(b *api.Backup) bool {
+	reason := reasonOf(b, api.ConditionCompleted)
+	return isRunning(b) && (reason == api.ReasonBackupJobPending || reason == api.ReasonApplyFailed)
+}
+
+// Obstacle ends a message about whatever created a Backup with why that has failed or has not started; else it is empty.
+func Obstacle(b *api.Backup) string {
+	switch {
+	case b.Status.Phase == api.BackupFailed:
+		return fmt.Sprintf(". Backup %s failed: %s", b.Name, status.Note(b.Status.Error))
+	case AwaitsJob(b):
+		return fmt.Sprintf(". Backup %s has not started: %s", b.Name, meta.FindStatusCondition(b.Status.Conditions, api.ConditionCompleted).Message)
+	}
+	return ""
+}
+
 // commit writes next with the condition, unless nothing changes, and leaves the result in b. If b is stale it returns
 // a conflict. A new reason or phase gives an event.
 func (r *reconciler) commit(ctx context.Context, b *api.Backup, next *api.BackupStatus, condition metav1.Condition) error {

@@ -42,7 +42,7 @@ func decide(s snapshot) decision {
 	c, name := s.cluster, s.backup.Spec.Cluster.Name
 	switch {
 	case c == nil:
-		return wait(api.ReasonBackupClusterNotFound, "Cluster %s does not exist in this namespace, or is being deleted", name)
+		return wait(api.ReasonBackupClusterNotFound, "Cluster %s does not exist in this namespace, or is being deleted%s", name, immutable("spec.cluster"))
 	case !storeOf(s.backup, c).IsSet():
 		return wait(string(protocol.CauseStoreMisconfigured),
 			"Cluster %s has no backup store; set its spec.backup.objectStore or spec.backup.volumeStore", name)
@@ -116,4 +116,9 @@ func storeField(b *api.Backup) string {
 		return "spec"
 	}
 	return "Cluster " + b.Spec.Cluster.Name + ": spec.backup"
+}
+
+// immutable ends a message whose cause may be a field of the Backup.
+func immutable(field string) string {
+	return ". To change " + field + ", delete this Backup and create a new Backup"
 }

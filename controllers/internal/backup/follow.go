@@ -40,13 +40,15 @@ func (r *reconciler) follow(ctx context.Context, b *api.Backup) error {
 	case err != nil:
 		return err
 	case (state.Interrupted() || r.lostDonor(b, state)) && b.Status.Retries < jobs.MaxRetries:
-		return r.announceRetry(ctx, b, state.Result.Failure.Message)
+		return r.announceRetry(ctx, b, fmt.Sprintf("%s; retry %d of %d", state.Result.Failure.Message, b.Status.Retries+1, jobs.MaxRetries))
 	case state.Result != nil && state.Result.Failure != nil:
 		return r.fail(ctx, b, string(state.Result.Failure.Cause), state.Result.Failure.Message)
 	case state.Result != nil && state.Result.Backup != nil:
 		return r.complete(ctx, b, state.Result.Backup)
 	case orphaned(c, state):
 		return r.cancel(ctx, b, api.ReasonBackupCanceled, fmt.Sprintf("Cluster %s was deleted", b.Spec.Cluster.Name))
+	case state.Superseded(c):
+		return r.announceRetry(ctx, b, fmt.Sprintf("the Cluster's settings changed before Job %s started", b.Status.JobName))
 	case c != nil && starting(b):
 		return r.createJob(ctx, b, c)
 	case !state.Exists:
@@ -106,6 +108,9 @@ func refusal(err error) (reason string, final bool) {
 func (r *reconciler) showProgress(ctx context.Context, b *api.Backup, state jobs.State) error {
 	next := b.Status.DeepCopy()
 	if state.Waiting != "" {
+		if state.Unplaced && b.Spec.JobTemplate != nil && b.Labels[api.LabelScheduledBackup] == "" {
+			state.Waiting += immutable("spec.jobTemplate")
+		}
 		return r.commit(ctx, b, next, incomplete(api.ReasonBackupJobPending, state.Waiting))
 	}
 	key, now := client.ObjectKeyFromObject(b), r.now()
@@ -180,5 +185,8 @@ func (r *reconciler) fail(ctx context.Context, b *api.Backup, reason, message st
 	}
 	next := b.Status.DeepCopy()
 	next.Phase, next.Error, next.Progress, next.StoppedAt = api.BackupFailed, message, nil, new(metav1.NewTime(r.now()))
+	if reason != api.ReasonBackupCanceled {
+		message += ". Once the cause is fixed, create a new Backup"
+	}
 	return r.commit(ctx, b, next, incomplete(reason, message))
 }

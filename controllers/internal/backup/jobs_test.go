@@ -139,3 +139,31 @@ func deleteWithFormerSettings(w *world) {
 	w.Expect(metav1.IsControlledBy(account, successor)).To(BeTrue())
 	w.Expect(account.Annotations).NotTo(HaveKey(roleAnnotation))
 }
+
+func correctedTemplate(w *world) {
+	selectPool := func(pool string) {
+		changed := w.cluster.DeepCopy()
+		changed.Spec.Backup.JobTemplate = &api.JobTemplate{NodeSelector: map[string]string{"pool": pool}}
+		w.Expect(w.Client.Patch(w.t.Context(), changed, client.MergeFrom(w.cluster))).To(Succeed())
+	}
+	b := w.backup("b1", nil)
+	w.await(b, api.ReasonBackupJobPending)
+	first := b.Status.JobName
+	selectPool("right")
+	w.Eventually(func() string { w.await(b, api.ReasonBackupJobPending); return b.Status.JobName }).ShouldNot(Equal(first))
+	w.Expect(w.RunJob(w.t, w.ns, b.Status.JobName).Spec.NodeSelector).To(HaveKeyWithValue("pool", "right"))
+	w.await(b, api.ReasonBackupRunning)
+
+	selectPool("later")
+	w.Consistently(w.jobs, "500ms").Should(ConsistOf(HaveField("Name", b.Status.JobName)), "a running Job stays")
+}
+
+func deleteWithWrongTemplate(w *world) {
+	b := w.backup("b1", func(s *api.BackupSpec) {
+		s.ReclaimPolicy, s.JobTemplate = api.ReclaimDelete, &api.JobTemplate{NodeSelector: map[string]string{"pool": "absent"}}
+	})
+	w.await(b, api.ReasonBackupJobPending)
+	w.delete(b)
+	w.deleteTask(b)
+	w.Expect(w.RunJob(w.t, w.ns, jobName(b, "delete")).Spec.NodeSelector).To(BeEmpty())
+}

@@ -100,7 +100,9 @@ func (r *reconciler) startDelete(ctx context.Context, b *api.Backup, state jobs.
 		}
 	}
 	spec, err := r.deleteSpec(ctx, b)
-	if err == nil {
+	if err == nil && state.Superseded(spec.Cluster) {
+		_, err = r.jobs.Stop(ctx, b.Namespace, name)
+	} else if err == nil {
 		err = r.startAlone(ctx, spec)
 	}
 	switch {
@@ -133,10 +135,10 @@ func (r *reconciler) deleteSpec(ctx context.Context, b *api.Backup) (jobs.Spec, 
 	if task.Running, err = r.runningID(ctx, b); err != nil {
 		return jobs.Spec{}, err
 	}
-	spec := jobs.Spec{Name: jobName(b, "delete"), Owner: b, Cluster: c, Template: template(b, c)}
+	spec := jobs.Spec{Name: jobName(b, "delete"), Owner: b, Cluster: c, Template: deleteTemplate(b, clusterTemplate(c))}
 	if c == nil {
 		if spec.Former = jobs.DecodeSettings(b.Status.JobSettings); spec.Former != nil {
-			spec.Template = jobs.Merge(spec.Former.Template, b.Spec.JobTemplate)
+			spec.Template = deleteTemplate(b, spec.Former.Template)
 		}
 	}
 	var resolved protocol.Store
@@ -158,6 +160,16 @@ func (r *reconciler) deleteSpec(ctx context.Context, b *api.Backup) (jobs.Spec, 
 		spec.Job.Destination.Snapshots, err = r.jobs.Snapshots().Available(ctx, b.Namespace, b.Spec.Cluster.Name)
 	}
 	return spec, err
+}
+
+// deleteTemplate leaves out the parts of a failed Backup's template that may have made it fail. They are immutable, and
+// a delete Job that cannot start blocks retention.
+func deleteTemplate(b *api.Backup, inherited *api.JobTemplate) *api.JobTemplate {
+	own := b.Spec.JobTemplate
+	if own != nil && b.Status.Phase != api.BackupCompleted {
+		own = &api.JobTemplate{TTL: own.TTL, Labels: own.Labels, Annotations: own.Annotations, Tolerations: own.Tolerations}
+	}
+	return jobs.Merge(inherited, own)
 }
 
 // reopen resolves a store that the Backup's Cluster no longer uses. It tries the credentials that the Cluster had last,
@@ -184,10 +196,14 @@ func (r *reconciler) retryDelete(ctx context.Context, b *api.Backup, state jobs.
 		return 0, err
 	}
 	pause := min(max(state.Created.Sub(b.DeletionTimestamp.Time), shortestDeleteRetry), longestDeleteRetry)
-	if r.now().Sub(state.Created) < pause {
+	c, err := r.cluster(ctx, b)
+	if err != nil {
+		return 0, err
+	}
+	if r.now().Sub(state.Created) < pause && !state.Outdated(c) {
 		return blockedPolls * r.poll, r.jobs.Release(ctx, b.Namespace, name)
 	}
-	_, err := r.jobs.Stop(ctx, b.Namespace, name)
+	_, err = r.jobs.Stop(ctx, b.Namespace, name)
 	return r.poll, err
 }
 

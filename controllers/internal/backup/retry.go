@@ -18,11 +18,11 @@ func (r *reconciler) lostDonor(b *api.Backup, job jobs.State) bool {
 	return !reachable || !serving(&donor) || donor.Server.Since.After(job.Created)
 }
 
-// announceRetry records that an interrupted backup starts again, before its Job is deleted.
+// announceRetry records that a backup starts again, before its Job is deleted.
 func (r *reconciler) announceRetry(ctx context.Context, b *api.Backup, why string) error {
 	next := b.Status.DeepCopy()
 	next.Retries, next.Progress = next.Retries+1, nil
-	return r.commit(ctx, b, next, incomplete(api.ReasonBackupRetrying, fmt.Sprintf("%s; retry %d of %d", why, next.Retries, jobs.MaxRetries)))
+	return r.commit(ctx, b, next, incomplete(api.ReasonBackupRetrying, why))
 }
 
 // retry makes the Backup pending once the interrupted Pod is gone, because both attempts write the same objects. It then

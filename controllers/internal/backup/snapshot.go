@@ -193,6 +193,13 @@ func (r *reconciler) awaitCut(ctx context.Context, b *api.Backup, c *api.Cluster
 	case r.now().Sub(s.CreationTimestamp.Time) > limit+time.Second: // the timestamp is rounded down
 		return protocol.Failf(protocol.CauseSnapshotFailed, "VolumeSnapshot %s was not cut within %s%s; "+
 			"check the snapshot controller and the CSI driver, or raise spec.backup.volumeSnapshot.cutTimeoutSeconds", s.Name, limit, lastError(s))
+	case s.Problem() != "":
+		// An operator that is restricted to namespaces could not check the class.
+		if class, used := snapshotSettings(c).ClassName, s.Spec.VolumeSnapshotClassName; class != "" && used != nil && *used != class {
+			return protocol.Failf(protocol.CauseSnapshotFailed, "VolumeSnapshot %s of the former class %s was not cut%s", s.Name, *used, lastError(s))
+		}
+		return r.commit(ctx, b, b.Status.DeepCopy(), incomplete(api.ReasonSnapshotCutting, fmt.Sprintf(
+			"VolumeSnapshot %s is not cut yet%s. If spec.backup.volumeSnapshot.className is wrong, correct it and create a new Backup", s.Name, lastError(s))))
 	default:
 		return nil
 	}

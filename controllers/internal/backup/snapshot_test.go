@@ -102,6 +102,7 @@ func TestSnapshotBackups(t *testing.T) {
 		"the donor resumes at the cut, and the snapshot outlives an eviction until it is reclaimed": snapshotCompletes,
 		"a snapshot from an interrupted pause is discarded":                                         snapshotInterrupted,
 		"a failed snapshot resumes the donor and is deleted":                                        snapshotFails,
+		"another class ends a snapshot that has an error":                                           snapshotClassCorrected,
 		"a pause that timed out is not repeated":                                                    snapshotTimesOut,
 		"an error that lasts until the deadline fails the Backup":                                   snapshotNeverReady,
 		"a failed Job leaves no snapshot":                                                           snapshotJobFails,
@@ -276,4 +277,16 @@ func snapshotNeverReady(w *world) {
 	w.advance(api.DefaultJobDeadline + time.Hour)
 	w.await(b, string(protocol.CauseSnapshotFailed))
 	w.Expect(w.snapshots()).To(BeEmpty())
+}
+
+func snapshotClassCorrected(w *world) {
+	b := w.backup("b1", bySnapshot)
+	w.setSnapshotError(w.awaitSnapshot(b, 0), nil)
+	w.Eventually(func() []metav1.Condition { w.await(b, api.ReasonSnapshotCutting); return b.Status.Conditions }).
+		Should(ContainElement(HaveField("Message", ContainSubstring("volumeSnapshot.className"))))
+	changed := w.cluster.DeepCopy()
+	changed.Spec.Backup.VolumeSnapshot.ClassName = "right"
+	w.Expect(w.Client.Patch(w.t.Context(), changed, client.MergeFrom(w.cluster))).To(Succeed())
+	w.await(b, string(protocol.CauseSnapshotFailed))
+	w.Expect(w.pauser.pausedFor()).To(BeEmpty())
 }

@@ -115,7 +115,11 @@ func (r *reconciler) begin(ctx context.Context, s snapshot, donor string) (decis
 	// A missing Secret can still be created, so it leaves the Backup pending.
 	if _, err := r.jobSpec(ctx, planned, c); err != nil {
 		if f, ok := errors.AsType[*protocol.Failure](err); ok {
-			return wait(string(f.Cause), "%s", f.Message), nil
+			d := wait(string(f.Cause), "%s", f.Message)
+			if b.Spec.ObjectStore != nil {
+				d.message += immutable("spec.objectStore")
+			}
+			return d, nil
 		}
 		return decision{}, err
 	}
@@ -154,10 +158,14 @@ func jobName(b *api.Backup, task string) string {
 }
 
 func template(b *api.Backup, c *api.Cluster) *api.JobTemplate {
+	return jobs.Merge(clusterTemplate(c), b.Spec.JobTemplate)
+}
+
+func clusterTemplate(c *api.Cluster) *api.JobTemplate {
 	if c == nil || c.Spec.Backup == nil {
-		return b.Spec.JobTemplate
+		return nil
 	}
-	return jobs.Merge(c.Spec.Backup.JobTemplate, b.Spec.JobTemplate)
+	return c.Spec.Backup.JobTemplate
 }
 
 // jobSpec is the Job that b's status describes. What the user must fix is a protocol.Failure.

@@ -188,6 +188,7 @@ func (b builder) job() *batchv1.Job {
 		job.Labels[labelReads] = b.Job.Restore.Source.Cluster
 	}
 	metav1.SetMetaDataAnnotation(&job.ObjectMeta, annotationCopyPassword, "true")
+	job.Annotations[annotationSettings] = settingsDigest(b.cluster)
 	job.Annotations[annotationTTL] = strconv.Itoa(int(seconds(ttl)))
 	return job
 }

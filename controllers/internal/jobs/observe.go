@@ -28,13 +28,20 @@ type State struct {
 	Created time.Time
 	// Waiting is why the Job's container is not running yet.
 	Waiting string
+	// Unplaced is set if the Job has had no Pod on a node for longer than usual.
+	Unplaced bool
 	// Progress is nil if the container does not run or its port is unreachable, as under a NetworkPolicy.
 	Progress *api.JobProgress
 	// Result is nil until the Job has finished. It has a Failure, or the field that matches the task.
 	Result *protocol.JobResult
 	// FailureSeen is the time given to RecordFailure; zero before that.
 	FailureSeen time.Time
+
+	settings string
 }
+
+// placedWithin keeps remedies out of the status of a healthy Job, whose Pod briefly waits for its scratch volume.
+const placedWithin = 5 * time.Second
 
 // MaxRetries is how often a backup, a verification or a restore starts again after an interruption.
 const MaxRetries = 5
@@ -58,7 +65,7 @@ func (r *Runner) Observe(ctx context.Context, namespace, name string) (State, er
 	if err != nil {
 		return State{}, err
 	}
-	state := State{Exists: true, Created: job.CreationTimestamp.Time, Result: result}
+	state := State{Exists: true, Created: job.CreationTimestamp.Time, Result: result, settings: job.Annotations[annotationSettings]}
 	state.FailureSeen, _ = time.Parse(time.RFC3339Nano, job.Annotations[annotationFailureSeen]) // zero if absent or invalid
 	switch {
 	case state.Result != nil:
@@ -69,6 +76,10 @@ func (r *Runner) Observe(ctx context.Context, namespace, name string) (State, er
 			state.Progress = r.progress(ctx, pods[0].Status.PodIP)
 		}
 	}
+	state.Unplaced = state.Waiting != "" && (len(pods) == 0 || pods[0].Spec.NodeName == "") && time.Since(state.Created) > placedWithin
+	if state.Unplaced && len(pods) > 0 {
+		state.Waiting = strings.TrimSuffix(state.Waiting, ".") + ". If this lasts, check " + placementFields(&pods[0].Spec)
+	}
 	return state, nil
 }
 
@@ -78,7 +89,7 @@ func (r *Runner) whyNoPod(ctx context.Context, job *batchv1.Job) string {
 	pod := &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
 	pod.Namespace, pod.Name, pod.Finalizers = job.Namespace, job.Name, nil
 	if err := r.Client.Create(ctx, pod, client.DryRunAll); apierrors.IsForbidden(err) || apierrors.IsInvalid(err) {
-		return fmt.Sprintf("Job %s cannot create its Pod: %v. Raise the quota or limit, or adjust jobTemplate and start the Job again", job.Name, err)
+		return fmt.Sprintf("Job %s cannot create its Pod: %v. Raise the quota or limit, or correct jobTemplate's resources or priorityClassName", job.Name, err)
 	}
 	return fmt.Sprintf("Job %s has no Pod yet; if this lasts, see its events", job.Name)
 }

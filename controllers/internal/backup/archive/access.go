@@ -22,6 +22,9 @@ func storeAccessible(f *facts) *metav1.Condition {
 	if f.storeProblem.blocks() {
 		return nil // The instances have earlier settings, and another condition reports the problem.
 	}
+	if f.awaitsVolumeStore(before) {
+		return condition(metav1.ConditionUnknown, api.ReasonStoreNotChecked, f.storeProblem.message)
+	}
 	if failure := f.accessFailure(); failure != nil {
 		return failure
 	}
@@ -54,6 +57,13 @@ func storeAccessible(f *facts) *metav1.Condition {
 		return before // A restart causes no write.
 	}
 	return condition(metav1.ConditionUnknown, api.ReasonStoreNotChecked, "waiting for the instances to check the backup store")
+}
+
+// awaitsVolumeStore reports whether the store's server has not been available since the spec changed. The instances'
+// reports are then about earlier settings.
+func (f *facts) awaitsVolumeStore(before *metav1.Condition) bool {
+	checked := before != nil && before.Status != metav1.ConditionUnknown && before.ObservedGeneration == f.cluster.Generation
+	return f.storeProblem.waits() && f.cluster.BackupStore().VolumeStore != nil && !checked
 }
 
 // accessFailure describes the first instance that cannot use the store, and names the others; nil if there is none.

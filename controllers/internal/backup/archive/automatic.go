@@ -14,6 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup"
+	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/controllers/objects"
 )
 
@@ -74,7 +76,7 @@ func nextBackup(f *facts, s *api.ClusterStatus) (*api.Backup, time.Duration) {
 		last := all[len(all)-1]
 		previous = last.Name
 		// A completed one counts too if it did not make the archive recoverable.
-		if stopped := stoppedAt(last); !stopped.Before(unrecoverable.LastTransitionTime.Time) {
+		if stopped := stoppedAt(last); !stopped.Before(unrecoverable.LastTransitionTime.Time) && !f.changedSince(last) {
 			n, _ := strconv.Atoi(last.Annotations[api.AnnotationBackupAttempt])
 			n = min(max(n, 1), 1<<20)
 			notBefore(stopped, min(firstBackoff<<min(n-1, 10), longestBackoff))
@@ -89,6 +91,21 @@ func nextBackup(f *facts, s *api.ClusterStatus) (*api.Backup, time.Duration) {
 		b.Spec.Target = api.BackupTargetPrimary
 	}
 	return b, 0
+}
+
+// changedSince reports whether a Backup ran with settings that the Cluster no longer has.
+func (f *facts) changedSince(b *api.Backup) bool {
+	settings, err := jobs.EncodeSettings(f.cluster)
+	return err == nil && b.Status.JobSettings != "" && b.Status.JobSettings != settings
+}
+
+// automaticObstacle ends a message with why the last automatic Backup has not helped.
+func (f *facts) automaticObstacle() string {
+	all := f.automatic()
+	if len(all) == 0 {
+		return ""
+	}
+	return backup.Obstacle(all[len(all)-1])
 }
 
 // automaticBackup is named after its predecessor, so that a pass on a stale cache collides with the Backup just created.

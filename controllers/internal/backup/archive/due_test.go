@@ -39,6 +39,7 @@ func TestAnAutomaticBackupIsCreatedOnlyWhenItCanHelp(t *testing.T) {
 		{"the last one did not help", func(f *facts) { f.state().NewestBase = f.addAutomatic(api.BackupCompleted, 1, noon).Name }, "", firstBackoff},
 		{"the third failed", func(f *facts) { f.addAutomatic(api.BackupFailed, 3, noon) }, "", 4 * firstBackoff},
 		{"the hundredth failed", func(f *facts) { f.addAutomatic(api.BackupFailed, 100, noon) }, "", longestBackoff},
+		{"the settings have changed since", func(f *facts) { f.addAutomatic(api.BackupFailed, 9, noon).Status.JobSettings = "{}" }, "1", 0},
 		{"the delay has passed", func(f *facts) { f.addAutomatic(api.BackupFailed, 1, noon); f.step(firstBackoff) }, "2", 0},
 		{"one failed before the archive was last recoverable", func(f *facts) { f.addAutomatic(api.BackupFailed, 9, noon.Add(-time.Minute)) }, "1", 0},
 	} {

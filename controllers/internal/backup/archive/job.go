@@ -47,16 +47,22 @@ func asPrimary(c *api.Cluster) *api.Cluster { return c.ForInstance(c.Status.Curr
 // needsStart also holds for a Job whose Pod is waiting: an interrupted start may have left it without its Secret.
 func needsStart(s jobs.State) bool { return !s.Exists || s.Result == nil && s.Waiting != "" }
 
-// retryAfter keeps a failed Job for a while, with its log, and then deletes it so that it can start again.
+// retryAfter keeps a failed Job for a while, with its log, and then deletes it so that it can start again. A change
+// of its settings ends the delay.
 func (p *pass) retryAfter(ctx context.Context, name string, state jobs.State, delay time.Duration) error {
 	if state.FailureSeen.IsZero() {
 		p.requeue(delay)
 		return p.Jobs.RecordFailure(ctx, p.cluster.Namespace, name, p.now)
 	}
-	if wait := state.FailureSeen.Add(delay).Sub(p.now); wait > 0 {
+	if wait := state.FailureSeen.Add(delay).Sub(p.now); wait > 0 && !state.Outdated(p.cluster) {
 		p.requeue(wait)
 		return nil
 	}
+	return p.restart(ctx, name)
+}
+
+// restart deletes a Job, which a later pass creates again.
+func (p *pass) restart(ctx context.Context, name string) error {
 	p.requeue(pollBusy)
 	_, err := p.Jobs.Stop(ctx, p.cluster.Namespace, name)
 	return err

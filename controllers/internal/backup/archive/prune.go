@@ -48,6 +48,8 @@ func (p *pass) prune(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
+	case state.Superseded(p.cluster):
+		return p.restart(ctx, name)
 	case needsStart(state):
 		return p.startPrune(ctx, name)
 	case state.Result == nil:

@@ -95,6 +95,8 @@ func (p *pass) deleteArchive(ctx context.Context) (bool, error) {
 	switch {
 	case !state.Exists:
 		return p.startDeletion(ctx, name)
+	case state.Superseded(c):
+		return false, p.restart(ctx, name)
 	case needsStart(state):
 		return false, p.start(ctx, name, protocol.Job{Delete: &protocol.DeleteJob{}})
 	case state.Result != nil:

@@ -69,6 +69,9 @@ func summarizeRecoverable(f *facts, next *api.ClusterStatus) {
 	if f.storeProblem.blocks() {
 		v = recoverable.Verdict{Known: true, Reason: f.storeProblem.reason, Message: f.storeProblem.message}
 	}
+	if v.NeedsBackup {
+		v.Message += f.automaticObstacle()
+	}
 	switch {
 	case v.Recoverable:
 		f.set(next, api.ConditionRecoverable, condition(metav1.ConditionTrue, v.Reason, v.Message))

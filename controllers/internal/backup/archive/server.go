@@ -83,7 +83,8 @@ func (p *pass) readClaim(ctx context.Context, field, name string) (*corev1.Persi
 }
 
 func starting(deployment string) error {
-	return waiting("waiting for the volume store, Deployment %s, to become available", deployment)
+	return waiting("waiting for the volume store, Deployment %s, to become available; if this lasts, check that volumeStore.claimName "+
+		"can be bound, and that spec.backup.jobTemplate fits a node", deployment)
 }
 
 func available(d *appsv1.Deployment) error {

@@ -67,6 +67,9 @@ func verificationDue(f *facts, s *api.ClusterStatus) (bool, time.Duration, error
 	if request := c.Annotations[api.AnnotationVerifyBackup]; request != "" && request != last.Request {
 		return true, 0, nil
 	}
+	if mayBeCorrected(c, s) {
+		return true, 0, nil
+	}
 	v := c.Spec.Backup.Verification
 	if !c.Spec.Backup.Verifies() || v.Schedule == "" {
 		return false, 0, nil
@@ -87,11 +90,21 @@ func verificationDue(f *facts, s *api.ClusterStatus) (bool, time.Duration, error
 	return !next.After(f.now), max(0, next.Sub(f.now)), nil
 }
 
+// mayBeCorrected reports whether the spec has changed since a verification failed.
+func mayBeCorrected(c *api.Cluster, s *api.ClusterStatus) bool {
+	last := meta.FindStatusCondition(s.Conditions, api.ConditionBackupVerified)
+	failed := last != nil && last.Status == metav1.ConditionFalse && last.Reason != api.ReasonInvalid
+	return failed && last.ObservedGeneration < c.Generation && c.Spec.Backup.Verifies() && !c.Hibernated()
+}
+
 func (p *pass) followVerification(ctx context.Context, run *api.VerificationStatus) error {
 	p.requeue(pollBusy)
 	state, err := p.Jobs.Observe(ctx, p.cluster.Namespace, run.JobName)
 	if err != nil {
 		return err
+	}
+	if state.Superseded(p.cluster) {
+		return p.restart(ctx, run.JobName)
 	}
 	if !state.Exists {
 		if warning := p.Jobs.ScratchWarning(ctx, p.cluster, p.cluster.Spec.Backup.JobTemplate); warning != "" {

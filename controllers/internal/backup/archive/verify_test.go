@@ -60,3 +60,30 @@ func verificationTurnedOff(w *world) {
 	w.Expect(w.metrics()).To(HaveKeyWithValue("cnmsql_backup_verification_failed", 0.0))
 	fail("2") // a request is still served
 }
+
+func jobsFollowCorrection(w *world) {
+	w.establish()
+	w.addBackup("b", api.BackupCompleted, 0, api.ReclaimRetain)
+	w.requestVerification("1")
+	tasks := []string{"prune", "verify"}
+	for _, pool := range []string{"after-waiting", "after-failing"} {
+		for _, task := range tasks {
+			name, _ := w.job(task)
+			if pool == "after-failing" {
+				w.finish(task, protocol.JobResult{Failure: &protocol.Failure{Cause: protocol.CauseOther}})
+				w.settle()
+			}
+			w.delete(&corev1.Secret{ObjectMeta: w.named(name)}) // as the garbage collector will
+		}
+		w.edit(func(c *api.Cluster) {
+			c.Spec.Backup.Verification, c.Spec.Backup.JobTemplate = &api.BackupVerification{}, &api.JobTemplate{NodeSelector: map[string]string{"pool": pool}}
+		})
+		w.settle()
+		for _, task := range tasks {
+			name, _ := w.job(task)
+			job := &batchv1.Job{}
+			w.get(name, job)
+			w.Expect(job.Spec.Template.Spec.NodeSelector).To(HaveKeyWithValue("pool", pool), task)
+		}
+	}
+}

@@ -30,7 +30,11 @@ func (p *pass) abort(ctx context.Context, why state) error {
 
 func (p *pass) fail(ctx context.Context) error {
 	p.next.Phase, p.next.StoppedAt = api.RestoreFailed, new(metav1.NewTime(p.now()))
-	return p.commit(ctx, p.state())
+	why := p.state()
+	if why.reason != api.ReasonBackupCanceled {
+		why.message += ". Once the cause is fixed, create a new Restore"
+	}
+	return p.commit(ctx, why)
 }
 
 // cleanUp stops the Job, and runs another that removes its leftovers, or completes the restore if it is published.
@@ -47,6 +51,8 @@ func (p *pass) cleanUp(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
+	case job.Superseded(p.cluster):
+		return p.stopCleanUp(ctx, name)
 	case job.Result == nil:
 		why, err = p.runCleanUp(ctx, name, job)
 	case job.Result.Failure != nil:
@@ -116,6 +122,10 @@ func (p *pass) retryCleanUp(ctx context.Context, name string, job jobs.State) er
 	case p.now().Sub(job.FailureSeen) < cleanUpRetry:
 		return nil
 	}
+	return p.stopCleanUp(ctx, name)
+}
+
+func (p *pass) stopCleanUp(ctx context.Context, name string) error {
 	p.memory.Delete(client.ObjectKeyFromObject(p.restore)) // the next Job has the same name and another password
 	_, err := p.jobs.Stop(ctx, p.restore.Namespace, name)
 	return err

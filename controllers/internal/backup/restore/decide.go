@@ -45,3 +45,8 @@ func upgrading(c *api.Cluster, reports map[string]*protocol.Report) state {
 	}
 	return state{}
 }
+
+// immutable ends a message whose cause may be a field of the Restore.
+func immutable(field string) string {
+	return ". To change " + field + ", delete this Restore and create a new Restore"
+}

@@ -50,14 +50,24 @@ func (p *pass) follow(ctx context.Context) error {
 		return p.commit(ctx, state{api.ReasonBackupStarting, "the restore starts from VolumeSnapshot " + p.next.VolumeSnapshot})
 	case job.Result != nil:
 		return p.abort(ctx, state{string(job.Result.Failure.Cause), job.Result.Failure.Message})
+	case job.Superseded(p.cluster):
+		p.next.Retries++
+		return p.commit(ctx, statef(api.ReasonBackupRetrying, "the Cluster's settings changed before Job %s started", p.next.JobName))
 	case reason == api.ReasonBackupStarting || reason == api.ReasonApplyFailed:
 		return p.createJob(ctx)
 	case !job.Exists:
 		return p.abort(ctx, statef(api.ReasonBackupCanceled, "Job %s was deleted before it finished", p.next.JobName))
 	case job.Waiting != "":
-		return p.commit(ctx, state{api.ReasonBackupJobPending, job.Waiting})
+		return p.commit(ctx, p.jobPending(job))
 	}
 	return p.serve(ctx, job)
+}
+
+func (p *pass) jobPending(job jobs.State) state {
+	if job.Unplaced && p.restore.Spec.JobTemplate != nil {
+		job.Waiting += immutable("spec.jobTemplate")
+	}
+	return state{api.ReasonBackupJobPending, job.Waiting}
 }
 
 // stale reports whether the Restore may have changed since it was cached. The operator may list Restores, but not get one.

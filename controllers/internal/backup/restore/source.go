@@ -31,7 +31,7 @@ func (p *pass) source(ctx context.Context) (q protocol.Recovery, store api.Store
 		i := slices.IndexFunc(c.Spec.ExternalClusters, func(e api.ExternalCluster) bool { return e.Name == spec.Source })
 		if i < 0 {
 			return q, store, protocol.Failf(protocol.CauseStoreMisconfigured,
-				"spec.source: spec.externalClusters of Cluster %s has no entry %q; add one with the source's store", c.Name, spec.Source)
+				"spec.source: spec.externalClusters of Cluster %s has no entry %q; add one with the source's store%s", c.Name, spec.Source, immutable("spec.source"))
 		}
 		q.Cluster, store, field = spec.Source, c.Spec.ExternalClusters[i].Store, fmt.Sprintf("Cluster %s: spec.externalClusters[%d]", c.Name, i)
 	case q.ArchiveID == "" && q.BackupID == "":
@@ -46,11 +46,11 @@ func (p *pass) namedBackup(ctx context.Context, q protocol.Recovery) (protocol.R
 	switch err := p.client.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: name}, b); {
 	case apierrors.IsNotFound(err):
 		return q, api.Store{}, protocol.Failf(protocol.CauseBackupNotFound,
-			"spec.backup: Backup %s does not exist in this namespace; create the Restore with another name, or with backupID", name)
+			"spec.backup: Backup %s does not exist in this namespace; create a new Restore with another Backup, or with backupID", name)
 	case err != nil:
 		return q, api.Store{}, fmt.Errorf("reading Backup %s: %w", name, err)
 	case b.Status.Phase == api.BackupFailed:
-		return q, api.Store{}, protocol.Failf(protocol.CauseBackupNotFound, "spec.backup: Backup %s failed; create the Restore with a completed one", name)
+		return q, api.Store{}, protocol.Failf(protocol.CauseBackupNotFound, "spec.backup: Backup %s failed; create a new Restore with a completed one", name)
 	case b.Status.Phase != api.BackupCompleted:
 		return q, api.Store{}, protocol.Failf(api.ReasonBackupQueued, "waiting for Backup %s to complete", name)
 	}

@@ -35,7 +35,8 @@ func (p *pass) admit(ctx context.Context) error {
 	}
 	p.next.Phase = api.RestorePending
 	if p.cluster == nil {
-		return p.commit(ctx, statef(api.ReasonBackupClusterNotFound, "Cluster %s does not exist in this namespace, or is being deleted", p.restore.Spec.Cluster.Name))
+		return p.commit(ctx, statef(api.ReasonBackupClusterNotFound, "Cluster %s does not exist in this namespace, or is being deleted%s",
+			p.restore.Spec.Cluster.Name, immutable("spec.cluster")))
 	}
 	if why := cmp.Or(unavailable(p.cluster, p.reports), upgrading(p.cluster, p.reports)); why != (state{}) {
 		return p.commit(ctx, why)

@@ -3,13 +3,16 @@ package schedule
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"cnmsql.co/operator/api/schedule"
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/webhooks/validate"
 )
@@ -56,10 +59,13 @@ func decide(s snapshot) decision {
 	if slot.IsZero() && sb.Spec.Immediate && sb.Status.LastScheduleTime == nil {
 		slot = sb.CreationTimestamp.Time
 	}
+	if slot.IsZero() && s.superseded(s.last()) {
+		slot = sb.Status.LastScheduleTime.Add(time.Second) // the same run, under another name
+	}
 	if !slot.IsZero() {
 		exists, unfinished := s.find(backupName(sb, slot))
 		if !exists && unfinished != "" {
-			return d.with(s, api.ReasonSchedulePreviousRunning, fmt.Sprintf("Backup %s has not finished; the next one follows it", unfinished))
+			return d.with(s, api.ReasonSchedulePreviousRunning, fmt.Sprintf("Backup %s has not finished; the next one follows it%s", unfinished, backup.Obstacle(s.last())))
 		}
 		if !exists {
 			d.create = newBackup(sb, s.cluster, slot)
@@ -71,7 +77,7 @@ func decide(s snapshot) decision {
 	if !slot.IsZero() || sb.Status.LastCheckTime == nil || checked.After(now) {
 		d.status.LastCheckTime = new(metav1.NewTime(now))
 	}
-	return d.with(s, api.ReasonScheduleActive, "Backups are created as scheduled")
+	return d.with(s, api.ReasonScheduleActive, "Backups are created as scheduled"+backup.Obstacle(s.last()))
 }
 
 // parse repeats the checks of the webhook, which is optional.
@@ -98,7 +104,7 @@ func clusterUnavailable(s snapshot) (reason, message string) {
 	c, name := s.cluster, s.schedule.Spec.Cluster.Name
 	switch {
 	case c == nil:
-		return api.ReasonBackupClusterNotFound, fmt.Sprintf("Cluster %s does not exist in this namespace, or is being deleted", name)
+		return api.ReasonBackupClusterNotFound, fmt.Sprintf("Cluster %s does not exist in this namespace, or is being deleted; create it, or correct spec.cluster", name)
 	case !c.BackupStore().IsSet():
 		return string(protocol.CauseStoreMisconfigured),
 			fmt.Sprintf("Cluster %s has no backup store; set its spec.backup.objectStore or spec.backup.volumeStore", name)
@@ -134,11 +140,28 @@ func lastSlot(cron schedule.Schedule, after, now time.Time) time.Time {
 func (s snapshot) find(name string) (exists bool, unfinished string) {
 	for _, b := range s.backups {
 		exists = exists || b.Name == name
-		if !b.Status.Phase.Finished() {
+		if !b.Status.Phase.Finished() && !s.superseded(b) {
 			unfinished = max(unfinished, b.Name)
 		}
 	}
 	return exists, unfinished
+}
+
+// last is the Backup of the last slot; an empty one if there is none.
+func (s snapshot) last() *api.Backup {
+	if slot := s.schedule.Status.LastScheduleTime; slot != nil {
+		name := backupName(s.schedule, slot.Time)
+		if i := slices.IndexFunc(s.backups, func(b *api.Backup) bool { return b.Name == name }); i >= 0 {
+			return s.backups[i]
+		}
+	}
+	return &api.Backup{}
+}
+
+// superseded reports whether a Backup has not started, and has a jobTemplate that the schedule no longer has. It is
+// replaced, because its spec is immutable and it blocks all other Backups.
+func (s snapshot) superseded(b *api.Backup) bool {
+	return backup.AwaitsJob(b) && !equality.Semantic.DeepEqual(b.Spec.JobTemplate, s.schedule.Spec.JobTemplate)
 }
 
 func backupName(sb *api.ScheduledBackup, slot time.Time) string {

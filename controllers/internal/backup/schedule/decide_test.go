@@ -216,3 +216,25 @@ func BenchmarkPassOverTwentyThousandBackups(b *testing.B) {
 		expired(s)
 	}
 }
+
+func TestACorrectedTemplateReplacesOnlyABackupThatHasNotStarted(t *testing.T) {
+	wrong := &api.JobTemplate{PriorityClassName: "absent"}
+	for _, tc := range []struct {
+		reason   string
+		template *api.JobTemplate
+		replaced bool
+	}{{api.ReasonBackupJobPending, nil, true}, {api.ReasonBackupJobPending, wrong, false}, {api.ReasonBackupRunning, nil, false}} {
+		s := nightly()
+		s.schedule.Spec.JobTemplate = wrong
+		first := decide(s)
+		first.create.Status = api.BackupStatus{Phase: api.BackupRunning, Conditions: []metav1.Condition{{Type: api.ConditionCompleted, Reason: tc.reason}}}
+		s.schedule.Status, s.backups, s.schedule.Spec.JobTemplate = first.status, []*api.Backup{first.create}, tc.template
+		d := decide(s)
+		if (d.create != nil) != tc.replaced || slices.Contains(expired(s), first.create) != tc.replaced {
+			t.Errorf("%+v: created %q, deleted %d", tc, created(d), len(expired(s)))
+		}
+		if s.schedule.Status = d.status; decide(s).create != nil {
+			t.Errorf("%+v: the next pass creates another Backup", tc)
+		}
+	}
+}

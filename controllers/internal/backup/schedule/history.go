@@ -8,7 +8,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// expired returns the Backups beyond the schedule's history limits and retention period, oldest first.
+// expired returns the Backups beyond the schedule's history limits and retention period, and superseded ones, oldest first.
 func expired(s snapshot) []*api.Backup {
 	spec := &s.schedule.Spec
 	retention, err := spec.RetentionPolicy.Duration()
@@ -28,6 +28,9 @@ func expired(s snapshot) []*api.Backup {
 	for _, b := range newestFirst {
 		phase := b.Status.Phase
 		seen[phase]++
+		if s.superseded(b) {
+			out = append(out, b)
+		}
 		if !phase.Finished() || phase == api.BackupCompleted && seen[phase] == 1 {
 			continue
 		}

@@ -154,8 +154,12 @@ func (r *reconciler) commit(ctx context.Context, sb *api.ScheduledBackup, next a
 
 func (r *reconciler) delete(ctx context.Context, backups []*api.Backup) error {
 	for _, b := range backups {
+		same := client.Preconditions{UID: &b.UID}
+		if !b.Status.Phase.Finished() {
+			same.ResourceVersion = &b.ResourceVersion // It may have started since it was cached.
+		}
 		// A copy, because b shares memory with the cache.
-		if err := r.client.Delete(ctx, b.DeepCopy(), client.Preconditions{UID: &b.UID}); client.IgnoreNotFound(err) != nil {
+		if err := r.client.Delete(ctx, b.DeepCopy(), same); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("deleting Backup %s: %w", b.Name, err)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup"
 	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
@@ -31,13 +32,13 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		Index(ctx, &api.Backup{}, indexDifferential, differentialOf).
 		Index(ctx, &api.ScheduledBackup{}, indexCluster, clusterName).
 		For(&api.ScheduledBackup{}, predicate.GenerationChangedPredicate{}).
-		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(scheduleOf), runEnded()).
+		Watches(&api.Backup{}, handler.EnqueueRequestsFromMapFunc(scheduleOf), runChanged()).
 		Watches(&api.Cluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf), scope.Changed(availability)).
 		Complete(r)
 }
 
-func scheduleName(backup client.Object) []string {
-	if name := backup.GetLabels()[api.LabelScheduledBackup]; name != "" {
+func scheduleName(b client.Object) []string {
+	if name := b.GetLabels()[api.LabelScheduledBackup]; name != "" {
 		return []string{name}
 	}
 	return nil
@@ -50,23 +51,30 @@ func clusterName(o client.Object) []string {
 	return nil
 }
 
-func scheduleOf(_ context.Context, backup client.Object) []reconcile.Request {
+func scheduleOf(_ context.Context, b client.Object) []reconcile.Request {
 	var requests []reconcile.Request
-	for _, name := range scheduleName(backup) {
-		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: backup.GetNamespace(), Name: name}})
+	for _, name := range scheduleName(b) {
+		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: b.GetNamespace(), Name: name}})
 	}
 	return requests
 }
 
-// runEnded passes only the end of a run. Deleting thousands of old Backups must not cause a reconcile each.
-func runEnded() predicate.Predicate {
+// runChanged passes only the end of a run, and the changes of one that has not started. Deleting thousands of old Backups
+// must not cause a reconcile each.
+func runChanged() predicate.Predicate {
 	active := func(o client.Object) bool {
 		b, ok := o.(*api.Backup)
 		return ok && !b.Status.Phase.Finished() && b.DeletionTimestamp == nil
 	}
+	waits := func(o client.Object) bool {
+		b, ok := o.(*api.Backup)
+		return ok && backup.AwaitsJob(b)
+	}
 	return predicate.Funcs{
 		CreateFunc: func(e event.CreateEvent) bool { return !e.IsInInitialList && !active(e.Object) },
-		UpdateFunc: func(e event.UpdateEvent) bool { return active(e.ObjectOld) && !active(e.ObjectNew) },
+		UpdateFunc: func(e event.UpdateEvent) bool {
+			return active(e.ObjectOld) && !active(e.ObjectNew) || waits(e.ObjectOld) || waits(e.ObjectNew)
+		},
 		DeleteFunc: func(e event.DeleteEvent) bool { return active(e.Object) },
 	}
 }
