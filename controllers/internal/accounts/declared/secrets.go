@@ -57,13 +57,15 @@ func missingSecret(ref api.SecretKeySelector, generated bool) *result {
 	r := failure(api.ReasonSecretMissing, "Secret %s does not exist: create it with the key %q", ref.Name, ref.Key)
 	if generated {
 		r.message += ". A new password is not generated, because it would lock out the role's clients"
+	} else {
+		r.message += ", or correct passwordSecret"
 	}
 	return r
 }
 
 func unusablePassword(ref api.SecretKeySelector, password string) *result {
 	if password == "" {
-		return failure(api.ReasonSecretIncomplete, "the key %q of Secret %s is missing or empty: set it to the password", ref.Key, ref.Name)
+		return failure(api.ReasonSecretIncomplete, "the key %q of Secret %s is missing or empty: set it to the password, or correct passwordSecret", ref.Key, ref.Name)
 	}
 	if err := grants.CheckPassword(password); err != nil {
 		return failure(api.ReasonSecretIncomplete, "the password in the key %q of Secret %s %s", ref.Key, ref.Name, err)

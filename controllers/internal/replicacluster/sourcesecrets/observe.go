@@ -2,6 +2,7 @@ package sourcesecrets
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/backup/stores"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/replicacluster/source"
@@ -30,6 +32,9 @@ func secretNames(o client.Object) []string {
 	c, ok := o.(*api.Cluster)
 	if !ok {
 		return nil
+	}
+	if c.Spec.FollowsArchive() {
+		return stores.SecretNames(c.Spec.ReplicaSource().Store)
 	}
 	return source.SecretNames(c)
 }
@@ -55,6 +60,15 @@ func (r *reconciler) read(ctx context.Context, c *api.Cluster) (reading, error) 
 	if len(next.problems) > 0 || unchanged == last.access {
 		next.access = last.access
 	}
+	if e := c.Spec.ReplicaSource(); c.Spec.FollowsArchive() && c.Spec.WantsReplica() {
+		// The archive reconciler gives the instances a store's Secrets, but has no condition for them.
+		_, err := stores.Resolve(ctx, r.live, c.Namespace, "spec.externalClusters["+e.Name+"]", e.Store)
+		if f, ok := errors.AsType[*protocol.Failure](err); ok {
+			next.problems = []protocol.SourceProblem{{Reason: api.ReasonSourceSecretInvalid, Message: f.Message + "."}}
+		} else if err != nil {
+			return reading{}, err
+		}
+	}
 	r.readings.Put(key, next)
 	return next, nil
 }
@@ -62,7 +76,7 @@ func (r *reconciler) read(ctx context.Context, c *api.Cluster) (reading, error) 
 // inputs identifies, from caches alone, everything that a reading depends on.
 func (r *reconciler) inputs(ctx context.Context, c *api.Cluster) string {
 	parts := []string{fmt.Sprint(c.Generation)}
-	for _, name := range source.SecretNames(c) {
+	for _, name := range secretNames(c) {
 		secret := scope.SecretMetadata()
 		_ = r.metadata.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: name}, secret) // a missing Secret has no version
 		parts = append(parts, name, secret.ResourceVersion)

@@ -188,3 +188,15 @@ func TestAChangeOfPrimaryDelaysTheConditionButNotTheCredentials(t *testing.T) {
 	b.now = b.now.Add(time.Minute)
 	b.expect(api.ReasonReconciled, "hunter-1", "hunter-1")
 }
+
+func TestAMissingSecretOfAFollowedStoreIsReported(t *testing.T) {
+	b := newBench(t)
+	c := b.cluster()
+	store := api.Store{VolumeStore: &api.VolumeStore{ClaimName: "backups", EncryptionKey: &api.SecretKeySelector{Name: "old", Key: "p"}}}
+	c.Spec.Replica.Enabled, c.Spec.ExternalClusters = nil, []api.ExternalCluster{{Name: "old", Store: store}}
+	b.update(c)
+	b.update(password(""))
+	b.expect(api.ReasonSourceSecretInvalid, "", "")
+	b.update(password("hunter-2"))
+	b.expect("", "", "")
+}
