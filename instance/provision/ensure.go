@@ -86,6 +86,9 @@ type provisioner struct {
 	cause      protocol.Cause
 	failedStep string
 	spent      *spentVolume
+	// attempted is the last request for a recovery or an import, and reread returns the present one.
+	attempted protocol.Recovery
+	reread    func(context.Context) (protocol.Recovery, error)
 	// While seeding, source has the problems behind lastError. failedPercent is how far the failed attempt got.
 	source        *protocol.SourceProblems
 	failedPercent int32
@@ -146,7 +149,7 @@ func (m *provisioner) failed(ctx context.Context, err error) error {
 	m.report(m.step, m.percent)
 	pause := m.backoff.Step()
 	m.p.Log.Error(err, "provisioning failed", "attempt", m.attempts, "retryIn", pause.String())
-	if !clock.Sleep(ctx, pause) {
+	if m.awaitCorrection(ctx, pause); ctx.Err() != nil {
 		return fmt.Errorf("provisioning: %w", ctx.Err())
 	}
 	return nil

@@ -80,6 +80,7 @@ func (m *provisioner) importData(ctx context.Context, accounts Accounts) (err er
 	if i.request, err = m.p.Importing.Request(ctx); err != nil {
 		return fmt.Errorf("reading the import request: %w", err)
 	}
+	m.attempted, m.reread = i.request, m.p.Importing.Request
 	if err := i.loadRequested(ctx); errors.Is(err, errRequestChanged) {
 		m.p.Log.Info("restarting the import, because spec.bootstrap.initdb.import has changed")
 		m.forgetFailure()

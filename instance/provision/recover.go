@@ -6,8 +6,10 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/recovery"
@@ -92,6 +94,7 @@ func (m *provisioner) recoverRequested(ctx context.Context) (protocol.Recovered,
 	if err != nil {
 		return protocol.Recovered{}, fmt.Errorf("reading the recovery request: %w", err)
 	}
+	m.attempted, m.reread = request, m.p.Recovery.Request
 	running, abort := context.WithCancelCause(ctx)
 	watched := make(chan struct{})
 	go func() {
@@ -124,6 +127,21 @@ func (m *provisioner) stillRequested(ctx context.Context, request protocol.Recov
 		return fmt.Errorf("reading the recovery request: %w", err)
 	}
 	return nil
+}
+
+// awaitCorrection pauses after a failure. A changed request for a recovery or an import ends the pause.
+func (m *provisioner) awaitCorrection(ctx context.Context, pause time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, pause)
+	defer cancel()
+	for clock.Sleep(ctx, pollInterval) {
+		if m.reread == nil {
+			continue
+		}
+		if now, err := m.reread(ctx); err == nil && !reflect.DeepEqual(now, m.attempted) {
+			m.attempted = now
+			return
+		}
+	}
 }
 
 // sameData reports whether two requests ask for the same data. Credentials may rotate during a recovery.

@@ -24,6 +24,8 @@ func (m *provisioner) takeOver(ctx context.Context, s *scratch.Server) error {
 		if !errors.Is(err, errNoOwner) {
 			return err
 		}
+		// If the user names another Secret, the operator replaces the Pod, but only one that reports no progress.
+		m.percent = 0
 		if err := m.failed(ctx, err); err != nil {
 			return err
 		}

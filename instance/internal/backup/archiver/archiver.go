@@ -97,7 +97,9 @@ type Archiver struct {
 	failure      *protocol.Failure
 	failingSince time.Time
 	backoff      wait.Backoff
-	reportedAt   time.Time
+	// lastRead is the content of Options.DestinationFile, usable or not.
+	lastRead   []byte
+	reportedAt time.Time
 }
 
 // New returns an Archiver that has not taken over yet.
@@ -236,6 +238,8 @@ func (a *Archiver) sleep(ctx context.Context, d time.Duration) {
 		slice := d
 		if a.log.seen.file != "" {
 			slice = min(d, lookEvery)
+		} else if a.failure != nil {
+			slice = min(d, minBackoff)
 		}
 		select {
 		case <-ctx.Done():
@@ -246,6 +250,10 @@ func (a *Archiver) sleep(ctx context.Context, d time.Duration) {
 		}
 		d -= slice
 		a.log.seen.look(a.log.Dir)
+		if a.failure != nil && a.destinationChanged() {
+			a.resetBackoff()
+			return
+		}
 	}
 }
 

@@ -31,6 +31,7 @@ func locate(d protocol.Destination) location { return location{d.Store.Location(
 // reload reads the destination again. A changed location ends the term.
 func (a *Archiver) reload() error {
 	text, err := os.ReadFile(a.o.DestinationFile)
+	a.lastRead = text
 	switch {
 	case errors.Is(err, fs.ErrNotExist), err == nil && len(text) == 0:
 		return protocol.Failf(protocol.CauseStoreMisconfigured, "waiting for the store's settings to appear in %s", a.o.DestinationFile)
@@ -60,4 +61,14 @@ func (a *Archiver) reload() error {
 	a.checker.restart(r)
 	a.destination = destination{text: text, location: locate(d), repository: r}
 	return nil
+}
+
+// destinationChanged reports whether the mounted Secret has changed since it was last read.
+func (a *Archiver) destinationChanged() bool {
+	text, err := os.ReadFile(a.o.DestinationFile)
+	if err != nil || bytes.Equal(text, a.lastRead) {
+		return false
+	}
+	a.lastRead = text
+	return true
 }
