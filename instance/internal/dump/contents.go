@@ -117,7 +117,7 @@ func (c Contents) Only(databases []string) (Contents, error) {
 		}
 	}
 	if len(missing) > 0 {
-		return c, protocol.Failf(protocol.CauseImportFailed, "the backup has no database %s; choose among %s", someOf(missing), someOf(have))
+		return c, protocol.Failf(protocol.CauseImportFailed, "the backup has no database %s; set databases to some of %s", someOf(missing), someOf(have))
 	}
 	other := func(name string) bool { return len(databases) > 0 && !slices.Contains(databases, name) }
 	c.Databases = slices.DeleteFunc(slices.Clone(c.Databases), func(d StoredDatabase) bool { return other(d.Name) })

@@ -15,7 +15,7 @@ import (
 // checkWrite sends an object with a wrong Content-MD5. A server authorizes the request first and then rejects the
 // content, so nothing is left behind, not even in a versioned or locked bucket.
 func (s *s3) checkWrite(ctx context.Context, key string) error {
-	q := s3Request{method: http.MethodPut, key: key, header: s.putHeader([]byte("expected"), PutOptions{}), data: []byte("sent")}
+	q := s3Request{method: http.MethodPut, key: key, header: s.putHeader([]byte("expected"), PutOptions{Bulk: true}), data: []byte("sent")}
 	stored := false
 	err := s.retry(ctx, func() error {
 		resp, err := s.attempt(ctx, q)
@@ -23,7 +23,7 @@ func (s *s3) checkWrite(ctx context.Context, key string) error {
 			drain(resp)
 		}
 		// Servers differ in the code that they give to a wrong digest.
-		if r := refusalOf(err); r.status == http.StatusBadRequest && (r.code == "BadDigest" || r.unsupported()) {
+		if r := refusalOf(err); r.status == http.StatusBadRequest && (r.code == "BadDigest" || r.unsupported() && r.code != "InvalidStorageClass") {
 			return nil
 		}
 		return err

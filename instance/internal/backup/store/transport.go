@@ -111,7 +111,7 @@ func (t *transport) failure(ctx context.Context, err error) error {
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		return protocol.Failf(protocol.CauseStoreMisconfigured, "%s does not speak TLS; check the endpoint's scheme and port", t.name)
 	}
-	return protocol.Failf(protocol.CauseStoreUnreachable, "cannot reach %s: %s", t.name, networkProblem(err))
+	return protocol.Failf(protocol.CauseStoreUnreachable, "cannot reach %s: %s; check the endpoint and the network policies", t.name, networkProblem(err))
 }
 
 // networkProblem leaves out addresses and ports, which differ between attempts.

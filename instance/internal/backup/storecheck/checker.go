@@ -109,6 +109,9 @@ func (c *Checker) check(ctx context.Context, d protocol.Destination) *protocol.S
 	prefix, result := d.Cluster+"/"+d.ArchiveID+"/", &protocol.StoreAccess{}
 	s, err := c.open(d.Store)
 	if err == nil {
+		_, err = store.NewCodec(d.Store.EncryptionKey)
+	}
+	if err == nil {
 		err = store.CheckAccess(ctx, s, prefix+format.InfoKey)
 	}
 	if err == nil {
