@@ -298,10 +298,10 @@ func (c *Configurer) checkSpecLocked(cluster *api.Cluster) {
 	switch {
 	case err != nil:
 		c.now.Refused = err.Error()
-	case c.trial.of == sum:
+	case c.trial.of == sum && slices.Equal(c.trial.libraries, librariesOf(cluster)):
 		c.now.Refused = c.trial.refused
 	case sum != c.now.Running:
-		c.tryLocked(text)
+		c.tryLocked(text, librariesOf(cluster))
 		return
 	}
 	c.now.Generation = cluster.Generation

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -17,11 +18,16 @@ import (
 // trialTime bounds the validation of a my.cnf, which usually takes about 50 ms.
 const trialTime = 30 * time.Second
 
+// trialPause is the time between two attempts of a validation that cannot run.
+const trialPause = 3 * time.Second
+
 // trial is the result of validating a my.cnf that the server does not run with yet.
 type trial struct {
 	of      string // the hash of the my.cnf; empty if none was validated
 	refused string // why mysqld rejects it; empty if it is accepted
 	runs    bool
+	// libraries are those that were looked for.
+	libraries []string
 }
 
 // tryLocked starts validating a my.cnf in the background, so that a bad one is found without restarting a server. It
@@ -29,18 +35,25 @@ type trial struct {
 //
 // mysqld only parses its options and exits (flavor.Programs.Validate), so a value that conflicts with the data is not
 // detected.
-func (c *Configurer) tryLocked(text string) {
+func (c *Configurer) tryLocked(text string, libraries []string) {
 	if c.now.Running == "" || c.trial.runs {
 		return
 	}
 	c.trial = trial{runs: true}
 	go func() {
 		refused, err := c.try(context.Background(), text)
+		if err == nil && refused == "" {
+			refused, err = c.missingLibrary(context.Background(), libraries)
+		}
+		result := trial{of: hash(text), refused: refused, libraries: libraries}
 		if err != nil {
+			// Without a result, the spec is not reported as checked, and the next evaluation tries again.
 			c.Log.Error(err, "cannot validate the new configuration in advance")
+			result = trial{}
+			time.Sleep(trialPause)
 		}
 		c.mu.Lock()
-		c.trial = trial{of: hash(text), refused: refused}
+		c.trial = result
 		c.version = "" // evaluate the Cluster again: it may have changed meanwhile
 		c.mu.Unlock()
 		c.Changed()
@@ -80,6 +93,9 @@ func (c *Configurer) try(ctx context.Context, text string) (refused string, err 
 		args = append(args, "--datadir="+dir, "--log-bin="+dir+"/binlog", "--log-bin-index="+dir+"/binlog.index")
 	}
 	exit, lines, err := c.runBinary(ctx, args...)
+	if err == nil && exit.Signal == syscall.SIGKILL {
+		err = errors.New(exit.String())
+	}
 	if err != nil {
 		return "", fmt.Errorf("%s %s: %w", programs.Server, strings.Join(programs.Validate, " "), err)
 	}
