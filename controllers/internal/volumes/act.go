@@ -111,8 +111,8 @@ func (r *reconciler) expand(ctx context.Context, f *facts, p *plan, e expansion)
 	switch err := r.patch(ctx, e.before, e.after); {
 	case apierrors.IsForbidden(err) || apierrors.IsInvalid(err):
 		rejected := refusal{
-			message: fmt.Sprintf("cannot expand PVC %s to %s: %v", name, to, err), generation: f.cluster.Generation,
-			at: f.now, pause: min(max(2*f.refusals[e.before.UID].pause, firstPause), longestPause),
+			message:    fmt.Sprintf("cannot expand PVC %s to %s: %v; remove that cause, or lower %s.size or maxSize", name, to, err, e.field),
+			generation: f.cluster.Generation, at: f.now, pause: min(max(2*f.refusals[e.before.UID].pause, firstPause), longestPause),
 		}
 		f.refusals[e.before.UID] = rejected
 		p.refused = append(p.refused, rejected.message)

@@ -39,6 +39,8 @@ type change struct{ before, after client.Object }
 type expansion struct {
 	before, after *corev1.PersistentVolumeClaim
 	why           string
+	// field is spec.storage or spec.binlogStorage.
+	field string
 }
 
 // plan is a decision. An object has at most one change or expansion.

@@ -42,12 +42,12 @@ func (p *plan) resize(f *facts, g group, m member, size resource.Quantity, why s
 		after.Spec.Resources.Requests[corev1.ResourceStorage] = size
 		delete(after.Annotations, api.AnnotationResizeStopped)
 		markOffline(f, g, m.instance, after)
-		p.expansions = append(p.expansions, expansion{m.claim, after, why})
+		p.expansions = append(p.expansions, expansion{m.claim, after, why, g.field})
 		return
 	}
 	if lower, ok := g.retreat(m, size); ok && !p.stillRefused(f, m) {
 		after.Spec.Resources.Requests[corev1.ResourceStorage] = lower
-		p.expansions = append(p.expansions, expansion{m.claim, after, "because the larger request has failed"})
+		p.expansions = append(p.expansions, expansion{m.claim, after, "because the larger request has failed", g.field})
 		return
 	}
 	markOffline(f, g, m.instance, after)
@@ -81,7 +81,7 @@ func (p *plan) watchResize(f *facts, g group, m member) {
 	_, stopped := m.claim.Annotations[api.AnnotationResizeStopped]
 	switch {
 	case claims.Infeasible(m.claim):
-		p.failed = append(p.failed, fmt.Sprintf("the storage driver cannot expand PVC %s: see kubectl describe pvc %s", name, name))
+		p.failed = append(p.failed, fmt.Sprintf("the storage driver cannot expand PVC %s: see kubectl describe pvc %s, or lower %s.size", name, name, g.field))
 	case left > 0:
 		// Drivers report an error for as long as the volume is in use.
 		p.recheckIn(left)
