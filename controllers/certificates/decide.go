@@ -147,6 +147,9 @@ func (f *facts) condition(r apply.Result, t trusted, late []reissue) metav1.Cond
 		return fail(api.ReasonCertificateUnusable, "%s", strings.Join(wrong.list, "; "))
 	}
 	if names, first := f.pending(); len(names) > 0 {
+		if s := f.cluster.Spec.Certificates; s != nil && s.IssuerRef != nil {
+			first += "; if this lasts, check that the issuer " + s.IssuerRef.Name + " exists and is ready, or correct spec.certificates.issuerRef"
+		}
 		return fail(api.ReasonCertificatePending, "waiting for cert-manager to issue %s; %s: %s", strings.Join(names, ", "), names[0], first)
 	}
 	if len(late) > 0 {

@@ -3,10 +3,12 @@ package services
 import (
 	"context"
 	"errors"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
@@ -27,6 +29,13 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, services []*corev1
 		ctrl.LoggerFrom(ctx).Info("applied Services", "changed", result.Written)
 	}
 	now := result.Condition(api.ConditionServicesReady, "every Service matches the spec")
+	if m := c.Spec.Managed; now.Status == metav1.ConditionFalse && m != nil && m.Services != nil {
+		now.Message += "; see spec.managed.services"
+	}
+	if waiting := r.withoutAddress(ctx, services); len(waiting) > 0 {
+		now.Message += "; no load balancer has given an address to " + strings.Join(waiting, ", ") +
+			" yet: if this lasts, see kubectl describe service, or correct type and loadBalancerClass in spec.managed.services"
+	}
 	status.Warn(ctx, r.Events, c, now)
 	sweepErr := errors.Join(
 		sweep.Removed(ctx, r.Client, r.Live, c, &corev1.ServiceList{}),
@@ -40,6 +49,18 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, services []*corev1
 		return ctrl.Result{RequeueAfter: scope.RecheckForeign}, nil
 	}
 	return ctrl.Result{}, nil
+}
+
+// withoutAddress lists the LoadBalancer Services that are known to have no external address. Their cluster IPs work.
+func (r *Reconciler) withoutAddress(ctx context.Context, services []*corev1.Service) (waiting []string) {
+	for _, s := range services {
+		found := &corev1.Service{}
+		if s.Spec.Type == corev1.ServiceTypeLoadBalancer && r.Client.Get(ctx, client.ObjectKeyFromObject(s), found) == nil &&
+			len(found.Status.LoadBalancer.Ingress) == 0 {
+			waiting = append(waiting, s.Name)
+		}
+	}
+	return waiting
 }
 
 func names(services []*corev1.Service) []string {

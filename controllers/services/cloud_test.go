@@ -3,6 +3,7 @@ package services_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -72,6 +73,12 @@ func TestOperatorAndCloudControllerDoNotFight(t *testing.T) {
 	}
 	template(api.ServiceTemplateSpec{Type: corev1.ServiceTypeLoadBalancer, LoadBalancerSourceRanges: []string{"10.0.0.0/8"}})
 	b.reconcile(t)
+	waiting := b.condition(t).Message
+	b.cloud(t, "c1-rw", 9)
+	b.reconcile(t)
+	if then := b.condition(t).Message; !strings.Contains(waiting, "c1-rw") || strings.Contains(then, "c1-rw") {
+		t.Errorf("without an address: %q; with one: %q", waiting, then)
+	}
 	b.Taken()
 	quiet("at first", 10)
 

@@ -150,6 +150,8 @@ var remedies = []struct{ says, do string }{
 	{".nodeSelector", "correct spec.affinity.nodeSelector"},
 	{"ffinity", "correct spec.affinity"},
 	{".topologySpreadConstraints", "correct spec.topologySpreadConstraints"},
+	{".volumes[", "correct spec.volumes"},
+	{".volumeMounts", "correct spec.volumeMounts or spec.sidecars"},
 	{".resources", "correct spec.resources"},
 	{".envFrom", "correct spec.envFrom"},
 	{".env[", "correct spec.env"},
@@ -157,6 +159,7 @@ var remedies = []struct{ says, do string }{
 	{"riorityClassName", "correct spec.priorityClassName"},
 	{"chedulerName", "correct spec.schedulerName"},
 	{".imagePullSecrets", "correct spec.imagePullSecrets"},
+	{"ontainers[", "correct spec.sidecars"},
 	{"metadata.", "correct spec.inheritedMetadata"},
 }
 

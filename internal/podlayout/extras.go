@@ -200,3 +200,6 @@ func checkSecret(at *field.Path, c *api.Cluster, name string, items []corev1.Key
 	}
 	return field.ErrorList{field.Invalid(at, name, "holds the operator's internal credentials: use another Secret, or list only "+api.SecretKeyCA+" in items")}
 }
+
+// OwnsVolume reports whether a volume of an instance's Pod is the operator's.
+func OwnsVolume(name string) bool { return slices.Contains(ownVolumes, name) }

@@ -88,14 +88,14 @@ func (r *reconciler) files(ctx context.Context, c *api.Cluster) ([]file, error) 
 		f := &files[i]
 		switch found, err := r.read(ctx, c.Namespace, f); {
 		case apierrors.IsNotFound(err):
-			f.problem = "the " + f.kind + " does not exist"
+			f.problem = "the " + f.kind + " does not exist: create it, or correct spec.monitoring.customQueries" + f.kind
 		case apierrors.IsForbidden(err):
 			f.problem = "the operator may not read it; " + remedyRights
 		case err != nil:
 			// The queries stay as they are: the file may be fine.
 			return nil, fmt.Errorf("reading %s %s: %w", f.kind, f.name, err)
 		case !found:
-			f.problem = "the key does not exist"
+			f.problem = "the key does not exist: add it, or correct spec.monitoring.customQueries" + f.kind
 		}
 	}
 	return files, nil

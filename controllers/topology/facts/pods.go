@@ -130,6 +130,9 @@ func waitTrouble(pod *corev1.Pod, s *corev1.ContainerStatus) (message, reason st
 	case "CreateContainerError", "RunContainerError":
 		return fmt.Sprintf("the container cannot be created: %s", w.Message), api.ReasonServerDoesNotStart
 	case "CrashLoopBackOff":
+		if t := s.LastTerminationState.Terminated; t != nil && t.Reason == "OOMKilled" {
+			return "the container is crash-looping: " + lastExit(pod, s) + "; raise spec.resources.limits.memory", api.ReasonServerDoesNotStart
+		}
 		return "the container is crash-looping: " + lastExit(pod, s), api.ReasonServerDoesNotStart
 	}
 	return "", ""

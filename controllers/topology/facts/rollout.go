@@ -2,6 +2,7 @@ package facts
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -36,5 +37,6 @@ func MarkRollout(c *api.Cluster, instance, revision string, pod *snapshot.Pod) {
 // PodTrouble returns why a Pod with the containers of an instance does not run, and a condition reason. Both are empty
 // if nothing is wrong yet.
 func PodTrouble(pod *corev1.Pod, now time.Time) (message, reason string) {
-	return podTrouble(pod, &timeouts{now: now})
+	message, reason = podTrouble(pod, &timeouts{now: now})
+	return strings.TrimPrefix(message, unrouted), reason
 }

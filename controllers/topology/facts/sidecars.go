@@ -21,6 +21,9 @@ const (
 	sidecarMemory = time.Hour
 )
 
+// unrouted is what a failing sidecar means for an instance.
+const unrouted = "the Pod is not Ready, so Services do not route to it: "
+
 func isSidecar(s *corev1.ContainerStatus) bool {
 	return s.Name != objects.ContainerMySQL && s.Name != objects.ContainerBootstrap
 }
@@ -51,7 +54,7 @@ func sidecarTrouble(pod *corev1.Pod, w *timeouts) (message, reason string) {
 			what = "is not ready; see kubectl describe pod " + pod.Name
 		}
 		if what != "" {
-			return fmt.Sprintf("the Pod is not Ready, so Services do not route to it: its sidecar %s %s", s.Name, what), api.ReasonSidecarNotReady
+			return unrouted + fmt.Sprintf("its sidecar %s %s (see spec.sidecars)", s.Name, what), api.ReasonSidecarNotReady
 		}
 	}
 	return "", ""

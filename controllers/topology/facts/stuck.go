@@ -2,12 +2,14 @@ package facts
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/internal/podlayout"
 )
 
 // unscheduled is why a Pod has no node.
@@ -17,7 +19,14 @@ func unscheduled(pod *corev1.Pod, c *corev1.PodCondition, p *timeouts) (message,
 	}
 	text := strings.TrimSuffix(c.Message, ".")
 	if c.Reason == corev1.PodReasonUnschedulable {
-		return fmt.Sprintf("the Pod cannot be scheduled: %s (see spec.resources, spec.affinity and spec.storage)", text), api.ReasonPodUnschedulable
+		more := ""
+		if len(pod.Spec.TopologySpreadConstraints) > 0 {
+			more += ", spec.topologySpreadConstraints"
+		}
+		if hasUserVolume(pod) {
+			more += ", spec.volumes"
+		}
+		return fmt.Sprintf("the Pod cannot be scheduled: %s (see spec.resources, spec.affinity%s and spec.storage)", text, more), api.ReasonPodUnschedulable
 	}
 	return fmt.Sprintf("the Pod is not scheduled (%s): %s; see kubectl describe pod %s", c.Reason, text, pod.Name), api.ReasonPodUnschedulable
 }
@@ -28,19 +37,22 @@ func stuck(pod *corev1.Pod, p *timeouts) (message, reason string) {
 		return "", ""
 	}
 	describe := "see kubectl describe pod " + pod.Name
-	if c := podCondition(pod, corev1.PodScheduled); c == nil {
+	c := podCondition(pod, corev1.PodScheduled)
+	if c == nil {
+		if name := pod.Spec.SchedulerName; name != "" && name != corev1.DefaultSchedulerName && p.over(pod.CreationTimestamp.Time, specTimeout) {
+			return fmt.Sprintf("the scheduler %s has not processed the Pod: check that it is running, or correct spec.schedulerName; %s", name, describe), api.ReasonPodUnschedulable
+		}
 		if !p.over(pod.CreationTimestamp.Time, podTimeout) {
 			return "", ""
 		}
-		if name := pod.Spec.SchedulerName; name != "" && name != corev1.DefaultSchedulerName {
-			return fmt.Sprintf("the scheduler %s has not processed the Pod: check that it is running, or correct spec.schedulerName; %s", name, describe), api.ReasonPodUnschedulable
-		}
 		return "no scheduler has processed the Pod; " + describe, api.ReasonPodUnschedulable
-	} else if !p.over(c.LastTransitionTime.Time, podTimeout) {
-		return "", ""
 	}
 	sandbox := podCondition(pod, corev1.PodReadyToStartContainers)
 	switch {
+	case sandbox != nil && sandbox.Status != corev1.ConditionTrue && hasUserVolume(pod) && p.over(c.LastTransitionTime.Time, specTimeout):
+		return fmt.Sprintf("the node %s has not set up the Pod's volumes or network yet: check that everything in spec.volumes exists; %s",
+			pod.Spec.NodeName, describe), api.ReasonServerDoesNotStart
+	case !p.over(c.LastTransitionTime.Time, podTimeout):
 	case sandbox == nil:
 		return fmt.Sprintf("the Pod has not started on the node %s; %s", pod.Spec.NodeName, describe), api.ReasonServerDoesNotStart
 	case sandbox.Status != corev1.ConditionTrue:
@@ -49,6 +61,16 @@ func stuck(pod *corev1.Pod, p *timeouts) (message, reason string) {
 		return fmt.Sprintf("the node %s is still pulling an image of the Pod, or its init container has not finished; %s", pod.Spec.NodeName, describe), api.ReasonServerDoesNotStart
 	}
 	return "", ""
+}
+
+// hasUserVolume reports whether a Pod has a volume that is not the operator's, and whose source can be missing. Volumes
+// with a token are injected by the platform.
+func hasUserVolume(pod *corev1.Pod) bool {
+	token := func(p corev1.VolumeProjection) bool { return p.ServiceAccountToken != nil }
+	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool {
+		return !podlayout.OwnsVolume(v.Name) && v.EmptyDir == nil && v.DownwardAPI == nil &&
+			(v.Projected == nil || !slices.ContainsFunc(v.Projected.Sources, token))
+	})
 }
 
 // unstarted reports whether the server's container has never run, and so has never failed.

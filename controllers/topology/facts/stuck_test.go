@@ -38,6 +38,8 @@ func TestPodThatDoesNotStartIsReportedAfterATimeout(t *testing.T) {
 	}
 	own := unstartedPod()
 	own.Spec.SchedulerName = "mine"
+	mounting := unstartedPod(scheduled, sandbox(corev1.ConditionFalse))
+	mounting.Spec.Volumes = append(mounting.Spec.Volumes, corev1.Volume{Name: "keys", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{}}})
 	for name, tc := range map[string]struct {
 		pod          *corev1.Pod
 		after        time.Duration
@@ -45,7 +47,8 @@ func TestPodThatDoesNotStartIsReportedAfterATimeout(t *testing.T) {
 	}{
 		"no node":                         {unstartedPod(unscheduled(corev1.PodReasonUnschedulable)), unscheduledTimeout, "the Pod cannot be scheduled: nothing fits (see spec.resources", api.ReasonPodUnschedulable},
 		"no node, for another reason":     {unstartedPod(unscheduled(corev1.PodReasonSchedulingGated)), unscheduledTimeout, "the Pod is not scheduled (SchedulingGated): nothing fits; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
-		"a scheduler that is not running": {own, podTimeout, "the scheduler mine has not processed the Pod: check that it is running, or correct spec.schedulerName", api.ReasonPodUnschedulable},
+		"a scheduler that is not running": {own, specTimeout, "the scheduler mine has not processed the Pod: check that it is running, or correct spec.schedulerName", api.ReasonPodUnschedulable},
+		"a volume of the user's":          {mounting, specTimeout, "spec.volumes", api.ReasonServerDoesNotStart},
 		"no scheduler":                    {unstartedPod(), podTimeout, "no scheduler has processed the Pod; see kubectl describe pod c1-1", api.ReasonPodUnschedulable},
 		"a volume that is not mounted":    {unstartedPod(scheduled, sandbox(corev1.ConditionFalse)), podTimeout, "the node node-3 has not set up the Pod's volumes or network; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},
 		"a node that reports nothing":     {unstartedPod(scheduled), podTimeout, "has not started on the node node-3; see kubectl describe pod c1-1", api.ReasonServerDoesNotStart},

@@ -86,9 +86,9 @@ func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVol
 		v.Trouble = "its volume is lost"
 	}
 	if waits(claim) && s != nil && !v.Terminating {
-		field := classField(c, claim)
-		if v.Trouble = s.missing(c, claim, field); v.Trouble == "" {
-			v.Trouble = s.unprovisioned(claim, field, pod, w)
+		class := classField(c, claim)
+		if v.Trouble = s.missing(c, claim, class); v.Trouble == "" {
+			v.Trouble = s.unprovisioned(claim, class, field, pod, w)
 		}
 	}
 	return v
@@ -133,7 +133,7 @@ func (s *storageClasses) missing(c *api.Cluster, claim *corev1.PersistentVolumeC
 
 // unprovisioned explains that a requested volume was not provisioned. With WaitForFirstConsumer, the Pod reports the problem
 // until it has a node.
-func (s *storageClasses) unprovisioned(claim *corev1.PersistentVolumeClaim, field string, pod *corev1.Pod, w *timeouts) string {
+func (s *storageClasses) unprovisioned(claim *corev1.PersistentVolumeClaim, field, storage string, pod *corev1.Pod, w *timeouts) string {
 	name := s.standard
 	if claim.Spec.StorageClassName != nil {
 		name = *claim.Spec.StorageClassName
@@ -155,6 +155,7 @@ func (s *storageClasses) unprovisioned(claim *corev1.PersistentVolumeClaim, fiel
 	if !w.over(since, volumeTimeout) {
 		return ""
 	}
-	return fmt.Sprintf("the provisioner %s of the storage class %s (%s) has not created its volume: check that it is running, and see kubectl describe pvc %s",
-		class.Provisioner, name, field, claim.Name)
+	return fmt.Sprintf("the provisioner %s of the storage class %s (%s) has not created its volume: "+
+		"check that it is running and supports %s.size and %s.pvcTemplate, and see kubectl describe pvc %s",
+		class.Provisioner, name, field, storage, storage, claim.Name)
 }

@@ -40,7 +40,7 @@ func (k kind) findings(c *api.Cluster, s, primary server) []finding {
 		case wanted && !has && s.outdated:
 			add(api.ReasonExtensionNotLoaded, " is declared but not loaded yet; "+restart)
 		case wanted && !has:
-			add(api.ReasonExtensionNotLoaded, " is declared but not loaded; check the name, that the image has "+name+".so, and the instance's log")
+			add(api.ReasonExtensionNotLoaded, " is declared but not loaded; check the name in spec.mysql."+k.noun+"s, that the image has "+name+".so, and the instance's log")
 		case wanted || has == primaryHas || name == perconaTelemetry:
 		case primaryHas:
 			add(api.ReasonExtensionsDiffer, " is loaded on the primary but not here, so replication stops at the first statement that needs it; "+declare)
