@@ -235,7 +235,7 @@ func (m monitoringCase) missingImage(t *testing.T) {
 	old := pod(t, m.e, m.key, primary).UID
 	patch(`{"spec":{"sidecars":[{"name":"missing","image":"lab.local/missing:1","imagePullPolicy":"Never","command":["run"]}]}}`)(t, m.e, m.key)
 	g.Eventually(m.condition(t, api.ConditionUpToDate), readyWithin, "1s").Should(
-		And(HaveField("Reason", api.ReasonRolloutHalted), HaveField("Message", ContainSubstring("sidecar missing cannot pull the image"))))
+		And(HaveField("Reason", api.ReasonRolloutBlocked), HaveField("Message", ContainSubstring("sidecar missing cannot pull the image"))))
 	g.Expect(status(t, m.e, m.key).Status.CurrentPrimary).To(Equal(primary))
 	g.Expect(pod(t, m.e, m.key, primary).UID).To(Equal(old))
 	ready(t, m.e, m.key)

@@ -17,8 +17,13 @@ const (
 	pollBlocked = 10 * time.Second
 )
 
-// validationTimeout bounds the wait for a manager to validate the configuration.
-const validationTimeout = 45 * time.Second
+// How long a rollout waits before it counts as blocked.
+const (
+	// validationTimeout is for a manager to validate the configuration.
+	validationTimeout = 45 * time.Second
+	// issueTimeout is for cert-manager to issue new certificates.
+	issueTimeout = 10 * time.Second
+)
 
 // check reports whether the next instance may get the target. If not, it has set the state.
 func (p *pass) check(pending []*Instance) bool {
@@ -48,11 +53,13 @@ func (p *pass) check(pending []*Instance) bool {
 			p.d.DryRun, p.d.Replaced = true, append(p.d.Replaced, i.Name)
 		}
 	}
-	if p.PodRefused != "" {
-		return p.block(api.ReasonPodRefused, "the API server rejects a Pod with the changed spec: "+p.PodRefused)
+	if !p.replaceable() {
+		// The trial keeps its result, since the obstacle may be a quota that still counts its Pod.
+		p.d.Trial = p.Trial != nil && p.r.Version == ""
+		return false
 	}
-	if o := p.Obstacle; o != nil {
-		return p.block(o.Reason, o.Message)
+	if !p.containersTried() {
+		return false
 	}
 	p.r.Checked = true
 	if v.Warning != "" {
@@ -64,6 +71,23 @@ func (p *pass) check(pending []*Instance) bool {
 	resizer{p}.retryRejected()
 	resizer{p}.recordKnownFallbacks(pending)
 	return true
+}
+
+// replaceable reports whether the dry runs have found no obstacle. If they have, it has set the state.
+func (p *pass) replaceable() bool {
+	switch o := p.Obstacle; {
+	case p.PodRefused != "":
+		return p.block(api.ReasonPodRefused, "the API server rejects a Pod with the changed spec: "+p.PodRefused+
+			"; remove that cause, or correct the spec"+p.suspects())
+	case o == nil:
+		return true
+	case o.Reason == api.ReasonCertificatePending && p.r.StartedAt != nil && !p.elapsed(p.r.StartedAt.Time, issueTimeout):
+		p.set(api.RolloutChecking, o.Reason, "%s", o.Message)
+		p.recheck(poll)
+		return false
+	default:
+		return p.block(o.Reason, o.Message+p.suspects())
+	}
 }
 
 // block always returns false.
@@ -92,11 +116,22 @@ func (p *pass) configAccepted() bool {
 	}
 	validators := p.validators()
 	answered := slices.ContainsFunc(validators, func(i *Instance) bool { return i.Report.Server.ConfigGeneration == p.Cluster.Generation })
-	if answered || len(validators) == 0 || p.r.StartedAt == nil || p.elapsed(p.r.StartedAt.Time, validationTimeout) {
+	if answered || len(validators) == 0 || p.r.StartedAt == nil {
 		return true
 	}
-	p.set(api.RolloutChecking, api.ReasonRollingOut, "validating the changed configuration with mysqld")
-	return false
+	if !p.elapsed(p.r.StartedAt.Time, validationTimeout) {
+		p.set(api.RolloutChecking, api.ReasonRollingOut, "validating the changed configuration with mysqld")
+		return false
+	}
+	// Any other reason is that of a later check, so an earlier generation with the same my.cnf was validated.
+	unvalidated := []string{api.ReasonRollingOut, api.ReasonConfigurationNotApplied, api.ReasonInvalid, api.ReasonRolloutPaused}
+	// If no server runs, the change can do no harm, and may be the repair.
+	at := slices.IndexFunc(validators, func(i *Instance) bool { return i.Running() })
+	if at < 0 || !slices.Contains(unvalidated, p.r.Reason) {
+		return true
+	}
+	return p.block(api.ReasonConfigurationNotApplied, "it is unknown whether mysqld accepts the configuration, because no instance could validate it"+
+		p.suspects()+"; the instances keep trying: see kubectl logs "+validators[at].Name)
 }
 
 func configRejected(where, text string) string {
@@ -119,20 +154,28 @@ func (p *pass) imageTried() bool {
 			return true
 		}
 	}
+	if p.trialPassed("the image " + image) {
+		p.r.Version = p.Trial.Version
+	}
+	return p.r.Version != ""
+}
+
+// trialPassed asks for a trial Pod until it has a result. Unless it has passed, the state is set.
+func (p *pass) trialPassed(what string) bool {
 	switch t := p.Trial; {
 	case t == nil || t.Version == "" && t.Problem == "":
 		p.d.Trial = true
-		p.set(api.RolloutChecking, api.ReasonRollingOut, "trying the image %s in the Pod %s", image, trialpod.Name(p.Cluster))
+		p.set(api.RolloutChecking, api.ReasonRollingOut, "trying %s in the Pod %s", what, trialpod.Name(p.Cluster))
 		p.recheck(poll)
 	case t.Failed:
 		p.halt(t.Reason, t.Problem, nil)
 	case t.Problem != "":
 		p.d.Trial = true
-		p.block(t.Reason, "the trial Pod "+trialpod.Name(p.Cluster)+" does not run: "+t.Problem)
+		p.block(t.Reason, "the trial Pod "+trialpod.Name(p.Cluster)+" does not run: "+t.Problem+p.suspects())
 	default:
-		p.r.Version = t.Version
+		return true
 	}
-	return p.r.Version != ""
+	return false
 }
 
 // tablesOpen reports whether an instance has kept its tables through any change of series. If not, it has set the state.

@@ -112,7 +112,8 @@ func (p *pass) halt(reason, problem string, failed *Instance) {
 		p.r.Step = p.newStep(failed)
 		p.restore()
 	}
-	p.set(api.RolloutHalted, reason, "the rollout is halted: %s; correct or revert the spec, or run kubectl cnmsql rollout retry %s", problem, p.Cluster.Name)
+	p.set(api.RolloutHalted, reason, "the rollout is halted: %s; correct or revert the spec%s, or run kubectl cnmsql rollout retry %s",
+		problem, p.suspects(), p.Cluster.Name)
 	p.d.Events = append(p.d.Events, Event{Warning: true, Reason: api.EventRolloutHalted, Message: p.r.Message})
 }
 

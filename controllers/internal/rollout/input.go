@@ -26,7 +26,7 @@ type Input struct {
 	Obstacle *Obstacle
 	// ResizeRefused is why the API server rejects Decision.Resize.
 	ResizeRefused string
-	// Trial is the trial of the present spec's image; nil if there is none yet.
+	// Trial is the trial of the present spec's image and containers; nil if there is none yet.
 	Trial *Trial
 	// Rehearsal is that of the present spec; it is empty if there is none.
 	Rehearsal rehearsal.State

@@ -45,6 +45,10 @@ func ReadTrial(c *api.Cluster, pod *corev1.Pod, now time.Time) *Trial {
 		}
 	}
 	if pod.Status.Phase == corev1.PodFailed {
+		// The kubelet would reject an instance's Pod for the same security context.
+		if pod.Status.Reason == "SysctlForbidden" || pod.Status.Reason == "AppArmor" {
+			return &Trial{Failed: true, Reason: api.ReasonTrialFailed, Problem: "the kubelet rejects the trial Pod: " + pod.Status.Message}
+		}
 		if now.Sub(pod.CreationTimestamp.Time) > podTimeout {
 			return nil
 		}

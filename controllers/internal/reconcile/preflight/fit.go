@@ -20,6 +20,7 @@ type placement struct {
 	next, present *corev1.Pod
 	// volumes are the node affinities of the volumes that it keeps.
 	volumes []*corev1.NodeSelector
+	rules   []domainRule
 }
 
 // whyNotOn judges a node as if it were empty.
@@ -45,6 +46,11 @@ func (p placement) whyNotOn(node *corev1.Node) string {
 			return "no label for the topology key " + key
 		}
 	}
+	for _, r := range p.rules {
+		if why := r.whyNotOn(node); why != "" {
+			return why
+		}
+	}
 	return p.lacks(node.Status.Allocatable, "allocatable")
 }
 
@@ -55,10 +61,8 @@ func (p placement) topologyKeys() (keys []string) {
 			keys = append(keys, s.TopologyKey)
 		}
 	}
-	if a := p.next.Spec.Affinity; a != nil && a.PodAffinity != nil {
-		for _, t := range a.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution {
-			keys = append(keys, t.TopologyKey)
-		}
+	for _, t := range podAffinity(p.next) {
+		keys = append(keys, t.TopologyKey)
 	}
 	return keys
 }

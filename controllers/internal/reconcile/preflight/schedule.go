@@ -39,6 +39,9 @@ func (k Checker) Scheduled(ctx context.Context, c *api.Cluster, present, next *c
 	if p.volumes, err = k.volumeAffinities(ctx, keeps); err != nil {
 		return nil, err
 	}
+	if p.rules, err = k.domainRules(ctx, p); err != nil {
+		return nil, err
+	}
 	// The present node nearly always fits, which saves a second dry run and a list of all nodes.
 	if why, err := k.whyNoNode(ctx, p, client.MatchingFields{"metadata.name": present.Spec.NodeName}); why == "" {
 		return nil, err

@@ -13,7 +13,6 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/preflight"
 	"cnmsql.co/operator/controllers/internal/rollout"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/internal/trialpod"
 )
 
 // annotate changes a Pod only if it is still as the decision saw it.
@@ -62,7 +61,7 @@ func (r *reconciler) createTrial(ctx context.Context, c *api.Cluster) (*rollout.
 		return nil, err
 	}
 	for _, resources := range rollout.TrialResources(c) {
-		err = r.client.Create(ctx, trialpod.New(c, r.objects, resources), client.FieldOwner(Manager))
+		err = r.client.Create(ctx, rollout.TrialPod(c, r.objects, resources), client.FieldOwner(Manager))
 		if err == nil || apierrors.IsAlreadyExists(err) {
 			return &rollout.Trial{}, nil
 		}

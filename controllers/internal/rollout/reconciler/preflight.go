@@ -26,7 +26,7 @@ func awaitsNode(c *api.Cluster) bool {
 
 // checkReplacements records in the input why the Pods of these instances cannot be replaced, in this order, by Pods
 // with the present spec. It keeps a placement Pod for as long as a node is all that they lack.
-func (r *reconciler) checkReplacements(ctx context.Context, in *rollout.Input, f *facts.Facts, names []string) error {
+func (r *reconciler) checkReplacements(ctx context.Context, in *rollout.Input, f *facts.Facts, names []string, trial *corev1.Pod) error {
 	c := in.Cluster
 	probe, err := r.placementPod(ctx, c)
 	if err != nil {
@@ -34,7 +34,7 @@ func (r *reconciler) checkReplacements(ctx context.Context, in *rollout.Input, f
 	}
 	var refusal *preflight.Refusal
 	if len(names) > 0 {
-		if refusal, err = r.firstRefusal(ctx, f, names, probe); err != nil {
+		if refusal, err = r.firstRefusal(ctx, f, names, probe, trial); err != nil {
 			return err
 		}
 	}
@@ -58,13 +58,15 @@ func (r *reconciler) checkReplacements(ctx context.Context, in *rollout.Input, f
 	return err
 }
 
-func (r *reconciler) firstRefusal(ctx context.Context, f *facts.Facts, names []string, probe *corev1.Pod) (*preflight.Refusal, error) {
+func (r *reconciler) firstRefusal(ctx context.Context, f *facts.Facts, names []string, probe, trial *corev1.Pod) (*preflight.Refusal, error) {
 	target := *f.Cluster
 	target.Status.Rollout = nil
 	check := preflight.Checker{Client: r.client, Live: r.live, Manager: Manager}
 	var swaps []preflight.Replacement
-	if probe != nil {
-		swaps = append(swaps, preflight.Replacement{Present: []client.Object{probe}})
+	for _, temporary := range []*corev1.Pod{probe, trial} {
+		if temporary != nil {
+			swaps = append(swaps, preflight.Replacement{Present: []client.Object{temporary}})
+		}
 	}
 	for _, name := range names {
 		swap := preflight.Replacement{Next: []client.Object{objects.Pod(&target, name, r.objects)}}
@@ -79,6 +81,9 @@ func (r *reconciler) firstRefusal(ctx context.Context, f *facts.Facts, names []s
 	placed := probe != nil && probe.Spec.NodeName != "" && probe.Annotations[api.AnnotationRevision] == target.Revision()
 	for _, name := range names {
 		refusal, err := check.Resolved(ctx, &target, f.Pods()[name])
+		if refusal == nil && err == nil {
+			refusal, err = check.SecretsExist(ctx, &target, f.Pods()[name])
+		}
 		if refusal == nil && err == nil && !placed {
 			refusal, err = scheduled(ctx, check, f, objects.Pod(&target, name, r.objects))
 		}

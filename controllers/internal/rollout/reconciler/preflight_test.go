@@ -137,7 +137,7 @@ func (r withoutQuotas) List(ctx context.Context, list client.ObjectList, opts ..
 func twoNodes(t *testing.T, server *apitest.Server) {
 	t.Helper()
 	for _, name := range []string{"n1", "n2"} {
-		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"node": name}}}
+		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"node": name, "zone": "a"}}}
 		node.Status.Allocatable = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4"), corev1.ResourceMemory: resource.MustParse("16Gi")}
 		server.Create(t, node)
 		node.Spec.Taints = nil
@@ -167,6 +167,28 @@ func TestARolloutStopsNoServerWhoseReplacementWouldFail(t *testing.T) {
 	envFrom := func(c *api.Cluster) {
 		c.Spec.EnvFrom = []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "settings"}}}}
 	}
+	absent := corev1.LocalObjectReference{Name: "absent"}
+	nearTo := func(key, value string) func(*api.Cluster) {
+		return func(c *api.Cluster) {
+			c.Spec.Affinity.AdditionalPodAffinity = &corev1.PodAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{
+				{TopologyKey: "node", LabelSelector: &metav1.LabelSelector{MatchLabels: map[string]string{key: value}}},
+			}}
+		}
+	}
+	apartBy := func(key string) func(*api.Cluster) {
+		return func(c *api.Cluster) {
+			c.Spec.Affinity.AdditionalPodAntiAffinity = &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{
+				{TopologyKey: key, LabelSelector: &metav1.LabelSelector{}},
+			}}
+		}
+	}
+	shopOn := func(node string) func(*served) {
+		return func(s *served) {
+			pod := objects.Pod(s.c, "shop", s.r.objects)
+			pod.Labels, pod.Spec.NodeName = map[string]string{"app": "shop"}, node
+			s.Create(s.t, pod)
+		}
+	}
 	quota, nothing := func(s *served) { s.quota("1536Mi") }, func(*served) {}
 	for _, tc := range []struct {
 		name    string
@@ -188,6 +210,20 @@ func TestARolloutStopsNoServerWhoseReplacementWouldFail(t *testing.T) {
 		{"a node selector for the volume's node", nothing, onNode("n1"), ""},
 		{"a scheduler that does not run", nothing, func(c *api.Cluster) { c.Spec.SchedulerName = "other" }, api.ReasonPodUnschedulable},
 		{"the check is skipped", func(s *served) { s.c.Annotations = map[string]string{api.AnnotationSkipSchedulingCheck: "true"} }, cpu("500"), ""},
+		{"affinity to no Pod", nothing, nearTo("app", "shop"), api.ReasonPodUnschedulable},
+		{"affinity to a Pod on the volume's node", shopOn("n1"), nearTo("app", "shop"), ""},
+		{"affinity to its own Cluster", nothing, nearTo(api.LabelCluster, "c1"), ""},
+		{"anti-affinity within the only zone", shopOn("n2"), apartBy("zone"), api.ReasonPodUnschedulable},
+		{"anti-affinity to another node", shopOn("n2"), apartBy("node"), ""},
+		{"a missing Secret for root", nothing, func(c *api.Cluster) { c.Spec.RootPasswordSecret = &absent }, api.ReasonSecretMissing},
+		{"a missing Secret for a sidecar", nothing, func(c *api.Cluster) {
+			c.Spec.Sidecars = []corev1.Container{{Name: "logs", Image: "logs", EnvFrom: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: absent}}}}}
+		}, api.ReasonSecretMissing},
+		{"a missing Secret in a projected volume", nothing, func(c *api.Cluster) {
+			source := &corev1.ProjectedVolumeSource{Sources: []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{LocalObjectReference: absent}}}}
+			c.Spec.Volumes = []corev1.Volume{{Name: "keys", VolumeSource: corev1.VolumeSource{Projected: source}}}
+			c.Spec.VolumeMounts = []corev1.VolumeMount{{Name: "keys", MountPath: "/keys"}}
+		}, api.ReasonSecretMissing},
 		{"a missing Secret", nothing, envFrom, api.ReasonSecretMissing},
 		{"an existing Secret", func(s *served) {
 			s.Create(s.t, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.c.Namespace, Name: "settings"}})

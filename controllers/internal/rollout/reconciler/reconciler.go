@@ -150,16 +150,16 @@ func (r *reconciler) decide(ctx context.Context, c *api.Cluster) (rollout.Decisi
 		return rollout.Decision{}, err
 	}
 	d := rollout.Decide(in)
+	if err := r.checkReplacements(ctx, &in, f, d.Replaced, pod); err != nil {
+		return d, err
+	}
+	if d.DryRun {
+		d = rollout.Decide(in)
+	}
 	if d.Trial && pod == nil && in.Trial == nil && checking(c) {
 		if in.Trial, err = r.createTrial(ctx, c); err != nil {
 			return d, err
 		}
-		d = rollout.Decide(in)
-	}
-	if err := r.checkReplacements(ctx, &in, f, d.Replaced); err != nil {
-		return d, err
-	}
-	if d.DryRun {
 		d = rollout.Decide(in)
 	}
 	if d.Resize != nil && d.Resize.Try {
