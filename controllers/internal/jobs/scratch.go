@@ -47,6 +47,8 @@ func (r *Runner) dataSize(ctx context.Context, namespace string, s Source) (int6
 // The capacity alone says little: a claim can be bound to a far larger volume.
 func spaceFor(claim *corev1.PersistentVolumeClaim, volumes []protocol.Volume) int64 {
 	const mebibyte = 1 << 20
+	// The Job's empty server and the file system's journal need this much, however small the data is.
+	const ownServer = 320 * mebibyte
 	requested, capacity := claim.Spec.Resources.Requests.Storage().Value(), claim.Status.Capacity.Storage().Value()
 	i := slices.IndexFunc(volumes, func(v protocol.Volume) bool { return v.Name == protocol.VolumeData })
 	if i < 0 {
@@ -58,7 +60,7 @@ func spaceFor(claim *corev1.PersistentVolumeClaim, volumes []protocol.Volume) in
 		// The volume is a directory on a shared file system, and the report includes the files of others.
 		return max(requested, capacity)
 	}
-	return max(requested, (used+used/4+mebibyte-1)/mebibyte*mebibyte)
+	return max(requested, (used+max(used/4, ownServer)+mebibyte-1)/mebibyte*mebibyte)
 }
 
 // scratch takes only size and class from spec.storage: a pvcTemplate's volume name, selector or data source is meant

@@ -59,3 +59,11 @@ func TestScratchVolumeWithoutAClassHasTheNewestDefault(t *testing.T) {
 		t.Errorf("the empty name gives %v", got)
 	}
 }
+
+func TestASmallScratchVolumeHasSpaceForTheJobsOwnServer(t *testing.T) {
+	claim, size := &corev1.PersistentVolumeClaim{}, corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("400Mi")}
+	claim.Spec.Resources.Requests, claim.Status.Capacity = size, size
+	if got := spaceFor(claim, []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 336 << 20, AvailableBytes: 76 << 20}}); got != 580<<20 {
+		t.Errorf("got %d MiB for 260 MiB of data", got>>20)
+	}
+}
