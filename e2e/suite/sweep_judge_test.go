@@ -82,6 +82,8 @@ var incidental = regexp.MustCompile(strings.Join([]string{
 	`^server .*\.server_(id|uid|uuid)$`,
 	// MariaDB chooses this itself, and differently on a cloned data directory.
 	`^server .*\.innodb_log_file_buffering$`,
+	// A member's seeds are those that were in the group when it joined.
+	`^server .*\.group_replication_group_seeds$`,
 	`^server .*\.gtid_(executed|purged|owned|binlog_state|\w+_pos)$`,
 	// The seeds are the members at the time of the last join, and are set again before the next.
 	`^server .*\.group_replication_group_seeds$`,
