@@ -48,6 +48,13 @@ func TestSweepFullVolumeReplicas(t *testing.T) {
 	).run(t)
 }
 
+func TestSweepFullVolumeGroup(t *testing.T) {
+	extended(featureOperations).parallel(t)
+	s := fullVolumeSweep("full-group", api.FlavorMySQL, 3, oneFullVolume("the primary", "demo-1"), dropOnAllFullVolumes())
+	s.group = true
+	s.run(t)
+}
+
 func fullVolumeSweep(name string, flavor api.Flavor, instances int32, mistakes ...mistake) sweep {
 	return sweep{
 		name: name, flavor: flavor, instances: instances, mistakes: mistakes,
@@ -76,6 +83,24 @@ func dropOnFullVolume(name string, meanwhile func(*testing.T, *sweepRun)) mistak
 			stop()
 		},
 	}
+}
+
+// dropOnAllFullVolumes frees space after a failover has become due. That must not cause one.
+func dropOnAllFullVolumes() mistake {
+	m := dropOnFullVolume("all at once", func(t *testing.T, r *sweepRun) {
+		must(t, r.await(t, "a full primary without a successor", sweepWithin, func(c *api.Cluster) bool {
+			since := c.Status.PrimaryFailingSince
+			return reportsFullVolume(c) && since != nil && time.Since(since.Time) > api.PrimaryLeaseTTL+5*time.Second
+		}))
+	})
+	drop := m.correct
+	m.correct = func(t *testing.T, r *sweepRun) {
+		before := status(t, r.e, r.cluster).Status.CurrentPrimary
+		drop(t, r)
+		r.settles(t)
+		NewWithT(t).Expect(status(t, r.e, r.cluster).Status.CurrentPrimary).To(Equal(before))
+	}
+	return m
 }
 
 func reportsFullVolume(c *api.Cluster) bool {
