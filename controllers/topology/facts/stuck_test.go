@@ -250,3 +250,15 @@ func TestClaimThatCannotBeServedNamesTheClass(t *testing.T) {
 		})
 	}
 }
+
+func TestUnprovisionedClaimIsReportedWhenTheClassesAreUnknown(t *testing.T) {
+	c := aCluster()
+	claim := objects.PVCs(c, "c1-1")[0]
+	claim.CreationTimestamp, claim.Status.Phase, claim.Annotations[annotationSelectedNode] = metav1.NewTime(start), corev1.ClaimPending, "node-3"
+	for after, want := range map[time.Duration]bool{volumeTimeout - time.Second: false, volumeTimeout: true} {
+		got := classesOf(nil).volumeFacts(c, claim, unstartedPod(), &timeouts{now: start.Add(after)}).Trouble
+		if strings.Contains(got, "spec.storage.pvcTemplate") != want {
+			t.Errorf("after %s: %q", after, got)
+		}
+	}
+}

@@ -11,8 +11,9 @@ const (
 	volumeTimeout = 30 * time.Second
 	// podTimeout applies to the scheduler, and to a node that sets up a Pod's volumes and network.
 	podTimeout = time.Minute
-	// specTimeout replaces podTimeout if the spec names a scheduler or adds volumes, which may not exist.
-	specTimeout = 20 * time.Second
+	// specTimeout replaces podTimeout if the spec names a scheduler or adds volumes, which may not exist. A Pod also
+	// looks unprocessed while its volume is provisioned, so that is reported no later.
+	specTimeout = volumeTimeout
 	// restartTimeout applies to a container that ran before. The kubelet waits 10 s before the second consecutive
 	// start, and doubles that for each further one.
 	restartTimeout = 3 * time.Minute

@@ -85,6 +85,12 @@ func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVol
 	if claim.Status.Phase == corev1.ClaimLost {
 		v.Trouble = "its volume is lost"
 	}
+	// Without the classes, a selected node still shows that the Pod waits for the volume and not for the scheduler.
+	if waits(claim) && s == nil && !v.Terminating && claim.Annotations[annotationSelectedNode] != "" && pod != nil &&
+		w.over(claim.CreationTimestamp.Time, volumeTimeout) && w.over(pod.CreationTimestamp.Time, volumeTimeout) {
+		v.Trouble = fmt.Sprintf("its volume has not been created: check that the storage class supports %[1]s.size and %[1]s.pvcTemplate, "+
+			"and see kubectl describe pvc %[2]s", field, claim.Name)
+	}
 	if waits(claim) && s != nil && !v.Terminating {
 		class := classField(c, claim)
 		if v.Trouble = s.missing(c, claim, class); v.Trouble == "" {
