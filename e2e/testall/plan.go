@@ -32,7 +32,7 @@ const releaseTest = "TestReleaseInstallsFromARegistry"
 var (
 	features = []string{"cluster", "failover", "maintenance", "security", "operator", "backup", "mariadb", "operations", "group", "replica"}
 	// untiered are the e2e suite's unit tests. They would also let a step pass that ran nothing else.
-	untiered = []string{"TestManualPagesHaveAStepForEachBlock", "TestCodeBlocksFindsEveryKindOfBlock"}
+	untiered = []string{"TestManualPagesHaveAStepForEachBlock", "TestCodeBlocksFindsEveryKindOfBlock", "TestEverySpecFieldHasACaseOrAReason"}
 	// bothFlavors ignore FLAVOR.
 	bothFlavors = []string{
 		"TestMigration", "TestRegionsMoveAndMoveBack", "TestRegionIsLost", "TestStandbyFollowsTheArchive", "TestWayOut",
