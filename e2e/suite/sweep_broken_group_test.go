@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
 
@@ -19,6 +20,8 @@ func TestSweepBrokenOffGroup(t *testing.T) {
 		name: "broken-group", flavor: api.FlavorMySQL, instances: 3, group: true,
 		mistakes: []mistake{
 			{name: "the joiner of a single member dies", commit: breakJoinOfSingleMember, runbook: "A group has no quorum or lacks a member", correct: unfenceGroup},
+			{name: "the joiner of two members dies", commit: breakJoinOfTwoMembers, runbook: "CnmsqlGroupToleratesNoFailure", correct: awaitMissingMember},
+			{name: "the donor of a recovering member dies", commit: breakDistributedRecovery, runbook: "CnmsqlGroupQuorumLost", correct: recoverGroupWithoutFenced},
 		},
 	}.run(t)
 }
@@ -84,4 +87,39 @@ func awaitRestartWithout(t *testing.T, r *sweepRun, fenced string) {
 		return restart != nil && slices.Equal(restart.Awaited, []string{fenced})
 	}))
 	r.reports(t, "fence off demo "+fenced)
+}
+
+func breakJoinOfTwoMembers(t *testing.T, r *sweepRun) {
+	name := groupSecondaries(status(t, r.e, r.cluster))[0]
+	r.types(t, "kubectl cnmsql fence on demo "+name+" --yes --wait")
+	breakJoin(t, r, name)
+	must(t, r.writer.AwaitAcknowledged(t.Context(), time.Now(), judgeWithin))
+}
+
+func awaitMissingMember(t *testing.T, r *sweepRun) {
+	r.types(t, "kubectl cnmsql status demo || true")
+	NewWithT(t).Expect(r.output).To(MatchRegexp(`%s .* outside`, groupSecondaries(status(t, r.e, r.cluster))[0]))
+	groupIsWhole(t, r.e, r.cluster)
+}
+
+// The joiner lacks a transaction that only the primary can send, and receives a part of it.
+func breakDistributedRecovery(t *testing.T, r *sweepRun) {
+	name := groupSecondaries(status(t, r.e, r.cluster))[0]
+	r.types(t, "kubectl cnmsql fence on demo "+name+" --yes --wait")
+	r.query(t, "demo", "CREATE TABLE app.missed (id int PRIMARY KEY, v longblob); INSERT INTO app.missed VALUES (1, REPEAT('x', 4000000))")
+	primary, fenced := fenceSecondaries(t, r)
+	joiner := groupContainer(t, r.e, r.cluster, name)
+	must(t, r.e.Lab.Drop(t.Context(), joiner, "tcp sport 3306 ct reply bytes > 2000000"))
+	r.types(t, "kubectl cnmsql fence off demo "+name)
+	awaitDroppedPacket(t, r, joiner)
+	r.reports(t, name+" is "+string(api.MemberRecovering))
+	breakOffProcess(t, r, groupContainer(t, r.e, r.cluster, primary), framework.Server)
+	must(t, r.e.Lab.Reconnect(t.Context(), joiner))
+	awaitRestartWithout(t, r, fenced[1])
+}
+
+func recoverGroupWithoutFenced(t *testing.T, r *sweepRun) {
+	r.types(t, "kubectl cnmsql group recover demo --yes")
+	must(t, r.writer.AwaitAcknowledged(t.Context(), time.Now(), sweepWithin))
+	unfenceGroup(t, r)
 }

@@ -173,6 +173,11 @@ func holdRollout(t *testing.T, r *sweepRun, victim stepVictim) heldStep {
 	}))
 	primary, updated := brokenPair(t, r)
 	return heldStep{worker: updated, peer: primary, finishes: func() { r.settles(t) }, release: func() {
+		if victim == workerDies {
+			// The change may have caused the crash, so the user decides.
+			t.Log(rolloutReaches(t, r.e, r.cluster, api.RolloutHalted).Message)
+			r.types(t, "kubectl cnmsql rollout retry demo")
+		}
 		patch(`{"spec":{"minReadySeconds":1}}`)(t, r.e, r.cluster)
 	}}
 }

@@ -18,10 +18,10 @@ func TestSweepBrokenOffCopies(t *testing.T) {
 		initial: func(s *api.ClusterSpec) { s.Backup = framework.Archiving(s.Backup.Store) },
 		mistakes: slices.Concat(
 			brokenOff("recovery", holdRecovery, workerDies),
-			brokenOff("clone", holdClone, workerDies, peerDies),
-			brokenOff("backup", holdBackup, operatorDies, workerDies),
+			brokenOff("clone", holdClone, workerDies, peerDies, operatorDies),
+			brokenOff("backup", holdBackup, peerDies, operatorDies, workerDies),
 			[]mistake{backupWhoseDonorStaysDown()},
-			brokenOff("Restore", holdRestore, peerDies, workerDies),
+			brokenOff("Restore", holdRestore, peerDies, operatorDies, workerDies),
 		),
 	}.run(t)
 }
@@ -30,10 +30,10 @@ func TestSweepBrokenOffChanges(t *testing.T) {
 	extended(featureOperations).require(t)
 	sweep{
 		name: "broken-changes", flavor: api.FlavorMariaDB, instances: 2,
-		final: func(s *api.ClusterSpec) { s.Env = []corev1.EnvVar{{Name: "KILLED", Value: string(operatorDies)}} },
+		final: func(s *api.ClusterSpec) { s.Env = []corev1.EnvVar{{Name: "KILLED", Value: string(workerDies)}} },
 		mistakes: slices.Concat(
-			brokenOff("rotation", holdRotation, workerDies),
-			brokenOff("rollout", holdRollout, operatorDies),
+			brokenOff("rotation", holdRotation, workerDies, peerDies, operatorDies),
+			brokenOff("rollout", holdRollout, operatorDies, peerDies, workerDies),
 		),
 	}.run(t)
 }

@@ -14,8 +14,18 @@ func TestSweepClusterFieldsOfOneInstance(t *testing.T) {
 	fieldsOfOneInstance().run(t)
 }
 
+func TestSweepClusterFieldsWithReplicas(t *testing.T) {
+	extended(featureCluster).parallel(t)
+	fieldsWithReplicas().run(t)
+}
+
+func TestSweepClusterFieldsOfAGroup(t *testing.T) {
+	extended(featureGroup).parallel(t)
+	fieldsOfAGroup().run(t)
+}
+
 func clusterFieldSweeps() []sweep {
-	return []sweep{fieldsOfOneInstance()}
+	return []sweep{fieldsOfOneInstance(), fieldsWithReplicas(), fieldsOfAGroup()}
 }
 
 // A single instance has no replica to try a change on, so most cases run here.
@@ -33,10 +43,33 @@ func fieldsOfOneInstance() sweep {
 	}
 }
 
+func fieldsWithReplicas() sweep {
+	return sweep{
+		name: "fields-three", flavor: api.FlavorMariaDB, instances: 3,
+		mistakes: slices.Concat(
+			inManifest(absentCertificates, dualStack, absentScheduler, absentImage, tinyMemory, oneTopologyDomain),
+			whileServing(absentPlugin, exitingSidecar, tinyMemory),
+		),
+	}
+}
+
+func fieldsOfAGroup() sweep {
+	return sweep{
+		name: "fields-group", flavor: api.FlavorMySQL, instances: 3, group: true,
+		prepare: surroundingsOfFields,
+		mistakes: slices.Concat(
+			inManifest(absentIssuer, invalidAnnotation, sharedAccessMode),
+			whileServing(absentCAs, oneTopologyDomain, absentPlugin, absentComponent, badOptionFile, neverPulled), whileServing(wrongAttachments...),
+		),
+	}
+}
+
 func surroundingsOfFields(t *testing.T, r *sweepRun, s *api.ClusterSpec) {
 	t.Helper()
 	s.BinlogStorage = &api.StorageConfiguration{Size: resource.MustParse("1Gi")}
-	r.types(t, `kubectl create configmap settings --from-literal=present=yes`)
+	r.types(t, `kubectl create configmap settings --from-literal=present=yes`, `kubectl create service clusterip demo-taken --tcp=80`,
+		`echo '{"apiVersion":"mysql.cnmsql.co/v1alpha1","kind":"ImageCatalog","metadata":{"name":"servers"},`+
+			`"spec":{"images":[{"series":"8.0","image":"registry.invalid/mysql:8.0"}]}}' | kubectl create -f -`)
 }
 
 var (
@@ -62,6 +95,10 @@ var (
 		in: api.ConditionCertificatesReady, says: []string{"spec.certificates.issuerRef"},
 		wrong: `certificates: {issuerRef: {name: absent, kind: Absent, group: issuers.invalid}}`, right: `certificates: null`,
 	}
+	absentCAs = wrongSpec{
+		name: "no CA Secrets", fields: "certificates.serverCASecret certificates.clientCASecret", in: api.ConditionCertificatesReady,
+		wrong: `certificates: {serverCASecret: {name: a}, clientCASecret: {name: b}}`, right: `certificates: null`,
+	}
 	absentCertificates = wrongSpec{
 		name: "no certificate Secrets", fields: "certificates.serverTLSSecret certificates.replicationTLSSecret", in: api.ConditionCertificatesReady,
 		wrong: `certificates: {serverCASecret: {name: a}, clientCASecret: {name: b}, serverTLSSecret: {name: c}, replicationTLSSecret: {name: d}}`,
@@ -75,6 +112,10 @@ var (
 		name: "no such class for binary logs", fields: "binlogStorage.storageClass",
 		wrong: `binlogStorage: {storageClass: absent}`, right: `binlogStorage: {storageClass: null}`,
 	}
+	sharedAccessMode = wrongSpec{
+		name: "an access mode that the class lacks", fields: "storage.pvcTemplate",
+		wrong: `storage: {pvcTemplate: {accessModes: [ReadWriteMany]}}`, right: `storage: {pvcTemplate: null}`,
+	}
 	absentPriorityClass = wrongSpec{
 		name: "no such priority class", fields: "priorityClassName", wrong: `priorityClassName: absent`, right: `priorityClassName: null`,
 	}
@@ -83,7 +124,14 @@ var (
 		name: "no node has the label", fields: "affinity.nodeSelector", says: []string{"spec.affinity"},
 		wrong: `affinity: {nodeSelector: {disk: absent}}`, right: `affinity: {nodeSelector: null}`,
 	}
-	hugeRequest  = wrongSpec{name: "more CPUs than a node has", fields: "resources", wrong: `resources: {requests: {cpu: "900"}}`, right: `resources: null`}
+	oneTopologyDomain = wrongSpec{
+		name: "more instances than topology domains", fields: "affinity.topologyKey affinity.podAntiAffinityType", says: []string{"spec.affinity", "anti-affinity"},
+		wrong: `affinity: {topologyKey: kubernetes.io/os, podAntiAffinityType: required}`, right: `affinity: {topologyKey: kubernetes.io/hostname, podAntiAffinityType: preferred}`,
+	}
+	hugeRequest = wrongSpec{name: "more CPUs than a node has", fields: "resources", wrong: `resources: {requests: {cpu: "900"}}`, right: `resources: null`}
+	tinyMemory  = wrongSpec{
+		name: "too little memory", fields: "resources", canary: true, wrong: `resources: {limits: {memory: 40Mi}}`, right: `resources: null`,
+	}
 	absentVolume = wrongSpec{
 		name: "no ConfigMap for a volume", fields: "volumes", says: []string{"spec.volumes", "exist"},
 		wrong: `volumes: [{name: extra, projected: {sources: [{configMap: {name: absent}}]}}], volumeMounts: [{name: extra, mountPath: /mnt}]`,
@@ -93,6 +141,10 @@ var (
 	unknownParameter = wrongSpec{
 		name: "a mistyped parameter", fields: "mysql.parameters",
 		wrong: `mysql: {parameters: {max_conections: "50"}}`, right: `mysql: {parameters: {max_conections: null}}`,
+	}
+	absentPlugin    = wrongSpec{name: "no such plugin", fields: "mysql.plugins", wrong: `mysql: {plugins: [absent]}`, right: `mysql: {plugins: null}`}
+	absentComponent = wrongSpec{
+		name: "no such component", fields: "mysql.components", wrong: `mysql: {components: [component_absent]}`, right: `mysql: {components: null}`,
 	}
 	unknownCollation = wrongSpec{
 		name: "no such collation", fields: "bootstrap.initdb.collation", says: []string{"spec.bootstrap.initdb", "collation", "utf8mb4_absent_ci"},
@@ -105,6 +157,19 @@ var (
 	absentSidecarImage = wrongSpec{
 		name: "no image for a sidecar", fields: "sidecars",
 		wrong: `sidecars: [{name: logs, image: "registry.invalid/logs:1", command: [sleep, 1d]}]`, right: `sidecars: null`,
+	}
+	exitingSidecar = wrongSpec{
+		name: "a sidecar that exits", fields: "sidecars", in: api.ConditionReady, canary: true,
+		wrong: `sidecars: [{name: logs, image: "IMAGE", command: ["false"]}]`, right: `sidecars: null`,
+	}
+	invalidAnnotation = wrongSpec{
+		name: "an annotation that is invalid on a Pod", fields: "inheritedMetadata.annotations", says: []string{"spec.inheritedMetadata"},
+		wrong: `inheritedMetadata: {annotations: {controller.kubernetes.io/pod-deletion-cost: high}}`, right: `inheritedMetadata: null`,
+	}
+	dualStack = wrongSpec{
+		name: "dual-stack Services without IPv6", fields: "managed.services.template.spec.ipFamilyPolicy",
+		in: api.ConditionServicesReady, says: []string{"spec.managed.services", "ipFamilyPolicy"},
+		wrong: `managed: {services: {template: {spec: {ipFamilyPolicy: RequireDualStack}}}}`, right: `managed: null`,
 	}
 )
 
@@ -137,4 +202,57 @@ var wrongPodSpecs = []wrongSpec{{
 	name: "no user to run as", fields: "podSecurityContext", wrong: `podSecurityContext: {fsGroup: 999}`, right: `podSecurityContext: null`,
 }, {
 	name: "a context that the namespace forbids", fields: "securityContext", wrong: `securityContext: {runAsUser: 999}`, right: `securityContext: null`,
+}}
+
+var neverPulled = wrongSpec{
+	name: "an image that is never pulled", fields: "imagePullPolicy",
+	wrong: `imageName: "registry.invalid/IMAGE", imagePullPolicy: Never`, right: `imageName: "IMAGE", imagePullPolicy: IfNotPresent`,
+}
+
+var badOptionFile = wrongSpec{
+	name: "a bad value in an option file", fields: "mysql.additionalConfigFiles", right: `mysql: {additionalConfigFiles: null}`,
+	wrong: `mysql: {additionalConfigFiles: {more.cnf: "[mysqld]\nsql_mode=ABSENT\n"}}`,
+}
+
+// wrongAttachments concern the objects around the Pods.
+var wrongAttachments = []wrongSpec{dualStack, {
+	name: "a catalog of the other kind", fields: "imageCatalogRef.kind", in: api.ConditionSpecValid, says: []string{"spec.imageCatalogRef", "ClusterImageCatalog"},
+	wrong: `imageName: null, imageCatalogRef: {kind: ClusterImageCatalog, name: servers, series: "SERIES"}`, right: absentCatalog.right,
+}, {
+	name: "a series that the catalog lacks", fields: "imageCatalogRef.series", in: api.ConditionSpecValid, says: []string{"spec.imageCatalogRef", "no series"},
+	wrong: `imageName: null, imageCatalogRef: {kind: ImageCatalog, name: servers, series: "SERIES"}`, right: absentCatalog.right,
+}, {
+	name: "volumes that cannot grow", fields: "storage.size binlogStorage.size", in: api.ConditionVolumesReady,
+	wrong: `storage: {size: 1Pi}, binlogStorage: {size: 1Pi}`, right: `storage: {size: 1Gi}, binlogStorage: {size: 1Gi}`,
+}, {
+	name: "a Service whose name is taken", fields: "managed.services.additional.name", in: api.ConditionServicesReady,
+	says:  []string{"spec.managed.services", "demo-taken"},
+	wrong: `managed: {services: {additional: [{name: taken, selectorType: rw}]}}`, right: `managed: null`,
+}, {
+	name: "a port outside the range of node ports", fields: "managed.services.additional.serviceTemplate", in: api.ConditionServicesReady,
+	says: []string{"spec.managed.services", "demo-outside"}, right: `managed: null`,
+	wrong: `managed: {services: {additional: [{name: outside, selectorType: rw,
+		serviceTemplate: {spec: {type: LoadBalancer, externalTrafficPolicy: Local, healthCheckNodePort: 80}}}]}}`,
+}, {
+	name: "no such load balancer", fields: "managed.services.template.spec.type managed.services.template.spec.loadBalancerClass",
+	in: api.ConditionServicesReady, says: []string{"spec.managed.services", "loadBalancerClass"}, staysTrue: true,
+	wrong: `managed: {services: {template: {spec: {type: LoadBalancer, loadBalancerClass: balancers.invalid/absent}}}}`, right: `managed: null`,
+}, {
+	name: "no Prometheus operator", fields: "monitoring.enablePodMonitor", in: api.ConditionMonitoringReady,
+	wrong: `monitoring: {enablePodMonitor: true}`, right: `monitoring: null`,
+}, {
+	name: "one more instance than gets a volume", fields: "instances binlogStorage.pvcTemplate",
+	in: api.ConditionReady, says: []string{"spec.binlogStorage.pvcTemplate"},
+	wrong: `instances: 4, binlogStorage: {pvcTemplate: {accessModes: [ReadWriteMany]}}`, right: `instances: 3, binlogStorage: {pvcTemplate: null}`,
+}, {
+	name: "no files of queries", fields: "monitoring.customQueriesConfigMap.name monitoring.customQueriesConfigMap.key monitoring.customQueriesSecret",
+	in: api.ConditionMonitoringReady, says: []string{"spec.monitoring.customQueriesConfigMap", "spec.monitoring.customQueriesSecret", "no-map", "no-key"},
+	wrong: `monitoring: {customQueriesConfigMap: [{name: no-map, key: a}, {name: settings, key: no-key}], customQueriesSecret: [{name: absent, key: a}]}`,
+	right: `monitoring: null`,
+}, {
+	name: "roles without a password or table", fields: "managed.roles.passwordSecret.name managed.roles.passwordSecret.key managed.roles.privileges",
+	in: inRolesStatus, says: []string{"no-secret", "no-key", "no_table"},
+	wrong: `managed: {roles: [{name: a, passwordSecret: {name: no-secret, key: password}}, {name: b, passwordSecret: {name: demo-app, key: no-key}},
+		{name: c, privileges: [{privileges: [SELECT], "on": app.no_table}]}]}`,
+	right: `managed: {roles: [{name: a}, {name: b}, {name: c, privileges: [{privileges: [SELECT], "on": "app.*"}]}]}`,
 }}

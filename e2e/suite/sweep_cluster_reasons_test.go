@@ -40,14 +40,6 @@ func clusterFieldsWithoutCase() map[specField]string {
 		{"the Cluster's CA signs any admitted name; with the user's certificate or issuer, the fault is in those", `certificates.serverAltDNSNames`},
 		{"it acts only at an upgrade of the operator", `inPlaceInstanceManagerUpdates`},
 		{"it acts only at a change of series; see TestAFailedCheckTouchesNothing", `upgrade.backupBeforeUpgrade`},
-		{"it can be wrong, and no sweep covers it yet", `
-			affinity.podAntiAffinityType affinity.topologyKey binlogStorage.pvcTemplate binlogStorage.size certificates.clientCASecret
-			certificates.serverCASecret imageCatalogRef.kind imageCatalogRef.series imagePullPolicy inheritedMetadata.annotations instances
-			managed.roles.passwordSecret.key managed.roles.passwordSecret.name managed.roles.privileges managed.services.additional.name
-			managed.services.additional.serviceTemplate managed.services.template.spec.ipFamilyPolicy
-			managed.services.template.spec.loadBalancerClass managed.services.template.spec.type monitoring.customQueriesConfigMap.key
-			monitoring.customQueriesConfigMap.name monitoring.customQueriesSecret monitoring.enablePodMonitor mysql.additionalConfigFiles
-			mysql.components mysql.plugins storage.pvcTemplate storage.size`},
 	} {
 		for field := range strings.FieldsSeq(group.fields) {
 			all[specField("Cluster."+field)] = group.reason

@@ -18,7 +18,7 @@ import (
 
 // dataFieldSweeps cover the fields of a Cluster about backups and sources, and those of all other kinds.
 func dataFieldSweeps() []sweep {
-	return []sweep{backupSettingsSweep(), backupKindsSweep(), importSweep()}
+	return []sweep{backupSettingsSweep(), backupKindsSweep(), recoverySweep(), importSweep(), replicaSourceSweep()}
 }
 
 func dataFieldsWithoutCase() map[specField]string {
@@ -26,8 +26,7 @@ func dataFieldsWithoutCase() map[specField]string {
 		works    = "every admitted value works"
 		ignored  = "it has no effect"
 		limit    = "the server accepts every admitted value, which only restricts the account's clients"
-		anyTable = "MySQL 9.7 accepts a grant on a table that does not exist"
-		notSwept = "a wrong value is possible, and no sweep has a case yet"
+		anyTable = "the MySQL of the sweep accepts a grant on a table that does not exist"
 		identity = "it queries a cloud's metadata or token service, which the lab lacks"
 	)
 	reasons := map[specField]string{}
@@ -58,13 +57,6 @@ func dataFieldsWithoutCase() map[specField]string {
 		{"DatabaseUser", "grants.privileges", "admission refuses those that the flavor lacks"},
 		{"DatabaseUser", "grants.on grants.true", anyTable},
 		{"Database", "users.grants", anyTable},
-		{"Cluster.bootstrap.recovery", "backup source archiveID backupID owner secret", notSwept},
-		{"Cluster.bootstrap.recovery.recoveryTarget", "targetTime targetGTID targetBeforeGTID", notSwept},
-		{"Cluster.externalClusters", "name objectStore volumeStore password sslRootCert sslCert sslKey", notSwept},
-		{"Cluster.externalClusters.connectionParameters", "host port user sslMode", notSwept},
-		{"Cluster.replica", "source seed enabled", notSwept},
-		{"Database", "cluster name characterSet collation users.name users.host users.passwordSecret", notSwept},
-		{"DatabaseUser", "cluster name host passwordSecret revokes", notSwept},
 		{"ImageCatalog", "flavor", ignored},
 		{"ClusterImageCatalog", "flavor", ignored},
 	} {
