@@ -1,0 +1,139 @@
+package suite
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+const (
+	deletedPVCRunbook    = "A PVC was deleted"
+	deletedSecretRunbook = "A Secret was deleted"
+	createTeamConfigMap  = "kubectl create configmap team --from-literal=OWNER=shop"
+)
+
+func TestSweepDeletedWithOneInstance(t *testing.T) {
+	extended(featureOperations).parallel(t)
+	sweep{
+		name: "only-pvc", flavor: api.FlavorMySQL, instances: 1, final: withTeam,
+		prepare: func(t *testing.T, r *sweepRun, s *api.ClusterSpec) {
+			r.types(t, createTeamConfigMap)
+			s.EnvFrom = []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "team"}}}}
+			s.VolumeRetention = api.VolumesRetain
+		},
+		mistakes: []mistake{{
+			name: "delete the PVC and roll out", commit: deletePVCThenRollOut, runbook: deletedPVCRunbook,
+			correct: func(t *testing.T, r *sweepRun) {
+				r.types(t, deletionRemedy(t, deletedPVCRunbook, "A single instance")...)
+			},
+		}, {
+			name: "delete a ConfigMap and restart",
+			commit: func(t *testing.T, r *sweepRun) {
+				r.keepsAllPods(t, func() {
+					r.types(t, "kubectl delete configmap team", "kubectl cnmsql restart demo --yes")
+					r.reports(t, "ConfigMap team")
+				})
+			},
+			correct: func(t *testing.T, r *sweepRun) {
+				r.types(t, createTeamConfigMap)
+				r.awaitsReasonOf(t, api.ConditionRestartFollowed, api.ReasonRestarted)
+			},
+		},
+			{name: "delete all Secrets", commit: deleteAllSecrets, runbook: deletedSecretRunbook, correct: recreatePasswordSecrets},
+		},
+	}.run(t)
+}
+
+// deletionRemedy returns the commands of a runbook entry, or of one of its sections.
+func deletionRemedy(t *testing.T, headings ...string) []string {
+	t.Helper()
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "troubleshooting.md"))
+	must(t, err)
+	text := string(page)
+	for _, heading := range headings {
+		_, text, _ = strings.Cut(text, "# "+heading+"\n")
+	}
+	text, _, _ = strings.Cut(text, "\n##")
+	commands := codeBlocks(text)
+	NewWithT(t).Expect(commands).NotTo(BeEmpty(), "commands under %q", headings)
+	return commands
+}
+
+func (r *sweepRun) awaitsReasonOf(t *testing.T, condition, reason string) {
+	t.Helper()
+	must(t, r.await(t, condition+" to be "+reason, sweepWithin, func(c *api.Cluster) bool {
+		found := meta.FindStatusCondition(c.Status.Conditions, condition)
+		return found != nil && found.Reason == reason
+	}))
+}
+
+// keepsAllPods checks that no Pod is deleted during do, or shortly after.
+func (r *sweepRun) keepsAllPods(t *testing.T, do func()) {
+	t.Helper()
+	running := func() (uids []string, err error) {
+		pods, err := r.e.Pods(t.Context(), r.cluster)
+		for _, p := range pods {
+			if p.DeletionTimestamp == nil {
+				uids = append(uids, string(p.UID))
+			}
+		}
+		return uids, err
+	}
+	before, err := running()
+	must(t, err)
+	do()
+	NewWithT(t).Consistently(running, "3s", "500ms").Should(ContainElements(before), "the operator deleted a Pod")
+}
+
+var deleteAllPVCs = mistake{
+	name: "delete all PVCs, restart and hibernate", runbook: deletedPVCRunbook,
+	commit: func(t *testing.T, r *sweepRun) {
+		r.keepsAllPods(t, func() {
+			r.types(t, "kubectl delete --wait=false pvc"+ofDemo)
+			r.reports(t, "PVC demo-1, demo-2, demo-3")
+			r.types(t, "kubectl annotate mysql demo "+api.AnnotationRestart+"=now "+api.AnnotationHibernation+"=on")
+			r.awaitsReasonOf(t, api.ConditionRestartFollowed, api.ReasonRestartWaits)
+			r.awaitsReasonOf(t, api.ConditionHibernated, api.ReasonHibernationWaits)
+		})
+		r.types(t, "kubectl annotate mysql demo "+api.AnnotationHibernation+"-")
+	},
+	correct: func(t *testing.T, r *sweepRun) { r.types(t, deletionRemedy(t, deletedPVCRunbook, "With replicas")...) },
+}
+
+func deletePVCThenRollOut(t *testing.T, r *sweepRun) {
+	r.keepsAllPods(t, func() {
+		r.types(t, "kubectl delete pvc demo-1 --wait=false")
+		r.reports(t, "PVC demo-1", "Retain")
+		r.types(t, rollOutTeam)
+		must(t, r.await(t, "the rollout to be blocked", reportedWithin, func(c *api.Cluster) bool {
+			return c.Status.Rollout != nil && c.Status.Rollout.State == api.RolloutBlocked
+		}))
+	})
+	NewWithT(t).Expect(conditionMessage(status(t, r.e, r.cluster), api.ConditionVolumesReady)).To(ContainSubstring("PVC demo-1"))
+	// The runbook retains the volume.
+	volume := storageClaim(t, r.e, r.cluster, "demo-1").Spec.VolumeName
+	r.kubectlAtEnd(t, "patch", "pv", volume, "-p", `{"spec":{"persistentVolumeReclaimPolicy":"Delete"}}`)
+}
+
+func deleteAllSecrets(t *testing.T, r *sweepRun) {
+	r.types(t, "kubectl get secret demo-app -o jsonpath='{.data.password}' | base64 -d > app-password", "kubectl delete --wait=false secret"+ofDemo)
+	r.awaitsReasonOf(t, api.ConditionCredentialsReady, api.ReasonSecretMissing)
+}
+
+// recreatePasswordSecrets gives the application its former password, and root a new one.
+func recreatePasswordSecrets(t *testing.T, r *sweepRun) {
+	commands := deletionRemedy(t, deletedSecretRunbook)
+	n := slices.IndexFunc(commands, func(c string) bool { return strings.HasPrefix(c, "mysql> ") })
+	commands[n-1] += ` <<< "` + strings.NewReplacer("mysql> ", "", "…", "$ROOT_PASSWORD").Replace(commands[n]) + `"`
+	r.types(t, slices.Insert(commands[:n], 0, "APP_PASSWORD=$(cat app-password) ROOT_PASSWORD=another")...)
+	r.types(t, "kubectl wait mysql demo --timeout=3m --for=condition=CredentialsReady", "kubectl wait mysql demo --timeout=3m --for=condition=CertificatesReady",
+		"kubectl cnmsql restart demo --yes --wait", "kubectl cnmsql mysql demo -- -e 'SELECT 1'")
+}
