@@ -14,6 +14,7 @@ func TestADeletedNamespaceIsGoneWithinTwoMinutes(t *testing.T) {
 	extended(featureCluster).parallel(t)
 	for _, s := range []sweep{
 		{name: "async", flavor: api.FlavorMariaDB, instances: 3},
+		{name: "group", flavor: api.FlavorMySQL, instances: 3, group: true},
 	} {
 		t.Run(s.name, func(t *testing.T) {
 			r := s.create(t, environment(t), "deleted-"+s.name, func(spec *api.ClusterSpec) { spec.SmartShutdownTimeout = nil })

@@ -48,6 +48,9 @@ func TestSweepDeletedWithOneInstance(t *testing.T) {
 			},
 		},
 			{name: "delete all Secrets", commit: deleteAllSecrets, runbook: deletedSecretRunbook, correct: recreatePasswordSecrets},
+			{name: "delete a backup's Job", commit: deleteJobOfBackup},
+			deleteAndReapplyCluster("orphan"),
+			deleteAndReapplyCluster("foreground"),
 		},
 	}.run(t)
 }
@@ -136,4 +139,36 @@ func recreatePasswordSecrets(t *testing.T, r *sweepRun) {
 	r.types(t, slices.Insert(commands[:n], 0, "APP_PASSWORD=$(cat app-password) ROOT_PASSWORD=another")...)
 	r.types(t, "kubectl wait mysql demo --timeout=3m --for=condition=CredentialsReady", "kubectl wait mysql demo --timeout=3m --for=condition=CertificatesReady",
 		"kubectl cnmsql restart demo --yes --wait", "kubectl cnmsql mysql demo -- -e 'SELECT 1'")
+}
+
+func deleteJobOfBackup(t *testing.T, r *sweepRun) {
+	b := &api.Backup{}
+	b.Namespace, b.Name, b.Spec.Cluster.Name = r.cluster.Namespace, "interrupted", r.cluster.Name
+	must(t, r.e.Client.Create(t.Context(), b))
+	read := func() (api.BackupStatus, error) {
+		err := r.e.Client.Get(t.Context(), r.key(b.Name), b)
+		return b.Status, err
+	}
+	g := NewWithT(t)
+	g.Eventually(read, sweepWithin, "100ms").Should(HaveField("JobName", Not(BeEmpty())))
+	r.types(t, "kubectl wait --for=create job/"+b.Status.JobName, "kubectl delete --wait=false job "+b.Status.JobName)
+	g.Eventually(read, sweepWithin, "1s").Should(HaveField("Phase", BeElementOf(api.BackupFailed, api.BackupCompleted)))
+}
+
+// deleteAndReapplyCluster leaves the deletion pending first.
+func deleteAndReapplyCluster(cascade string) mistake {
+	return mistake{
+		name: "delete the Cluster with --cascade=" + cascade,
+		commit: func(t *testing.T, r *sweepRun) {
+			r.types(t, "echo mysql/demo"+holdDeletion, "kubectl delete mysql demo --wait=false --cascade="+cascade)
+			r.reports(t, "example.com/hold")
+			must(t, r.await(t, "the garbage collector", sweepWithin, func(c *api.Cluster) bool { return len(c.Finalizers) == 1 }))
+		},
+		correct: func(t *testing.T, r *sweepRun) {
+			again := &api.Cluster{Spec: status(t, r.e, r.cluster).Spec}
+			again.Namespace, again.Name = r.cluster.Namespace, r.cluster.Name
+			r.types(t, "echo mysql/demo"+releaseDeletion, "kubectl wait --for=delete mysql/demo")
+			must(t, r.e.Client.Create(t.Context(), again))
+		},
+	}
 }

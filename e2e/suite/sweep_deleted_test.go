@@ -32,6 +32,22 @@ func TestSweepDeletedWithReplicas(t *testing.T) {
 			{name: "leave deletions pending, and operate", commit: operateWithPendingDeletions},
 			{name: "delete objects and hibernate", commit: func(t *testing.T, r *sweepRun) { r.deletesOwned(t); r.hibernatesAndWakes(t) }},
 			{name: "delete objects and switch over", commit: func(t *testing.T, r *sweepRun) { r.deletesOwned(t); r.promotesAReplica(t) }},
+			{name: "delete the ServiceAccounts and restart", commit: deleteServiceAccounts, runbook: "A ServiceAccount was deleted"},
+			leaveReplicaObjectPending("pod", ""),
+			leaveReplicaObjectPending("serviceaccount", "-instance"),
+		},
+	}.run(t)
+}
+
+func TestSweepDeletedInAGroup(t *testing.T) {
+	extended(featureGroup).parallel(t)
+	sweep{
+		name: "deleted-group", flavor: api.FlavorMySQL, instances: 3, group: true,
+		mistakes: []mistake{
+			deleteAllPVCs,
+			{name: "edit labels and objects, and switch over", commit: editOwnedObjects},
+			{name: "delete the ServiceAccounts", commit: deleteServiceAccounts, correct: awaitNewTokens},
+			{name: "delete objects and hibernate", commit: func(t *testing.T, r *sweepRun) { r.deletesOwned(t); r.hibernatesAndWakes(t) }},
 		},
 	}.run(t)
 }
@@ -98,4 +114,42 @@ func operateWithPendingDeletions(t *testing.T, r *sweepRun) {
 	r.hibernatesAndWakes(t)
 	// The patch fails if the operator has completed a deletion.
 	r.undoesChange(t, "cat held"+releaseDeletion)
+}
+
+func deleteServiceAccounts(t *testing.T, r *sweepRun) {
+	r.types(t, "kubectl delete --wait=false serviceaccount"+ofDemo)
+	r.reports(t, "ServiceAccount")
+	if status(t, r.e, r.cluster).UsesGroup() {
+		return
+	}
+	r.reports(t, "demo-1, demo-2, demo-3")
+	NewWithT(t).Expect(r.run(t, "kubectl cnmsql promote demo "+r.firstReplica(t)+" --wait")).NotTo(Succeed(), "the target cannot take the lease")
+	writeMore(t, r.writer)
+}
+
+func awaitNewTokens(t *testing.T, r *sweepRun) {
+	t.Helper()
+	must(t, r.await(t, "the Pods to be replaced", sweepWithin, func(c *api.Cluster) bool { return c.Status.PhaseReason == "" }))
+}
+
+func leaveReplicaObjectPending(kind, suffix string) mistake {
+	var object string
+	return mistake{
+		name: "leave the deletion of a replica's " + kind + " pending",
+		commit: func(t *testing.T, r *sweepRun) {
+			object = kind + "/" + r.firstReplica(t) + suffix
+			r.types(t, "echo "+object+holdDeletion, "kubectl delete --wait=false "+object)
+			r.reports(t, "example.com/hold")
+			writeMore(t, r.writer)
+		},
+		correct: func(t *testing.T, r *sweepRun) {
+			name := r.firstReplica(t)
+			before := pod(t, r.e, r.cluster, name).UID
+			r.types(t, "echo "+object+releaseDeletion)
+			must(t, r.await(t, "a new Pod", sweepWithin, func(*api.Cluster) bool {
+				p := &corev1.Pod{}
+				return r.e.Client.Get(t.Context(), r.key(name), p) == nil && p.UID != before
+			}))
+		},
+	}
 }
