@@ -22,7 +22,7 @@ type step struct {
 	phase    phase
 	plain    bool     // has no Go tests, so its exit code is its result
 	features []string // the values of FEATURE that select it
-	except   []string // tests that another step runs in the same way
+	except   []string // patterns of the tests that another step runs in the same way
 }
 
 type plan []step
@@ -32,12 +32,15 @@ const releaseTest = "TestReleaseInstallsFromARegistry"
 var (
 	features = []string{"cluster", "failover", "maintenance", "security", "operator", "backup", "mariadb", "operations", "group", "replica"}
 	// untiered are the e2e suite's unit tests. They would also let a step pass that ran nothing else.
-	untiered = []string{"TestManualPagesHaveAStepForEachBlock", "TestCodeBlocksFindsEveryKindOfBlock", "TestEverySpecFieldHasACaseOrAReason"}
+	untiered = []string{
+		"TestManualPagesHaveAStepForEachBlock", "TestCodeBlocksFindsEveryKindOfBlock", "TestEverySpecFieldHasACaseOrAReason",
+		"TestEveryRunbookIsAccountedFor", "TestQuotedRemediesAreOnThePage", "TestOneLeakForEachFaultIsGrowthButASpikeIsNot",
+	}
 	// bothFlavors ignore FLAVOR.
 	bothFlavors = []string{
 		"TestMigration", "TestRegionsMoveAndMoveBack", "TestRegionIsLost", "TestStandbyFollowsTheArchive", "TestWayOut",
 		"TestWordPressMovesFromAHostedService", "TestVerifyComparesTheInstancesUnderWrites",
-		"TestDatabaseFromMyloaderIsReportedAndSurvivesASwitchover", "TestNoFalseFailover",
+		"TestDatabaseFromMyloaderIsReportedAndSurvivesASwitchover", "TestNoFalseFailover", `TestSweep\w+`,
 	}
 )
 
@@ -62,7 +65,7 @@ func fullPlan() plan {
 		// The demo must delete its Clusters even on a reused lab, or TestOperatorUpgrade skips.
 		{name: "demo", make: "test-demo CNMSQL_OWN_LAB=1", phase: inLab, plain: true},
 	}
-	except := append([]string{releaseTest}, untiered...)
+	except := append([]string{releaseTest, "TestSoak"}, untiered...)
 	for _, f := range features {
 		p = append(p, step{name: "e2e-" + f, make: "test-e2e FEATURE=" + f, phase: inLab, features: []string{f}, except: except})
 	}

@@ -36,7 +36,7 @@ func TestThePlanAgreesWithTheMakefileAndTheSuite(t *testing.T) {
 		}
 		for _, name := range st.except {
 			test, sub, _ := strings.Cut(name, "/")
-			if !strings.Contains(suite, "func "+test+"(") || !strings.Contains(suite, strings.ReplaceAll(sub, "_", " ")) {
+			if !regexp.MustCompile("func "+test+`\(`).MatchString(suite) || !strings.Contains(suite, strings.ReplaceAll(sub, "_", " ")) {
 				t.Errorf("%s: the suite has no %s", st.name, name)
 			}
 		}
