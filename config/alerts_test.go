@@ -12,7 +12,9 @@ import (
 func sections(t *testing.T, page string) map[string]string {
 	t.Helper()
 	out := map[string]string{}
-	for _, part := range strings.Split(string(read(t, "../docs/"+page)), "\n### ")[1:] {
+	all := string(read(t, "../docs/"+page))
+	alerts := all[max(0, strings.Index(all, "\n## Alerts\n")):]
+	for _, part := range strings.Split(alerts, "\n### ")[1:] {
 		name, text, _ := strings.Cut(part, "\n")
 		out[name], _, _ = strings.Cut(text, "\n## ")
 	}

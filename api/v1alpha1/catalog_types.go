@@ -66,7 +66,7 @@ type ImageCatalogSpec struct {
 type CatalogImage struct {
 	// Series is the major and minor version as a string, such as "8.4".
 	// +kubebuilder:validation:Pattern=`^[0-9]{1,2}\.[0-9]{1,2}$`
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]+[.][0-9]+$')",message="write the first two numbers of the version, such as '8.4'"
+	// +kubebuilder:validation:XValidation:rule="!self.matches('[.].*[.]')",message="write the first two numbers of the version, such as '8.4'"
 	Series string `json:"series"`
 	// Image is the server image.
 	// +kubebuilder:validation:MinLength=1
@@ -98,7 +98,7 @@ type ImageCatalogRef struct {
 	Name string `json:"name"`
 	// Series is the major and minor version as a string, such as "8.4".
 	// +kubebuilder:validation:Pattern=`^[0-9]{1,2}\.[0-9]{1,2}$`
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]+[.][0-9]+$')",message="write the first two numbers of the version, such as '8.4'"
+	// +kubebuilder:validation:XValidation:rule="!self.matches('[.].*[.]')",message="write the first two numbers of the version, such as '8.4'"
 	Series string `json:"series"`
 }
 

@@ -73,7 +73,7 @@ spec:
                       x-kubernetes-validations:
                       - message: write the first two numbers of the version, such
                           as '8.4'
-                        rule: self.matches('^[0-9]+[.][0-9]+$')
+                        rule: '!self.matches(''[.].*[.]'')'
                   required:
                   - image
                   - series
