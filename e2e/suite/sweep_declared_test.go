@@ -63,7 +63,7 @@ func wrongDatabases() mistake {
 		{"collation", api.ReasonServerRefused, "collation", func(s *spec) { s.Collation = "utf8mb4_absent" }},
 		{"users.passwordSecret", api.ReasonSecretMissing, "passwordSecret", func(s *spec) { s.Users[0].PasswordSecret = absentSecretKey() }},
 		{"users.name", api.ReasonUserConflict, api.AnnotationAdopt, func(s *spec) { s.Users[0].Name = "taken" }},
-		{"users.host", api.ReasonAccountUnusable, "host", func(s *spec) { s.Users[0].Host = "client.invalid" }},
+		{"users.host", api.ReasonInvalid, "host", func(s *spec) { s.Users[0].Host = "client.invalid" }},
 		{"name", api.ReasonDuplicate, "shop5", func(s *spec) { s.Name = "shop5" }},
 	}, func(name metav1.ObjectMeta) (client.Object, *spec) {
 		d := &api.Database{ObjectMeta: name}
@@ -82,7 +82,7 @@ func wrongDatabaseUsers() mistake {
 		{"passwordSecret", api.ReasonSecretIncomplete, "passwordSecret", func(s *spec) { s.PasswordSecret.Key = "absent" }},
 		{"revokes", api.ReasonInvalid, "partial_revokes", func(s *spec) { s.Grants, s.Revokes = selectGrant("*.*"), selectGrant("app.*") }},
 		{"name", api.ReasonUserConflict, api.AnnotationAdopt, func(s *spec) { s.Name = "taken" }},
-		{"host", api.ReasonAccountUnusable, "host", func(s *spec) { s.Host = "client.invalid" }},
+		{"host", api.ReasonInvalid, "host", func(s *spec) { s.Host = "client.invalid" }},
 	}, func(name metav1.ObjectMeta) (client.Object, *spec) {
 		u := &api.DatabaseUser{ObjectMeta: name}
 		u.Spec.Cluster.Name, u.Spec.ReclaimPolicy, u.Spec.Grants = "demo", api.DropPolicyDelete, selectGrant("app.origin")

@@ -110,6 +110,8 @@ func traitsOf(ctx context.Context, e *framework.Environment, key client.ObjectKe
 		names = append(names, name, fmt.Sprint("INSTANCE", n+1))
 		err = errors.Join(err, raw.addSettings(ctx, db, name))
 	}
+	// MariaDB's my.cnf turns this on, and a promotion turns it off. It has no effect without a source.
+	delete(raw, "server "+c.Status.CurrentPrimary+".rpl_semi_sync_slave_enabled")
 	out, neutral := traits{}, strings.NewReplacer(names...)
 	for path, value := range raw {
 		if !incidental.MatchString(path) {
