@@ -5,7 +5,16 @@ import "slices"
 // writtenOff reports whether a replica is down, and was before this rollout updated it. One that went down after its
 // update holds the rollout up, because the change may be the cause.
 func (p *pass) writtenOff(i *Instance) bool {
-	return p.Cluster.Status.Down(i.Name) && (!slices.Contains(p.r.Instances, i.Name) || slices.Contains(p.r.Unproven, i.Name))
+	return p.down(i) && (!slices.Contains(p.r.Instances, i.Name) || slices.Contains(p.r.Unproven, i.Name))
+}
+
+func (p *pass) down(i *Instance) bool { return p.Cluster.Status.Down(i.Name) || i.repelled() }
+
+func (i *Instance) repelled() bool { return i.Pod != nil && i.Pod.Repelled }
+
+// primaryIsAlone reports whether no replica can run before the primary's Pod is recreated.
+func (p *pass) primaryIsAlone() bool {
+	return !slices.ContainsFunc(p.members, func(i *Instance) bool { return !p.isPrimary(i) && !i.repelled() })
 }
 
 // stuckOnLostNode reports whether the step's instance lost its node before it got the change. Every terminating Pod is

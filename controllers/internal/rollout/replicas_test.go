@@ -69,3 +69,18 @@ func TestAReplicaThatWasDownBeforeDoesNotHaltARollout(t *testing.T) {
 func TestAReplicaThatGoesDownAfterItsUpdateHoldsTheRolloutUp(t *testing.T) {
 	newWorld(t, 3).change(env("b")).until(1).loseNode(2).settle().did("restart c1-2")
 }
+
+func TestThePrimaryRestartsIfItsAntiAffinityKeepsAllReplicasPending(t *testing.T) {
+	w := newWorld(t, 3).change(env("b"))
+	for range 60 {
+		for _, i := range []*Instance{w.i(2), w.i(3)} {
+			if i.Pod != nil {
+				i.Report, i.Pod.Ready, i.Pod.Repelled = nil, false, true
+				i.Pod.Trouble, i.Pod.TroubleReason = "cannot be scheduled", api.ReasonPodUnschedulable
+			}
+		}
+		w.tick()
+	}
+	w.did("restart c1-2, restart c1-3, restart c1-1")
+	w.isComplete()
+}

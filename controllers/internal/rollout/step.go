@@ -59,7 +59,7 @@ func (p *pass) startNext(pending []*Instance) {
 	p.unlist(named(i.Name))
 	p.dropSuperseded(named(i.Name))
 	p.r.Instances = append(p.r.Instances, i.Name)
-	if p.outOfService(i) || p.Cluster.Status.Down(i.Name) {
+	if p.outOfService(i) || p.down(i) {
 		p.r.Unproven = append(p.r.Unproven, i.Name)
 	}
 	p.r.Step, p.d.StartsStep = p.newStep(i), true
@@ -302,7 +302,7 @@ func (p *pass) requestPod(i *Instance) {
 	method := api.UpdateBySwitchover
 	// A group does not keep the role for a primary that restarts.
 	inPlace := p.Cluster.Spec.PrimaryUpdateMethod == api.UpdateByRestart && !p.verdict().SeriesChange && !p.Cluster.UsesGroup()
-	if len(p.members) == 1 || i.failing() || inPlace {
+	if p.primaryIsAlone() || i.failing() || inPlace {
 		method = api.UpdateByRestart
 	}
 	switch {

@@ -240,6 +240,7 @@ func (f *Facts) instance(name string, classes *storageClasses, w *timeouts) snap
 		i.Pod.Cordoned = f.Cordoned[pod.Spec.NodeName]
 		i.Pod.OtherImage = !objects.RunsWantedServer(f.Cluster, pod)
 		MarkRollout(f.Cluster, name, pod.Annotations[api.AnnotationRevision], i.Pod)
+		i.Pod.Repelled = i.Pod.TroubleReason == api.ReasonPodUnschedulable && relaxesAntiAffinity(f.Cluster, name)
 		sight := f.Sights[name]
 		// An instance that cannot be queried for lack of a certificate counts as unreachable.
 		i.Report, i.Age, i.Asked, i.Unread = sight.Report, sight.Age, sight.Asked || f.Deaf && f.Cluster.Established(), sight.Unread

@@ -125,6 +125,8 @@ type Pod struct {
 	Behind bool `json:"behind,omitempty"`
 	// Stuck is set if its server is not running and will not start by itself: it never ran, or has been down too long.
 	Stuck bool `json:"stuck,omitempty"`
+	// Repelled is set if it cannot be scheduled while a rollout removes a required anti-affinity from the other Pods.
+	Repelled bool `json:"repelled,omitempty"`
 	// TokenInvalid is set if its token names a deleted ServiceAccount.
 	TokenInvalid bool `json:"tokenInvalid,omitempty"`
 	// OtherImage is set if its image differs from the spec's.

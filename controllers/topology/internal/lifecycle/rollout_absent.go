@@ -1,10 +1,18 @@
 package lifecycle
 
-import "cnmsql.co/operator/controllers/topology/internal/plan"
+import (
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
 
 // onLostNode reports whether a replica is down and its Pod cannot be restarted, so that it must come last.
 func onLostNode(p *plan.Plan, name string) bool {
 	return p.Status.Down(name) && p.Instance(name).KubeletSilent()
+}
+
+// waitsForUpdateOf reports whether an instance can be scheduled only after the rollout's next restart.
+func waitsForUpdateOf(i, restarted *snapshot.Instance) bool {
+	return i != nil && i.Pod != nil && i.Pod.Repelled && restarted.Pod.Due != ""
 }
 
 // notAwaited reports whether the restart of an instance goes ahead although another replica is down, or lags by design.
@@ -13,6 +21,8 @@ func notAwaited(p *plan.Plan, other, restarted string) bool {
 	i, r := p.Instance(other), p.Standing(other).Replica()
 	delayed := i.Delayed()
 	switch {
+	case waitsForUpdateOf(i, p.Instance(restarted)):
+		return true
 	case p.Cluster.Spec.NeverPromotes(other) && (delayed || r.Following && r.Lagging):
 		return true
 	case delayed && r.Following && r.Acknowledging:
