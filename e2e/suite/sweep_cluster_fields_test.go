@@ -47,10 +47,25 @@ func fieldsWithReplicas() sweep {
 	return sweep{
 		name: "fields-three", flavor: api.FlavorMariaDB, instances: 3,
 		mistakes: slices.Concat(
-			inManifest(absentCertificates, dualStack, absentScheduler, absentImage, tinyMemory, oneTopologyDomain),
+			inManifest(absentCertificates, dualStack, absentScheduler, absentImage, tinyMemory),
 			whileServing(absentPlugin, exitingSidecar, tinyMemory),
 		),
 	}
+}
+
+func TestSweepClusterFieldsOfPlacement(t *testing.T) {
+	extended(featureCluster).parallel(t)
+	instances := int32(len(labNodes(t, environment(t))) + 1)
+	m := inManifest(wrongSpec{
+		name: "more instances than nodes", says: []string{"spec.affinity", "anti-affinity"},
+		wrong: `affinity: {podAntiAffinityType: required}`, right: `affinity: {podAntiAffinityType: preferred}`,
+	})[0]
+	reported := m.commit
+	m.commit = func(t *testing.T, r *sweepRun) {
+		must(t, r.await(t, "an instance on each node", sweepWithin, func(c *api.Cluster) bool { return c.Status.ReadyInstances == instances-1 }))
+		reported(t, r)
+	}
+	sweep{name: "fields-placement", flavor: api.FlavorMariaDB, instances: instances, mistakes: []mistake{m}}.run(t)
 }
 
 func fieldsOfAGroup() sweep {

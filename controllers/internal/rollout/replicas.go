@@ -12,11 +12,6 @@ func (p *pass) down(i *Instance) bool { return p.Cluster.Status.Down(i.Name) || 
 
 func (i *Instance) repelled() bool { return i.Pod != nil && i.Pod.Repelled }
 
-// primaryIsAlone reports whether no replica can run before the primary's Pod is recreated.
-func (p *pass) primaryIsAlone() bool {
-	return !slices.ContainsFunc(p.members, func(i *Instance) bool { return !p.isPrimary(i) && !i.repelled() })
-}
-
 // stuckOnLostNode reports whether the step's instance lost its node before it got the change. Every terminating Pod is
 // unreachable for a moment.
 func (p *pass) stuckOnLostNode(i *Instance) bool {

@@ -70,7 +70,7 @@ func TestAReplicaThatGoesDownAfterItsUpdateHoldsTheRolloutUp(t *testing.T) {
 	newWorld(t, 3).change(env("b")).until(1).loseNode(2).settle().did("restart c1-2")
 }
 
-func TestThePrimaryRestartsIfItsAntiAffinityKeepsAllReplicasPending(t *testing.T) {
+func TestARolloutPassesReplicasThatItsLaterStepsKeepPending(t *testing.T) {
 	w := newWorld(t, 3).change(env("b"))
 	for range 60 {
 		for _, i := range []*Instance{w.i(2), w.i(3)} {
@@ -81,6 +81,6 @@ func TestThePrimaryRestartsIfItsAntiAffinityKeepsAllReplicasPending(t *testing.T
 		}
 		w.tick()
 	}
-	w.did("restart c1-2, restart c1-3, restart c1-1")
-	w.isComplete()
+	w.did("restart c1-2, restart c1-3")
+	w.is(api.RolloutProgressing, api.ReasonNoSwitchoverTarget, "primaryUpdateMethod")
 }

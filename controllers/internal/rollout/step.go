@@ -302,7 +302,7 @@ func (p *pass) requestPod(i *Instance) {
 	method := api.UpdateBySwitchover
 	// A group does not keep the role for a primary that restarts.
 	inPlace := p.Cluster.Spec.PrimaryUpdateMethod == api.UpdateByRestart && !p.verdict().SeriesChange && !p.Cluster.UsesGroup()
-	if p.primaryIsAlone() || i.failing() || inPlace {
+	if len(p.members) == 1 || i.failing() || inPlace {
 		method = api.UpdateByRestart
 	}
 	switch {

@@ -1,35 +1,23 @@
 package facts
 
 import (
-	"slices"
-
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
-
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 )
 
-// relaxesAntiAffinity reports whether the open rollout removes a required anti-affinity. The scheduler also obeys the rules
-// of running Pods, so the removal helps a pending Pod only once those are recreated.
+// relaxesAntiAffinity reports whether the stable revision requires an anti-affinity, and the spec requires none. The
+// scheduler also obeys the rules of running Pods, so that helps a pending Pod only once those are recreated. While any rule
+// remains, the pending Pod could take the node of a recreated one, and keep it from its local volume.
 func relaxesAntiAffinity(c *api.Cluster, instance string) bool {
-	if !c.Status.Rollout.Open() {
+	if c.Status.Rollout == nil {
 		return false
 	}
 	stable, known := c.WithInputs(c.Status.Rollout.Stable)
-	if !known {
-		return false
-	}
-	kept := requiredAntiAffinity(*c, instance)
-	return slices.ContainsFunc(requiredAntiAffinity(*stable, instance), func(old corev1.PodAffinityTerm) bool {
-		return !slices.ContainsFunc(kept, func(t corev1.PodAffinityTerm) bool { return equality.Semantic.DeepEqual(old, t) })
-	})
+	return known && requiresAntiAffinity(*stable, instance) && !requiresAntiAffinity(*c, instance)
 }
 
-func requiredAntiAffinity(c api.Cluster, instance string) []corev1.PodAffinityTerm {
+func requiresAntiAffinity(c api.Cluster, instance string) bool {
 	c.Status.Rollout = nil
-	if a := objects.Pod(&c, instance, objects.Options{}).Spec.Affinity; a != nil && a.PodAntiAffinity != nil {
-		return a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution
-	}
-	return nil
+	a := objects.Pod(&c, instance, objects.Options{}).Spec.Affinity
+	return a != nil && a.PodAntiAffinity != nil && len(a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution) > 0
 }
