@@ -269,6 +269,7 @@ func TestTargetPrimaryMustBeAnInstance(t *testing.T) {
 func TestCRDRefusesInvalidSpecs(t *testing.T) {
 	c := loadCRD(t)
 	for manifested, want := range map[string]string{
+		`{imageCatalogRef: {kind: ImageCatalog, name: a, series: 8.4.2}}`:                          "first two numbers",
 		`{replication: {maxReadyLag: 2s}}`:                                                         "three intervals",
 		`{replication: {maxReadyLag: 3s}}`:                                                         "",
 		`{replication: {maxReadyLag: 0s}}`:                                                         "three intervals",

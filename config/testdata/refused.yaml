@@ -18,7 +18,6 @@ changes:
 - {name: a backup that is not there yet, change: {spec: {backup: {retentionPolicy: 30d}}}, says: [backup]}
 - {name: a retention in words, change: {spec: {backup: {retentionPolicy: 30 days}}}, says: [spec.backup.retentionPolicy, such as 30d]}
 - {name: a Job that is kept for days, change: {spec: {backup: {jobTemplate: {ttl: 7d}}}}, says: [spec.backup.jobTemplate.ttl, 168h]}
-- {name: a version for a series, change: {spec: {imageCatalogRef: {kind: ImageCatalog, name: a, series: 8.4.2}}}, says: [spec.imageCatalogRef.series, first two numbers]}
 - {name: a host name for a source, change: {spec: {externalClusters: [{name: db.example}]}}, says: ["spec.externalClusters[0].name", lower-case letters]}
 - {name: another replication, change: {spec: {replication: {mode: galera}}}, says: [spec.replication.mode, async]}
 

@@ -85,7 +85,7 @@ var capabilityUsers = map[string]string{
 	"ClonePlugin":    "instance/mycnf/",
 	"KeepsRelayLog": `controllers/topology/internal/catchup/ controllers/topology/sim/ instance/agent/ instance/mysql/
 		instance/internal/async/relaylog/ instance/internal/replicacluster/follower/connection`,
-	"KillEndsAckWait": "instance/mysql/",
+	"KillEndsAckWait": "instance/internal/diskfull/lock.go instance/mysql/",
 	"OneAck":          "controllers/semisync/",
 	"EarlyStopHangs":  "instance/mysqld/",
 	"Stamps": `instance/internal/replicacluster/follower/heartbeats instance/manager/ instance/mysql/ instance/provision/

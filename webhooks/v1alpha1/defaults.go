@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
@@ -22,8 +23,13 @@ func defaults() *admission.Webhook {
 // mutate converts shorthand to its stored form and adds the defaults that a stored Cluster keeps.
 func mutate(_ context.Context, request admission.Request) admission.Response {
 	raw, errs := expandShorthand(request.Object.Raw)
-	if errs = append(errs, wrongUnits(raw)...); len(errs) > 0 {
+	if len(errs) > 0 {
 		return admission.Denied(limits.First(errs).ToAggregate().Error())
+	}
+	if errs = wrongUnits(raw); len(errs) > 0 {
+		refusal := admission.Denied("")
+		refusal.Result = &apierrors.NewInvalid(api.GroupVersion.WithKind("Cluster").GroupKind(), request.Name, limits.First(errs)).ErrStatus
+		return refusal
 	}
 	// The schema has the better message for any other object that does not decode.
 	if c := decode(raw); c != nil && c.DeletionTimestamp == nil {

@@ -16,7 +16,7 @@ import (
 
 var unitRemedies = map[reflect.Type]string{
 	reflect.TypeFor[resource.Quantity](): "write a size as 512Mi or 10Gi, without a space or B, and CPUs as 2 or 500m",
-	reflect.TypeFor[metav1.Duration]():   "write a number with the unit ms, s, m or h, such as 30s, or 168h for a week",
+	reflect.TypeFor[metav1.Duration]():   "write a string with the unit ms, s, m or h, such as 30s, or 168h for a week",
 }
 
 // wrongUnits explains the sizes and durations of a Cluster that do not decode. The schema would refuse them next, with
