@@ -138,9 +138,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 		},
 		func() error { return setupSecrets(ctx, background, n, instances, secrets) },
 		func() error {
-			return semisync.SetupWithManager(mgr, semisync.Options{
-				Instances: instances, Events: instances.Changes(), MaxConcurrentReconciles: n,
-			})
+			return semisync.SetupWithManager(mgr, semisync.Options{Instances: instances, Events: instances.Changes(), MaxConcurrentReconciles: n})
 		},
 		func() error {
 			return settings.SetupWithManager(background, settings.Options{Instances: instances, Changes: instances.Changes(), MaxConcurrentReconciles: n})
