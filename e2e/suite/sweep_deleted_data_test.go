@@ -136,7 +136,10 @@ func recreatePasswordSecrets(t *testing.T, r *sweepRun) {
 	commands := deletionRemedy(t, deletedSecretRunbook)
 	n := slices.IndexFunc(commands, func(c string) bool { return strings.HasPrefix(c, "mysql> ") })
 	commands[n-1] += ` <<< "` + strings.NewReplacer("mysql> ", "", "…", "$ROOT_PASSWORD").Replace(commands[n]) + `"`
-	r.types(t, slices.Insert(commands[:n], 0, "APP_PASSWORD=$(cat app-password) ROOT_PASSWORD=another")...)
+	const passwords = "APP_PASSWORD=$(cat app-password) ROOT_PASSWORD=another"
+	r.types(t, slices.Concat([]string{passwords}, commands[:n-1])...)
+	advised(t, "A Secret was deleted", "Repeat it then")
+	NewWithT(t).Eventually(func() error { return r.run(t, passwords+"\n"+commands[n-1]) }, "3m", "3s").Should(Succeed())
 	r.types(t, "kubectl wait mysql demo --timeout=3m --for=condition=CredentialsReady", "kubectl wait mysql demo --timeout=3m --for=condition=CertificatesReady",
 		"kubectl cnmsql restart demo --yes --wait", "kubectl cnmsql mysql demo -- -e 'SELECT 1'")
 }
