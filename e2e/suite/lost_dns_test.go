@@ -7,8 +7,10 @@ import (
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/e2e/framework"
 )
 
 // Queries are routed to the lost DNS server until its node is NotReady. This test fails a node, so it does not run in
@@ -59,4 +61,25 @@ func TestFailoverWithALostDNSServer(t *testing.T) {
 	})
 	must(t, recovered(ctx))
 	g.Expect(transitions()).To(ContainElement(Satisfy(revokes)))
+}
+
+// With required durability, no commit ends until a restarted replica has found the primary.
+func TestReplicasThatStartWithoutDNSFollowThePrimary(t *testing.T) {
+	extended(featureFailover).require(t)
+	e, g, ctx := environment(t), NewWithT(t), t.Context()
+	c := newCluster("no-dns", 2)
+	c.Spec.SmartShutdownTimeout = new(int32(1))
+	key := createReady(t, e, c)
+	explainFailure(t, e, key)
+	t.Cleanup(func() { must(t, e.ScaleDNS(context.WithoutCancel(ctx), 1)) })
+	must(t, e.ScaleDNS(ctx, 0))
+	old := pod(t, e, key, "no-dns-2")
+	must(t, e.Client.Delete(ctx, old))
+	g.Eventually(func() (bool, error) {
+		now := &corev1.Pod{}
+		err := e.Client.Get(ctx, client.ObjectKeyFromObject(old), now)
+		return now.UID != old.UID && framework.PodReady(now), err
+	}, "90s", "1s").Should(BeTrue())
+	asked(t, e, key, "no-dns-1", "CREATE DATABASE without_dns")
+	g.Eventually(func() string { return asked(t, e, key, old.Name, "SHOW DATABASES") }, "30s", "1s").Should(ContainSubstring("without_dns"))
 }

@@ -41,6 +41,8 @@ type Options struct {
 	Handshake func(ctx context.Context, conn net.Conn, host string) (net.Conn, error)
 	// HostsFile is the path of the hosts file; see hostsfile.Write.
 	HostsFile string
+	// StateFile is where the addresses are kept for the next manager; empty for nowhere.
+	StateFile string
 	Log       logr.Logger
 }
 
@@ -50,6 +52,9 @@ type Resolver struct {
 
 	mu    sync.Mutex
 	known map[string]record
+	// stored is the content of StateFile, and saveMu is held while it is written.
+	stored map[string][]netip.Addr
+	saveMu sync.Mutex
 
 	// fileMu is separate, so that a slow write delays no lookup.
 	fileMu   sync.Mutex
@@ -63,6 +68,8 @@ type Resolver struct {
 type record struct {
 	addresses []netip.Addr
 	asked     time.Time
+	// failing is set while its lookups fail.
+	failing bool
 }
 
 // New returns a Resolver.
@@ -78,14 +85,12 @@ func (r *Resolver) Run(ctx context.Context) error {
 	r.fileMu.Lock()
 	r.writeHosts()
 	r.fileMu.Unlock()
+	r.load()
 	for {
 		for _, host := range r.due(r.o.Peers()) {
-			lookups.Go(func() {
-				if _, err := r.lookUp(ctx, host); err != nil {
-					r.o.Log.V(1).Info("cannot resolve a peer", "host", host, "error", err.Error())
-				}
-			})
+			lookups.Go(func() { _, _ = r.lookUp(ctx, host) })
 		}
+		go r.save()
 		if !clock.Sleep(ctx, time.Second) {
 			return nil
 		}
@@ -102,7 +107,7 @@ func (r *Resolver) due(peers []string) []string {
 	for _, host := range peers {
 		k := r.known[host]
 		if age := time.Since(k.asked); age >= refreshKnown || len(k.addresses) == 0 && age >= refreshUnknown {
-			r.known[host] = record{k.addresses, time.Now()}
+			r.known[host] = record{k.addresses, time.Now(), k.failing}
 			due = append(due, host)
 		}
 	}
@@ -115,19 +120,23 @@ func (r *Resolver) lookUp(ctx context.Context, host string) ([]netip.Addr, error
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	addresses, err := r.o.Lookup(ctx, host)
-	if err != nil {
-		return nil, err
-	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.known[host] = record{addresses, began}
+	if k := r.known[host]; err != nil {
+		if !k.failing {
+			r.o.Log.Info("cannot resolve a peer", "host", host, "remembered", r.remembered(host), "error", err.Error())
+		}
+		r.known[host] = record{k.addresses, k.asked, true}
+		return nil, err
+	}
+	r.known[host] = record{addresses, began, false}
 	return addresses, nil
 }
 
 // Resolve prefers a new answer to the remembered one. A slow lookup continues, so that the next call has its answer.
 func (r *Resolver) Resolve(ctx context.Context, host string) ([]netip.Addr, error) {
 	r.mu.Lock()
-	remembered := r.known[host].addresses
+	remembered := r.remembered(host)
 	r.mu.Unlock()
 	var addresses []netip.Addr
 	done := make(chan error, 1)
@@ -235,9 +244,10 @@ func (r *Resolver) entries() map[string]netip.Addr {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for host, k := range r.known {
-		if _, verified := entries[host]; !verified && len(k.addresses) > 0 {
-			entries[host] = k.addresses[0].Unmap()
+	for host := range r.known {
+		addresses := r.remembered(host)
+		if _, verified := entries[host]; !verified && len(addresses) > 0 {
+			entries[host] = addresses[0].Unmap()
 		}
 	}
 	return entries

@@ -190,3 +190,17 @@ func TestALostQueryIsRepeatedOnNewSockets(t *testing.T) {
 	})
 	g.Expect(lookup(t.Context(), peer+".")).Error().To(HaveField("IsNotFound", true))
 }
+
+func TestANewManagerRemembersTheAddressesWithoutDNS(t *testing.T) {
+	path := filepath.Join(t.TempDir(), StateFile)
+	NewWithT(t).Expect(os.WriteFile(path, []byte("{damaged"), 0o600)).To(Succeed())
+	for _, dns := range []Lookup{answers(first), fails(errors.New("down")), fails(errors.New("still down"))} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFixture(t, dns)
+			f.o.StateFile = path
+			f.run(t)
+			time.Sleep(refreshUnknown)
+			NewWithT(t).Expect(f.Resolve(t.Context(), peer)).To(ConsistOf(first))
+		})
+	}
+}

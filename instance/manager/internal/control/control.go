@@ -6,6 +6,7 @@ import (
 	"context"
 	"net"
 	"net/http"
+	"path/filepath"
 	"strconv"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -49,7 +50,7 @@ func New(o Options) *Subsystem {
 	})
 	s.Resolver = resolver.New(resolver.Options{
 		Peers: s.peerHosts, Lookup: resolver.Hedged(), Handshake: s.Certificates.Handshake,
-		HostsFile: o.HostsFile, Log: o.Log.WithName("resolver"),
+		HostsFile: o.HostsFile, StateFile: filepath.Join(o.Layout.State, resolver.StateFile), Log: o.Log.WithName("resolver"),
 	})
 	s.Peers = peers.NewDialing(s.Resolver.DialTLS, func(instance string) string {
 		return net.JoinHostPort(api.InstanceHost(o.Namespace, instance), strconv.Itoa(api.PortControl))
