@@ -38,6 +38,8 @@
 // No figure depends on a client's timeout. The direct clients have a connection to each server. While the client of the
 // Service waits, it also tries a new connection every 100 ms.
 //
+// A fault begins when kube-proxy would apply a change at once. -busy instead keeps its period (-proxy-sync) running.
+//
 // After each run the program reads every instance. It fails if an acknowledged write is missing on only some instances,
 // if cnmsql lost one, or if a Cluster's checksums differ. The table shows what the other sides lose. A former primary
 // counts as rejoined if its PVC has the same UID afterwards.

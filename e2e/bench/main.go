@@ -18,17 +18,20 @@ import (
 
 // options are the command's flags.
 type options struct {
-	archive string
-	nodes   int
-	runs    int
-	trace   bool
-	keep    bool
-	targets bool
-	stalls  bool
-	memory  bool
-	ways    []string
-	sides   []string
-	results string
+	archive   string
+	nodes     int
+	runs      int
+	trace     bool
+	keep      bool
+	targets   bool
+	stalls    bool
+	memory    bool
+	ways      []string
+	sides     []string
+	results   string
+	release   string
+	busy      bool
+	proxySync time.Duration
 }
 
 // The values of -ways and -sides.
@@ -69,7 +72,13 @@ func startFailover(ctx context.Context) error {
 	flag.BoolVar(&o.targets, "targets", false, "measure only what the targets of fencing by acknowledgements need")
 	flag.BoolVar(&o.stalls, "stalls", false, "measure hangs, partial partitions and switchovers after slow statements, on both flavors")
 	flag.BoolVar(&o.memory, "memory", false, "measure only the PSS of our processes in a Pod, with archiving and without faults")
+	flag.StringVar(&o.release, "release", "", "measure this released `commit`, in full, instead of the checkout")
+	flag.DurationVar(&o.proxySync, "proxy-sync", time.Second, "kube-proxy's sync `period`; a running lab must have been started with it")
+	flag.BoolVar(&o.busy, "busy", false, "change an unrelated Service every second")
 	flag.Parse()
+	if o.proxySync <= 0 {
+		return errors.New("-proxy-sync must be positive")
+	}
 	knownWays, knownSides := ways, sides
 	if o.stalls {
 		if o.trace || o.targets || o.nodes != instances {
@@ -134,5 +143,5 @@ func start(ctx context.Context, o options) error {
 			return b.runStalls(ctx)
 		}
 		return b.run(ctx)
-	}, "--restart-delay", "10s") // otherwise repeated kills back off for minutes
+	}, "--proxy-sync", o.proxySync.String(), "--restart-delay", "10s") // otherwise repeated kills back off for minutes
 }

@@ -61,6 +61,11 @@ func (b *bench) measure(ctx context.Context, s *side, name string) (r result, er
 			return r, err
 		}
 	}
+	stopChanges, err := b.prepareNetwork(ctx)
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, stopChanges()) }()
 	if err := w.awaitCalm(ctx); err != nil {
 		return r, err
 	}

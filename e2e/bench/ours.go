@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -39,7 +40,7 @@ func (b *bench) operated(ctx context.Context, name string, f framework.Flavor, c
 	}
 	there := b.keep && b.e.Client.Get(ctx, key, &api.Cluster{}) == nil
 	if !there && !b.installed {
-		if err := b.e.Install(ctx, b.archive); err != nil {
+		if err := b.install(ctx); err != nil {
 			return nil, fmt.Errorf("installing the operator: %w", err)
 		}
 		b.installed = true
@@ -56,6 +57,31 @@ func (b *bench) operated(ctx context.Context, name string, f framework.Flavor, c
 		return nil, err
 	}
 	return b.sideOf(ctx, name, key)
+}
+
+// install installs the checkout's operator, or that of -release.
+func (b *bench) install(ctx context.Context) error {
+	if b.release == "" {
+		return b.e.Install(ctx, b.archive)
+	}
+	return replaceOperator(ctx, b.e, b.release)
+}
+
+// replaceOperator installs a released commit in place of the present operator.
+func replaceOperator(ctx context.Context, e *framework.Environment, commit string) error {
+	work, err := os.MkdirTemp("", "bench-release")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(work) }()
+	release, err := e.LoadRelease(ctx, commit, work)
+	if err != nil {
+		return err
+	}
+	if err := e.RemoveOperator(ctx); err != nil {
+		return err
+	}
+	return e.InstallRelease(ctx, release)
 }
 
 // sideOf waits until a Cluster is healthy, and describes it.

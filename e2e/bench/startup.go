@@ -87,21 +87,9 @@ func (b *startupBench) compare(ctx context.Context) error {
 
 // baseline measures the earlier commit, and then restores the checkout's operator.
 func (b *startupBench) baseline(ctx context.Context) (runs []report.Startup, err error) {
-	work, err := os.MkdirTemp("", "bench-startup")
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = os.RemoveAll(work) }()
 	b.say("installing commit %.8s; its first build takes a few minutes", startupBaseline)
-	release, err := b.e.LoadRelease(ctx, startupBaseline, work)
-	if err != nil {
-		return nil, err
-	}
 	defer func() { err = errors.Join(err, b.e.Install(context.WithoutCancel(ctx), b.archive)) }()
-	if err := b.e.RemoveOperator(ctx); err != nil {
-		return nil, err
-	}
-	if err := b.e.InstallRelease(ctx, release); err != nil {
+	if err := replaceOperator(ctx, b.e, startupBaseline); err != nil {
 		return nil, err
 	}
 	return b.series(ctx, "baseline")
