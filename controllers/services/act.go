@@ -3,6 +3,7 @@ package services
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -11,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/pin"
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
@@ -23,7 +25,12 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, services []*corev1
 	if deleted, err := apply.SweepOutdatedServices(ctx, r.Client, c); deleted || err != nil {
 		return ctrl.Result{}, err
 	}
-	result := apply.All(ctx, r.Client, Manager, c, services)
+	pinned, err := r.releasePins(ctx, c)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	unpinned := slices.DeleteFunc(slices.Clone(services), func(s *corev1.Service) bool { return slices.Contains(pinned, s.Name) })
+	result := apply.All(ctx, r.Client, Manager, c, unpinned)
 	if result.Written > 0 {
 		ctrl.LoggerFrom(ctx).Info("applied Services", "changed", result.Written)
 	}
@@ -40,9 +47,12 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, services []*corev1
 		apply.SweepRemoved(ctx, r.Client, r.Live, c, &corev1.ServiceList{}),
 		apply.SweepUnwanted(ctx, r.Client, c, &corev1.ServiceList{}, names(services)),
 	)
-	_, err := status.Apply(ctx, r.Client, Manager, c, status.Owns{}, status.Fields{Conditions: []metav1.Condition{now}})
+	_, err = status.Apply(ctx, r.Client, Manager, c, status.Owns{}, status.Fields{Conditions: []metav1.Condition{now}})
 	if err := errors.Join(result.Err, sweepErr, err); err != nil {
 		return ctrl.Result{}, err
+	}
+	if len(pinned) > 0 {
+		return ctrl.Result{RequeueAfter: pin.Linger}, nil
 	}
 	if len(result.Foreign) > 0 {
 		return ctrl.Result{RequeueAfter: scope.RecheckForeign}, nil

@@ -5,7 +5,8 @@
 //   - Nothing is written in the steady state.
 //   - Fields that others set on a Service stay: node ports, load balancer fields, annotations.
 //   - A Service of the same name that is not the Cluster's is never adopted.
-//   - The Pods' labels, not this package, decide where a Service routes.
+//   - The Pods' labels, not this package, decide where a Service routes. It only releases the pin with which the topology
+//     reconciler routes to a new primary before the labels move.
 //   - The Service of a removed instance is deleted once its Pod is gone. A disabled or removed role Service is deleted
 //     at once.
 //

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
@@ -28,6 +29,9 @@ type Reconciler struct {
 	// Live reads from the API server itself.
 	Live   client.Reader
 	Events events.EventRecorder
+
+	// spares are by the name of the Service.
+	spares memo.Map[map[string]spare]
 }
 
 // SetupWithManager registers the reconciler.
@@ -47,6 +51,7 @@ func watchedStatus(s *api.ClusterStatus) any { return []any{scope.Members(s), s.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 	c, err := scope.Cluster(ctx, r.Client, req.NamespacedName)
 	if c == nil {
+		r.spares.Delete(req.NamespacedName)
 		return ctrl.Result{}, err
 	}
 	return r.act(ctx, c, wanted(c))

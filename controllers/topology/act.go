@@ -23,6 +23,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/facts"
 	"cnmsql.co/operator/controllers/topology/internal/execute"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
 // doAll runs actions concurrently, and returns an error or nil for each.
@@ -65,6 +66,9 @@ func (r *Reconciler) do(ctx context.Context, c *api.Cluster, a core.Action) erro
 		return r.deletePod(ctx, c, a)
 	case core.LabelPod:
 		return r.labelPod(ctx, c, a)
+	case plan.PinServices:
+		r.pinServices(ctx, c, a)
+		return nil
 	case core.FreeLease:
 		return r.freeLease(ctx, c, a)
 	case core.RecordFailover:

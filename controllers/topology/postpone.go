@@ -34,7 +34,7 @@ func (r *Reconciler) postpone(read *api.Cluster, d *core.Decision) transition.Ur
 	attempt := read.Status.PrimaryTransition.Attempt
 	if first, ok := r.promotions.Get(key); ok && first.attempt == attempt {
 		d.Promoted = &first.Promotion
-	} else if postponed {
+	} else if d.FirstOnly {
 		r.promotions.Put(key, postponedPromotion{*d.Promoted, attempt})
 	}
 	return u

@@ -62,6 +62,7 @@ type Reconciler struct {
 	nextPods    memo.Map[nextPods]
 	// written is each Cluster's resourceVersion after this reconciler's last write.
 	written    memo.Map[string]
+	pins       memo.Map[snapshot.Pin]
 	shutdowns  memo.Map[shutdown]
 	failovers  *queue.SurgeTracker
 	promotions memo.Map[postponedPromotion]
@@ -168,6 +169,7 @@ func (r *Reconciler) forget(cluster types.NamespacedName) {
 	r.refusals.forget(cluster)
 	r.nextPods.Delete(cluster)
 	r.written.Delete(cluster)
+	r.pins.Delete(cluster)
 	r.shutdowns.Delete(cluster)
 	r.credentials.Delete(cluster)
 	r.promotions.Delete(cluster)

@@ -116,7 +116,7 @@ func TestSwitchoverTargetContactsAPIServerBeforeHandoff(t *testing.T) {
 		w.api.Latency = func() time.Duration { calls.Add(1); return 0 }
 		w.api.Mu.Unlock()
 		w.transition(api.TransitionSwitchover, "c-1", self)
-		time.Sleep(pace.ServeOn)
+		time.Sleep(550 * time.Millisecond)
 		if n := calls.Load(); n != 2 {
 			t.Errorf("%d calls, want one for the Cluster and one for the Lease", n)
 		}
@@ -285,22 +285,21 @@ func TestPrimaryHandsOverInOrderAndFollows(t *testing.T) {
 		asked := w.clock.Now()
 		w.transition(api.TransitionSwitchover, self, "c-3")
 		w.settle()
-		w.wantSteps("open writes") // new clients are routed away first
-		time.Sleep(pace.ServeOn)
-		w.settle()
 		w.wantSteps("open writes", "demote")
 		a := w.api.Annotations()
 		if a[api.AnnotationHandoffGTID] != uuidA+":1-100,"+uuidB+":1" || a[api.AnnotationHandoffAttempt] != "x1" {
 			t.Errorf("handoff %v", a)
 		}
-		if d := w.api.Renewals[len(w.api.Renewals)-1] - asked; w.api.Holder() != "" || d < pace.ServeOn || d > pace.ServeOn+10*time.Millisecond {
+		if d := w.api.Renewals[len(w.api.Renewals)-1] - asked; w.api.Holder() != "" || d > 10*time.Millisecond {
 			t.Errorf("held by %q; the last write of the lease was %s after the switchover was decided", w.api.Holder(), d)
 		}
 		w.peers.say(t, "c-3", uuidC, 4, uuidA+":1-100,"+uuidB+":1")
 		w.api.Change(func(s *api.ClusterStatus) { s.CurrentPrimary, s.CurrentPrimaryGeneration = "c-3", 4 })
 		w.settle()
 		w.wantSteps("open writes", "demote", "follow c-3.ns.svc")
-		// Clients of the primary may still be routed here for a moment.
+		// Clients of the primary may be routed here until the operator has finished, and for a moment after that.
+		time.Sleep(2 * pace.RoutesLag)
+		w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
 		time.Sleep(pace.RoutesLag - 500*time.Millisecond)
 		w.wantSteps("open writes", "demote", "follow c-3.ns.svc")
 		time.Sleep(2 * pace.LastWait)
@@ -314,7 +313,6 @@ func TestAbortedSwitchoverRestoresOldPrimary(t *testing.T) {
 		w.primary()
 		w.start()
 		w.transition(api.TransitionSwitchover, self, "c-3")
-		time.Sleep(pace.ServeOn)
 		w.settle()
 		w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
 		w.settle()
@@ -323,50 +321,6 @@ func TestAbortedSwitchoverRestoresOldPrimary(t *testing.T) {
 			t.Errorf("generation %d", s.CurrentPrimaryGeneration)
 		}
 	})
-}
-
-// The second attempt gets the full delay: the time before it does not count.
-func TestSwitchoverCancelledEarlyDoesNotAffectClients(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
-		w.primary()
-		w.start()
-		for _, attempt := range []string{"x1", "x2"} {
-			w.transition(api.TransitionSwitchover, self, "c-3")
-			w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition.Attempt = attempt })
-			time.Sleep(pace.ServeOn - 100*time.Millisecond)
-			w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })
-			time.Sleep(time.Second)
-			w.wantSteps("open writes")
-		}
-	})
-}
-
-// Fencing, a shutdown or a failover ends the delay at once.
-func TestUrgentEventsEndStepDownDelay(t *testing.T) {
-	for name, comes := range map[string]func(*world){
-		"a failover": func(w *world) {
-			w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition.Kind = api.TransitionFailover })
-		},
-		"the end of the Pod": func(w *world) {
-			w.stopping.asked.Store(true)
-			w.loop.Wake()
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
-				w.primary()
-				w.start()
-				w.transition(api.TransitionSwitchover, self, "c-3")
-				w.settle()
-				w.wantSteps("open writes")
-				comes(w)
-				w.settle()
-				w.wantSteps("open writes", "demote")
-			})
-		})
-	}
 }
 
 func TestPrimaryThatCannotWriteHandsOverAtOnce(t *testing.T) {

@@ -2,8 +2,10 @@ package member
 
 import (
 	"cmp"
+	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -39,13 +41,28 @@ func (p *pass) answerBootstrap(t *api.PrimaryTransition) {
 		p.answer(protocol.BootstrapSpent, why)
 		return
 	}
+	isolated := 1+len(reports) < p.i.MinMembers
+	if t.To == "" && p.awaitsRecount(isolated, reports) {
+		p.d.Why = "waiting for the other instances to notice this one"
+		return
+	}
 	p.d.Membership.Bootstrap = &protocol.BootstrapAnswer{
-		Attempt: t.Attempt, Outcome: protocol.BootstrapStopped, Held: p.f.MySQL.Held(), Isolated: 1+len(reports) < p.i.MinMembers,
+		Attempt: t.Attempt, Outcome: protocol.BootstrapStopped, Held: p.f.MySQL.Held(), Isolated: isolated,
 	}
 	p.d.Why = "waiting for " + cmp.Or(t.To, "the operator") + " to start the group"
 	if target {
 		p.bootstrap(t)
 	}
+}
+
+// awaitsRecount reports whether a peer still counts itself as isolated, from before this instance returned. This instance's
+// answer may be the last one, on which the operator would pass that peer over for one that really is isolated.
+func (p *pass) awaitsRecount(isolated bool, reports []protocol.Report) bool {
+	connected := &p.m.attempt.connected
+	connected.track(!isolated, p.f.Now)
+	return !isolated && !connected.reached(pace.AnswersLast, p.f.Now) && slices.ContainsFunc(reports, func(r protocol.Report) bool {
+		return r.Membership != nil && r.Membership.Bootstrap != nil && r.Membership.Bootstrap.Isolated
+	})
 }
 
 // bootstrapped reports whether the majority in a peer's report comes from this very attempt. Any other member that knows

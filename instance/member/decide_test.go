@@ -234,10 +234,9 @@ func TestLeaving(t *testing.T) {
 	full := func(w *world) { w.facts.NoRoom = true }
 	leaves, handsOver := steps{Leave, RefuseClients}, steps{HandOver, Leave, RefuseClients}
 	check(t, map[string]situation{
-		"a switchover keeps serving at first": {given: given{primary, switchover}, within: pace.ServeOn, role: Primary},
-		"then hands over":                     {given: given{primary, switchover}, steps: steps{HandOver, RefuseClients, AdmitClients}},
-		"only once":                           {given: given{primary, switchover, failing(HandOver)}, within: time.Minute, steps: steps{HandOver}, role: Primary},
-		"not after an election":               {given: given{switchover}},
+		"a switchover hands over": {given: given{primary, switchover}, steps: steps{HandOver, RefuseClients}},
+		"only once":               {given: given{primary, switchover, failing(HandOver)}, within: time.Minute, steps: steps{HandOver}, role: Primary},
+		"not after an election":   {given: given{switchover}},
 		"the target calls for an unrouted primary": {
 			given: given{func(w *world) {
 				w.intent.Switchover = &api.PrimaryTransition{Attempt: "s", From: second, To: me, Cause: api.CauseUnreachable}

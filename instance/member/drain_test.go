@@ -6,7 +6,6 @@ import (
 	"time"
 
 	. "cnmsql.co/operator/instance/member"
-	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
@@ -18,13 +17,12 @@ func TestOnlyAPlannedDepartureWaitsForProxies(t *testing.T) {
 		hold   rolestream.Hold
 		steps  steps
 	}{
-		"routes still change": {given{primary, switchover}, pace.ServeOn, rolestream.NoHold, nil},
-		"a switchover":        {given{primary, switchover}, time.Second, rolestream.Drain, nil},
-		"an eviction":         {given{primary, switchover, stopping}, tick, rolestream.Drain, nil},
-		"a restart in place":  {given{primary, stopping}, 2 * time.Second, rolestream.Drain, nil},
-		"the time is up":      {given{primary, switchover, timeUp}, time.Second, rolestream.Withdraw, steps{HandOver}},
-		"a secondary":         {given{stopping}, tick, rolestream.Withdraw, steps{Leave, RefuseClients}},
-		"a minority":          {given{primary, minority, stopping}, tick, rolestream.Withdraw, steps{Leave, RefuseClients}},
+		"a switchover":       {given{primary, switchover}, time.Second, rolestream.Drain, nil},
+		"an eviction":        {given{primary, switchover, stopping}, tick, rolestream.Drain, nil},
+		"a restart in place": {given{primary, stopping}, 2 * time.Second, rolestream.Drain, nil},
+		"the time is up":     {given{primary, switchover, timeUp}, time.Second, rolestream.Withdraw, steps{HandOver}},
+		"a secondary":        {given{stopping}, tick, rolestream.Withdraw, steps{Leave, RefuseClients}},
+		"a minority":         {given{primary, minority, stopping}, tick, rolestream.Withdraw, steps{Leave, RefuseClients}},
 	} {
 		w := newWorld(t)
 		w.facts.Proxies.Waiting = 1

@@ -1,9 +1,6 @@
 package member
 
-import (
-	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pace"
-)
+import api "cnmsql.co/operator/api/v1alpha1"
 
 // leave stops Group Replication, and reports whether it is stopped.
 func (p *pass) leave(why string) bool {
@@ -47,13 +44,10 @@ func (p *pass) handOver() bool {
 		return false
 	}
 	target := p.g.Member(t.To)
-	routed := !p.f.Stopping && !p.i.Fenced && !t.Unserved()
 	switch {
 	case target == nil || target.State != api.MemberOnline:
 		h.refusal = t.To + " is not an ONLINE member of the group"
 		return false
-	case routed && p.f.Now-h.seenAt < pace.ServeOn:
-		p.d.Why = "serving connected clients until new ones are no longer routed here"
 	case p.drain():
 	default:
 		p.do(Step{Kind: HandOver, Attempt: t.Attempt, Target: *target, Why: "handing the primary role over to " + t.To})

@@ -89,6 +89,8 @@ type attemptMemory struct {
 	// unrun reports whether this process saw the Cluster before the attempt had a target, so no earlier one has run it.
 	unrun               bool
 	targeted, confirmed stopwatch
+	// connected runs while this instance reaches a majority of the instances.
+	connected stopwatch
 	// armed is true from when this process begins to record the attempt until it runs it. recorded reports whether that
 	// write succeeded.
 	armed, recorded, ran bool
@@ -97,7 +99,6 @@ type attemptMemory struct {
 // handoverMemory is about the pending switchover.
 type handoverMemory struct {
 	id      string
-	seenAt  time.Duration
 	called  bool
 	refusal string
 }
@@ -274,7 +275,7 @@ func (m *Memory) observeIntent(f Facts, i Intent) {
 	}
 	m.known = i.Known
 	if t := i.Switchover; t != nil && t.Attempt != m.handover.id {
-		m.handover = handoverMemory{id: t.Attempt, seenAt: f.Now}
+		m.handover = handoverMemory{id: t.Attempt}
 	}
 	if incarnation := i.View.Incarnation(); incarnation != m.join.incarnation {
 		m.join = joinMemory{incarnation: incarnation}
@@ -289,7 +290,8 @@ func (m *Memory) observeIntent(f Facts, i Intent) {
 	if f.group() != nil {
 		primary = f.primary()
 	}
-	if m.wasPrimary && !primary || m.wasNamed && !named {
+	// In a switchover, -rw selects the former primary until the operator has recorded the new one.
+	if named && !primary && i.Switchover != nil || m.wasPrimary && !primary || m.wasNamed && !named {
 		m.routedUntil = f.Now + pace.RoutesLag
 	}
 	m.wasPrimary, m.wasNamed = primary, named

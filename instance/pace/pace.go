@@ -38,12 +38,15 @@ const (
 	// ApplierBound is how long the next primary's applier may make no progress before the manager checks whether
 	// clients block it.
 	ApplierBound = 10 * time.Second
-	// RoutesLag is how long clients may be routed to a former primary after the Cluster names another. The labels, the
+	// RoutesLag is how long clients may be routed to a former primary after the operator has finished the transition. The
 	// endpoints and each node's kube-proxy must follow, and by default kube-proxy syncs once a second.
 	RoutesLag = 3 * time.Second
-	// ServeOn is how long a primary keeps serving its connected clients after it first sees a switchover. Meanwhile new
-	// connections are routed away, which starts the second in which each kube-proxy does not sync again. The new
-	// primary should be ready by the end of that second. This value leaves 0.45 s for the handoff and its propagation.
+	// RoutesHold is how long a change of primary leaves the Pods' labels and readiness as they are. A change of either would
+	// start a sync period of kube-proxy, for which the route to the new primary would then wait.
+	RoutesHold = 3 * time.Second
+	// ServeOn is how long the primary of an older release keeps serving after it first sees a switchover.
+	//
+	// Deprecated: a primary steps down at once.
 	ServeOn = 550 * time.Millisecond
 	// ReassertPause is the minimum interval between two reversals of an external change to read-only, if the Cluster
 	// sets no failover cooldown. ClockError is how far in the future the record of the last reversal may be and still

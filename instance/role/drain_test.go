@@ -17,7 +17,6 @@ func TestOnlyAPlannedStepDownWaitsForProxies(t *testing.T) {
 		again  time.Duration
 	}{
 		"a switchover":           {func(*scenario) {}, drain, full},
-		"routes still change":    {func(s *scenario) { s.f.TransitionKnown = 0 }, rolestream.NoHold, pace.ServeOn},
 		"aborted":                {func(s *scenario) { s.i.Transition = nil }, rolestream.NoHold, 0},
 		"an eviction":            {func(s *scenario) { s.f.TransitionKnown, s.f.ShuttingDown, s.i.Transition.Unserved = 0, true, true }, drain, full},
 		"a restart in place":     {func(s *scenario) { s.i.Transition, s.f.ShuttingDown, s.f.StepDownDue = nil, true, true }, drain, full},
@@ -34,8 +33,8 @@ func TestOnlyAPlannedStepDownWaitsForProxies(t *testing.T) {
 		"it is failing":          {func(s *scenario) { s.i.PrimaryFailing = true }, withdraw, 0},
 		"the volume is full":     {func(s *scenario) { s.f.NoRoom = true }, withdraw, 0},
 	} {
-		s := servingOn(t)
-		s.f.TransitionKnown, s.f.Proxies.Waiting = pace.ServeOn, 1
+		s := steppingDown(t)
+		s.f.Lease.Left, s.f.Proxies.Waiting = 5*time.Second, 1
 		c.change(s)
 		if d := role.Decide(s.f, s.i); d.Hold != c.hold || d.Again != c.again || (d.Step.Kind == role.Demote) != (c.hold == withdraw) {
 			t.Errorf("%s: %q with hold %d, again after %s", name, d.Step.Kind, d.Hold, d.Again)

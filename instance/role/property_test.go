@@ -10,7 +10,6 @@ import (
 	"pgregory.net/rapid"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
 )
@@ -139,7 +138,7 @@ func anyFacts(t *rapid.T) role.Facts {
 	f.Misled = rapid.Bool().Draw(t, "misled")
 	f.ApplierLocked = rapid.IntRange(0, 4).Draw(t, "applier locked") == 0
 	f.NoRoom = rapid.IntRange(0, 4).Draw(t, "no room") == 0
-	f.TransitionKnown = time.Duration(rapid.IntRange(0, 10).Draw(t, "transition known")) * pace.ServeOn / 8
+	f.TransitionKnown = time.Duration(rapid.IntRange(0, 10).Draw(t, "transition known")) * time.Second / 16
 	f.ShuttingDown = rapid.IntRange(0, 4).Draw(t, "shutting down") == 0
 	f.StepDownDue = f.ShuttingDown && flag("step-down due")
 	if rapid.IntRange(0, 3).Draw(t, "externally read-only") == 0 {
@@ -481,17 +480,10 @@ func TestAWritableServerIsEitherThePrimaryWithTheLeaseOrDemoted(t *testing.T) {
 		if may && !vain && d.Step.Kind == role.Demote {
 			t.Fatalf("the primary is demoted: %s", d.Why)
 		}
-		if !may && d.Step.Kind != role.Demote && !target(f, i) && !servingTimeLeft(f, i, d) {
+		if !may && d.Step.Kind != role.Demote && !target(f, i) {
 			t.Fatalf("%q (%s) while writable", d.Step.Kind, d.Why)
 		}
 	})
-}
-
-// servingTimeLeft reports whether a primary keeps serving briefly before its handoff, with a lease that outlasts the delay.
-func servingTimeLeft(f role.Facts, i role.Intent, d role.Decision) bool {
-	t := pending(i)
-	return t != nil && t.Kind == role.Switchover && i.CurrentPrimary == f.Instance && holds(f) && !i.Fenced && !f.StepDownDue &&
-		d.Step.Kind == role.Wait && d.Again > 0 && f.TransitionKnown+d.Again <= pace.ServeOn && d.Again < f.Lease.Left
 }
 
 func TestQueriesAreNotRepeatedForSameFacts(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -34,6 +35,8 @@ type Probes struct {
 	MaxLag func() time.Duration
 
 	started, wasReady atomic.Bool
+	// readyAt is when the instance was last judged ready.
+	readyAt atomic.Pointer[time.Time]
 }
 
 // Handler serves /livez, /startupz and /readyz.
@@ -53,8 +56,19 @@ func (p *Probes) ready() string {
 		return "" // no other instance could take the clients of a busy primary
 	}
 	why := p.judge(r)
+	if why == "" {
+		p.readyAt.Store(new(time.Now()))
+	} else if p.holdsReadiness(r) {
+		return ""
+	}
 	p.wasReady.Store(why == "")
 	return why
+}
+
+// holdsReadiness reports whether an instance stays Ready during a change of primary; see pace.RoutesHold.
+func (p *Probes) holdsReadiness(r protocol.Report) bool {
+	at := p.readyAt.Load()
+	return r.Role.Attempt != nil && *r.Role.Attempt != "" && at != nil && time.Since(*at) < pace.RoutesHold
 }
 
 func (p *Probes) judge(r protocol.Report) string {

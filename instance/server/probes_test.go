@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
@@ -229,4 +230,25 @@ func TestStartupProbePassesDuringProvisioning(t *testing.T) {
 			t.Errorf("%s: ready: %d %s", step, code, body)
 		}
 	}
+}
+
+func TestReadinessIsHeldOnlyBrieflyAndOnlyInAChangeOfPrimary(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &present{primary()}
+		ask := probing(p, new(-time.Second))
+		for _, step := range []struct {
+			attempt string
+			offline bool
+			want    int
+		}{
+			{"a", true, http.StatusServiceUnavailable}, {"", false, http.StatusOK}, {"", true, http.StatusServiceUnavailable},
+			{"", false, http.StatusOK}, {"b", true, http.StatusOK}, {"b", true, http.StatusOK}, {"b", true, http.StatusServiceUnavailable},
+		} {
+			p.report.Role.Attempt, p.report.MySQL.Offline = &step.attempt, step.offline
+			if code, why := ask("/readyz"); code != step.want {
+				t.Errorf("%+v: %d, %s", step, code, why)
+			}
+			time.Sleep(time.Second)
+		}
+	})
 }

@@ -10,6 +10,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/internal/execute"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -131,6 +132,8 @@ func (o *operator) do(a core.Action, then func(error)) {
 		call(func() bool { w.deleting(i, a.PodUID, why); w.deletePod(i, a.PodUID); return true })
 	case core.LabelPod:
 		o.label(a, then)
+	case plan.PinServices:
+		o.pinService(a, then)
 	case core.FreeLease:
 		call(func() bool { return w.freeLease(api.LeaseHolder(a.Instance, a.PodUID), a.Boot) })
 	case core.RecordFailover:

@@ -79,6 +79,7 @@ type apiServer struct {
 	cluster *stored
 	lease   *leaseObject
 	pods    [MaxInstances]*podObject
+	rw      service
 	uids    int
 	// beforeRevocation is the last version of the Cluster before the last revocation.
 	beforeRevocation *stored

@@ -284,6 +284,10 @@ func (i *instance) readiness(r *protocol.Report) {
 		ready := i.mgr.p.alive && !i.mgr.p.paused
 		if ready {
 			ready = readyNow(i)
+			if !ready && i.mgr.holdsReadiness() {
+				i.readiness(new(i.mgr.draft()))
+				return
+			}
 		}
 		i.status(func(p *podObject) { p.ready = ready })
 	})

@@ -254,7 +254,7 @@ func (m *manager) moment(facts *protocol.MySQL) moment {
 	f.HandoverOverdue = lasts(&m.steppedAt, role.HandingOver(f, mo.intent), now) >= pace.HandoffBound
 	f.LeavingOverdue = lasts(&m.leavingAt, mo.intent.Leaving, now) >= pace.LeaveBound
 	f.AcksOverdue = m.acksOverdue(facts, mo.intent.AckTimeoutMillis, now)
-	if mo.intent.CurrentPrimary == m.me() {
+	if mo.intent.MayRouteTo(m.me()) {
 		m.wasOne, m.primaryAt = true, now
 	}
 	f.Closed = m.closedByOther(facts)

@@ -1,10 +1,6 @@
 package sim
 
-import (
-	"time"
-
-	"cnmsql.co/operator/instance/pace"
-)
+import "time"
 
 // These schedules expose a missing guard fastest.
 
@@ -102,15 +98,15 @@ var replayedBefore = []Fault{
 // changes the primary again, and then the request arrives.
 var labelledLate = []Fault{
 	{Kind: AskSwitchover, A: 2, At: 3855 * time.Millisecond, For: 13 * time.Second},
-	{Kind: SlowOperator, At: 3870*time.Millisecond + pace.ServeOn, For: 1500 * time.Millisecond},
-	{Kind: KillOperator, At: 4504*time.Millisecond + pace.ServeOn, For: 1207 * time.Millisecond},
-	{Kind: AskSwitchover, A: 1, At: 4688*time.Millisecond + pace.ServeOn, For: 30 * time.Second},
+	{Kind: SlowOperator, At: 3870 * time.Millisecond, For: 1500 * time.Millisecond},
+	{Kind: KillOperator, At: 4504 * time.Millisecond, For: 1207 * time.Millisecond},
+	{Kind: AskSwitchover, A: 1, At: 4688 * time.Millisecond, For: 30 * time.Second},
 }
 
 // In promotedAndTorn, a newly promoted primary's disk loses what it had received before the promotion. Only the former
 // primary is left to query, and it received none of that from the new one.
 var promotedAndTorn = []Fault{
-	{Kind: AskSwitchover, A: 1, At: 2 * time.Second}, {Kind: TearDisk, A: 1, At: 2100*time.Millisecond + pace.ServeOn, For: time.Second},
+	{Kind: AskSwitchover, A: 1, At: 2 * time.Second}, {Kind: TearDisk, A: 1, At: 2100 * time.Millisecond, For: time.Second},
 }
 
 // In confirmedAndLost, the primary c1-2 is partitioned from the API server, and keeps writing on its peers'

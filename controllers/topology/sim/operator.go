@@ -6,6 +6,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -21,6 +22,7 @@ type operator struct {
 	// stale is true while its watches are stalled.
 	stale bool
 
+	pin        snapshot.Pin
 	cluster    *stored
 	lease      *leaseObject
 	leaseSince time.Duration
@@ -81,6 +83,7 @@ func (o *operator) boot() {
 	o.loop, o.acks.loop = loop{o: o, look: o.pass}, loop{o: o, look: o.keepAcks}
 	o.rollout = loop{o: o, look: o.keepRollout}
 	o.p.start()
+	o.releasePin(false)
 	for i := range o.sights {
 		o.sights[i].read = o.now()
 	}

@@ -4,19 +4,17 @@ import (
 	"iter"
 	"slices"
 	"time"
-
-	"cnmsql.co/operator/instance/pace"
 )
 
 // pairBegins is the time of a pair's first fault. The Cluster is idle by then.
 const pairBegins = 1500 * time.Millisecond
 
 // Offsets of a pair's second fault. The steps of a change of primary take less than 200 ms here, and get a fine grid. A
-// planned change starts with the decision, and runs its other steps after the old primary has served for pace.ServeOn.
+// planned change gets it for longer, until its labels have moved.
 // The remaining offsets are one point within each shipped period.
 var (
 	closely = grid(0, 200*time.Millisecond, 8*time.Millisecond)
-	planned = slices.Concat(grid(0, 40*time.Millisecond, 8*time.Millisecond), grid(pace.ServeOn, pace.ServeOn+200*time.Millisecond, 8*time.Millisecond))
+	planned = slices.Concat(closely, grid(300*time.Millisecond, 450*time.Millisecond, 24*time.Millisecond))
 	widely  = []time.Duration{500 * time.Millisecond, 2 * time.Second, 5500 * time.Millisecond, 9 * time.Second, 12 * time.Second, 16 * time.Second, 21 * time.Second}
 	lengths = []time.Duration{700 * time.Millisecond, 25 * time.Second}
 )

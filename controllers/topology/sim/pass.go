@@ -110,6 +110,9 @@ func (o *operator) snapshot(asked *answers) snapshot.Snapshot {
 		}
 		s.Instances = append(s.Instances, in)
 	}
+	if s.Cluster.Status.RoutesWrites() {
+		s.Pin = &o.pin
+	}
 	w.showNodes(&s)
 	o.recallShutdown(&s)
 	s.Resolve(o.cluster.timeline)

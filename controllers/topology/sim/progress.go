@@ -54,6 +54,8 @@ func (w *World) unrouted(n int) string {
 	switch pod := w.api.pods[n]; {
 	case pod == nil || pod.role != api.RolePrimary || !pod.routable:
 		return "its Pod lacks the primary label"
+	case !w.api.rw.selects(pod):
+		return "-rw is pinned to " + w.api.rw.pinned
 	case w.net.podOnly[n] > 0 && w.cutFromAPI(n) && !slices.ContainsFunc(w.inst, reached):
 		return "isolated"
 	case !pod.ready:

@@ -30,7 +30,7 @@ func runUntil(t *testing.T, cfg Config, seed uint64, faults []Fault, limit time.
 func replaced(w *World) bool {
 	n := w.primaryNow()
 	s := w.inst[n].srv
-	return n != 0 && s.accepting() && w.api.pods[n].role == api.RolePrimary && s.facts().SemiSync.Clients > 0
+	return n != 0 && s.accepting() && w.api.rw.selects(w.api.pods[n]) && s.facts().SemiSync.Clients > 0
 }
 
 func TestALostPrimaryIsReplacedRightAfterTheFailureTimeout(t *testing.T) {

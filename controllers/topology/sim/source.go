@@ -112,7 +112,7 @@ func (w *World) dialSource(n int) endpoint {
 // routedPrimary returns the server behind the -rw Service, or nil.
 func (w *World) routedPrimary() *server {
 	for n, p := range w.api.pods {
-		if p != nil && p.role == api.RolePrimary && p.routable && p.ready && !p.terminating && w.follow.routed {
+		if w.api.rw.selects(p) && p.ready && !p.terminating && w.follow.routed {
 			if s := w.pod(n, p.uid).srv; !s.offline {
 				return s
 			}

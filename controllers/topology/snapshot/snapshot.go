@@ -28,6 +28,8 @@ type Snapshot struct {
 	DeletedNodes []string `json:"deletedNodes,omitempty"`
 	// SharedZone is set if semi-sync is on and replicas are in the primary's zone, although the nodes span several.
 	SharedZone *SharedZone `json:"sharedZone,omitempty"`
+	// Pin is nil if none of the Cluster's Services routes writes.
+	Pin *Pin `json:"pin,omitempty"`
 	// Timeline reads the GTID positions in the status, the lease and the annotations as sets.
 	Timeline gtid.Timeline `json:"-"`
 	// Fresh is set if every report was requested in this pass, after the Lease was read and less than AnswersHold ago.

@@ -11,8 +11,7 @@ import (
 // that two Pods never have the primary label at once.
 //
 // A request from an earlier generation to label another Pod may still be in flight, although its sender has given up.
-// So every other Pod first gets the current generation, which makes that request fail. This happens as soon as the
-// promotion is recorded, because clients wait once the primary is writable.
+// So every other Pod first gets the current generation, which makes that request fail.
 func updateLabels(p *plan.Plan) {
 	var take, bar, give []plan.Action
 	for _, i := range p.Snapshot.Instances {
@@ -38,16 +37,16 @@ func updateLabels(p *plan.Plan) {
 		bar = nil
 	}
 	labels := slices.Concat(take, bar, give)
-	if len(give) > 0 && labelPrimaryEarly(p, labels) {
+	if labelsWait(p, labels) || len(give) > 0 && routeEarly(p, labels) {
 		return
 	}
 	// Labels go first, so that no failed action keeps clients from the right server.
 	p.Decision.Actions = slices.Concat(labels, p.Decision.Actions)
 }
 
-// labelPrimaryEarly schedules the label changes before the status write, because clients wait for the primary's label.
+// routeEarly schedules the pin or the label changes before the status write, because clients wait for them.
 // That is safe only if the stored status already names this primary. It reports whether it scheduled them.
-func labelPrimaryEarly(p *plan.Plan, labels []plan.Action) bool {
+func routeEarly(p *plan.Plan, labels []plan.Action) bool {
 	if !storedPrimary(p) {
 		return false
 	}

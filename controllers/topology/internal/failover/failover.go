@@ -141,14 +141,26 @@ func Elect(p *plan.Plan, why string) {
 
 // promoteWinner writes the transition to the winner of an election.
 func promoteWinner(p *plan.Plan, e election.Result, why string) {
-	old := p.Primary()
 	pauseFailback(p, e.Winner)
 	transition.StartFailover(p, failoverCause(p), e.Winner, why)
 	p.Decision.Risk = e.Risk
 	p.Warn(api.EventFailoverStarted, "the primary %s has failed (%s); promoting %s: %s", p.Status.CurrentPrimary, why, e.Winner, e.Verdict)
 	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted in place of %s", e.Winner, p.Status.CurrentPrimary)
-	if old != nil && old.Pod != nil && old.Unreachable() && !old.Stopping() && !p.Fenced(old.Name) {
-		p.Act(plan.Action{Kind: plan.DeletePod, Instance: old.Name, PodUID: old.Pod.UID, Why: "the former primary is unreachable: " + why})
+	if !DeletesLate(p, p.Pending()) {
+		DeleteUnreachable(p, p.Pending())
+	}
+}
+
+// DeletesLate reports whether the former primary's Pod is deleted at the end of a failover, instead of at its start. A
+// revocation has already fenced it, and the deletion would change endpoints before -rw routes to the successor (ADR 12).
+func DeletesLate(p *plan.Plan, t *api.PrimaryTransition) bool {
+	return t.Revocation != nil && p.Snapshot.Pin != nil
+}
+
+// DeleteUnreachable deletes the Pod of the primary that a failover replaces, if its manager does not answer.
+func DeleteUnreachable(p *plan.Plan, t *api.PrimaryTransition) {
+	if old := p.Instance(t.From); old != nil && old.Pod != nil && old.Unreachable() && !old.Stopping() && !p.Fenced(old.Name) {
+		p.Act(plan.Action{Kind: plan.DeletePod, Instance: old.Name, PodUID: old.Pod.UID, Why: "the former primary is unreachable: " + t.Reason})
 	}
 }
 

@@ -62,6 +62,8 @@ const (
 	CreatePod     ActionKind = "create Pod"
 	DeletePod     ActionKind = "delete Pod"
 	LabelPod      ActionKind = "label Pod"
+	// PinServices points the rw Services at the primary of a Generation by name, before its label is added.
+	PinServices ActionKind = "route writes to"
 	// FreeLease releases the primary lease of a holder that has exited.
 	FreeLease ActionKind = "free lease"
 	// RecordFailover depends only on the stored status, and runs even if the status write fails.

@@ -46,6 +46,9 @@ func CompleteTransition(p *plan.Plan) {
 		now := p.Now()
 		p.Status.PrimaryFailingSince = &now
 	}
+	if failover.DeletesLate(p, t) && t.From != t.To {
+		failover.DeleteUnreachable(p, t)
+	}
 	p.Status.PrimaryOpening = nil
 	if p.Status.TargetPrimary == t.From {
 		p.Status.TargetPrimary = t.To

@@ -59,7 +59,7 @@ func YieldToPromotion(p *plan.Plan) {
 func aboutToServe(p *plan.Plan, t *api.PrimaryTransition) bool {
 	from, to := p.InstanceOrEmpty(t.From), p.Instance(t.To)
 	return to.Running() && !to.Report.Leads() && !to.RefusesPromotion(t) && !p.Fenced(t.To) && to.Report.MySQL.Unapplied().IsEmpty() &&
-		p.Snapshot.Lease.HeldBy(t.To) && (from.Pod == nil || from.Pod.Role != api.RolePrimary)
+		p.Snapshot.Lease.HeldBy(t.To) && (p.Snapshot.Pin != nil || from.Pod == nil || from.Pod.Role != api.RolePrimary)
 }
 
 // Urgency is how a decision competes with those of other Clusters.
@@ -98,8 +98,12 @@ func stillPromoting(read *api.Cluster, d *plan.Decision) bool {
 // canWait reports whether a commit only describes a failover: no action needs it, and it changes no replica's duties.
 func canWait(read *api.Cluster, d *plan.Decision) bool {
 	finished := completesFailover(read, d) && d.Code == CodeHealthy && d.Status.PrimaryTransition == nil
+	urgent := func(a plan.Action) bool {
+		cleansUp := finished && a.Kind == plan.DeletePod && a.Instance == read.Status.PrimaryTransition.From
+		return a.Kind != plan.RecordFailover && !cleansUp
+	}
 	return (finished || stillPromoting(read, d)) &&
-		!slices.ContainsFunc(d.Actions, func(a plan.Action) bool { return a.Kind != plan.RecordFailover }) &&
+		!slices.ContainsFunc(d.Actions, urgent) &&
 		slices.Equal(read.Status.DivergedInstances, d.Status.DivergedInstances) && !durability.RecordsShutdown(&d.Status) &&
 		equality.Semantic.DeepEqual(read.Status.NeverPromote, d.Status.NeverPromote)
 }

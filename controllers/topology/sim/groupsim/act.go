@@ -11,6 +11,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/internal/execute"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -94,6 +95,10 @@ func (o *operator) doAll(read *api.Cluster, actions []core.Action, then func([]e
 
 func (o *operator) do(read *api.Cluster, a *core.Action, then func(error)) {
 	w := o.w
+	if a.Kind == plan.PinServices {
+		o.pinService(a, then)
+		return
+	}
 	send := func() { o.request(func() bool { return w.do(read, a) }, then) }
 	if a.Kind != core.LabelPod || a.Role != api.RolePrimary {
 		send()

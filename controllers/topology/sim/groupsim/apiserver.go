@@ -17,6 +17,7 @@ type apiServer struct {
 	cluster *api.Cluster
 	// version is the Cluster's resourceVersion.
 	version int
+	rw      service
 }
 
 func (a *apiServer) init(w *world) {

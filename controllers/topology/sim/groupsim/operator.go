@@ -21,6 +21,8 @@ type operator struct {
 	cached, cluster *api.Cluster
 	sights          [maxOrdinal + 1]sight
 
+	pin snapshot.Pin
+
 	busy, again bool
 	// recheckAt is when the next pass is due without a change; zero for never.
 	recheckAt time.Duration
@@ -40,7 +42,10 @@ type sight struct {
 	arrived, read time.Duration
 }
 
-func (w *world) startOperator() { w.op = &operator{w: w, p: &process{node: &w.operatorNode}} }
+func (w *world) startOperator() {
+	w.op = &operator{w: w, p: &process{node: &w.operatorNode}}
+	w.op.releasePin(false)
+}
 
 func (w *world) killOperator() {
 	if w.op != nil {
@@ -215,7 +220,7 @@ func (o *operator) snapshot(read *api.Cluster, a *answers) snapshot.Snapshot {
 	w := o.w
 	s := snapshot.Snapshot{
 		Now: w.date(), NewAttempt: "attempt-" + strconv.Itoa(w.next()), Cluster: read, Fresh: a != nil && w.now-a.at < snapshot.AnswersHold,
-		Instances: make([]snapshot.Instance, 0, len(w.instances)),
+		Instances: make([]snapshot.Instance, 0, len(w.instances)), Pin: &o.pin,
 	}
 	for _, i := range w.instances {
 		seen := &o.sights[i.ordinal]

@@ -57,7 +57,7 @@ func (w *world) awaitWrites(alone bool) {
 // takesWrites reports whether a write through the -rw Service commits.
 func (w *world) takesWrites() bool {
 	return slices.ContainsFunc(w.instances, func(i *instance) bool {
-		return i.server.canCommit() && i.pod != nil && i.pod.Ready && i.pod.Routable && i.pod.Role == api.RolePrimary
+		return i.server.canCommit() && w.api.rw.routesTo(i)
 	})
 }
 

@@ -187,6 +187,8 @@ func (i *instance) lacks(c *api.Cluster) string {
 		return "has a manager that is starting"
 	case pod.Role != role || !pod.Routable:
 		return "has the wrong labels"
+	case i.w.api.rw.pinned == i:
+		return "is still selected by name"
 	case pod.RestartOrder != c.Annotations[api.AnnotationRestart]:
 		return "was not restarted"
 	case !c.Status.GroupReplication.Admits(i.name):

@@ -11,6 +11,7 @@ import (
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -72,7 +73,7 @@ func (f *Fleet) Cluster(name string) *api.Cluster {
 	return nil
 }
 
-// Serves reports whether a Cluster's primary commits, and has the labels that route clients to it.
+// Serves reports whether a Cluster's primary commits, and the -rw Service selects it.
 func (f *Fleet) Serves(ctx context.Context, cluster string) bool {
 	c := f.Cluster(cluster)
 	if c == nil || c.Status.CurrentPrimary == "" {
@@ -82,8 +83,10 @@ func (f *Fleet) Serves(ctx context.Context, cluster string) bool {
 	s.set.mu.Lock()
 	commits := s.acceptsWrites()
 	s.set.mu.Unlock()
+	rw := &corev1.Service{}
 	return commits && f.client.Get(ctx, client.ObjectKey{Namespace: Namespace, Name: c.Status.CurrentPrimary}, pod, client.UnsafeDisableDeepCopy) == nil &&
-		pod.Labels[api.LabelRole] == api.RolePrimary && pod.Labels[api.LabelRoutable] == "true"
+		f.client.Get(ctx, client.ObjectKey{Namespace: Namespace, Name: c.ServiceName("rw")}, rw, client.UnsafeDisableDeepCopy) == nil &&
+		labels.SelectorFromSet(rw.Spec.Selector).Matches(labels.Set(pod.Labels))
 }
 
 // Lose stops an instance as the loss of its node does. Its connections go silent, and its Pod object stays as it is.

@@ -1,0 +1,46 @@
+package decide_test
+
+import (
+	"testing"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+func TestTheLabelsMoveAfterThePin(t *testing.T) {
+	promoted := func(w *World) { w.RecordPromotion().MakeWritable() }
+	pinned := func(ago time.Duration) func(*World) {
+		return func(w *World) { promoted(w); w.Pin = &snapshot.Pin{Generation: 4, At: Now.Add(-ago)} }
+	}
+	for name, tc := range map[string]struct {
+		change       func(*World)
+		pins, labels bool
+	}{
+		"the handoff":                 {change: func(*World) {}},
+		"a slow handoff":              {change: func(w *World) { w.Now = Now.Add(3 * time.Second) }, labels: true},
+		"the old Pod is not Ready":    {change: func(w *World) { w.Inst(1).Pod.Ready = false }, labels: true},
+		"a replica is fenced":         {change: func(w *World) { w.Cluster.Status.FencedInstances = []string{"c1-3"} }, labels: true},
+		"there is no rw Service":      {change: func(w *World) { w.Pin = nil }, labels: true},
+		"the target is writable":      {change: promoted, pins: true},
+		"the target is not Ready":     {change: func(w *World) { promoted(w); w.Inst(2).Pod.Ready = false }, labels: true},
+		"the pin is on its way":       {change: pinned(time.Millisecond)},
+		"the pin has had time enough": {change: pinned(time.Second), labels: true},
+	} {
+		w := Healthy()
+		w.StartTransition(api.TransitionSwitchover, "c1-2")
+		w.StepDown("1:1-100")
+		w.Pin, w.Inst(1).Pod.Role, w.Inst(1).Pod.Routable = &snapshot.Pin{}, api.RolePrimary, true
+		tc.change(w)
+		d := w.Decide()
+		if HasAction(d, plan.PinServices) != tc.pins || HasAction(d, core.LabelPod) != tc.labels {
+			t.Errorf("%s: %q", name, Actions(d))
+		}
+		if ends := !d.FirstOnly && d.Status.PrimaryTransition == nil; !tc.labels && (ends || d.Recheck > 3*time.Second) {
+			t.Errorf("%s: the labels wait, but the transition ends (%t) or the next pass is in %s", name, ends, d.Recheck)
+		}
+	}
+}

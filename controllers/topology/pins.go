@@ -1,0 +1,32 @@
+package topology
+
+import (
+	"context"
+
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/pin"
+	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+)
+
+// pinServices points the rw Services at a new primary. It is tried once: the labels follow, and route clients anyway.
+func (r *Reconciler) pinServices(ctx context.Context, c *api.Cluster, a core.Action) {
+	ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
+	defer cancel()
+	if err := pin.Set(ctx, r.Client, Manager, c, a.Instance); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "cannot route to the new primary by name; the Services follow its label instead")
+	}
+	r.pins.Put(client.ObjectKeyFromObject(c), snapshot.Pin{Generation: a.Generation, At: r.Now()})
+}
+
+// lastPin returns Snapshot.Pin.
+func (r *Reconciler) lastPin(c *api.Cluster) *snapshot.Pin {
+	if len(pin.Services(c)) == 0 {
+		return nil
+	}
+	last, _ := r.pins.Get(client.ObjectKeyFromObject(c))
+	return &last
+}
