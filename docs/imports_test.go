@@ -56,7 +56,7 @@ func TestDecisionsDependOnNoClient(t *testing.T) {
 // See adr/0026-cloud-store-libraries.md.
 func TestTheInstanceManagerHasNoLargeClientLibrary(t *testing.T) {
 	for _, d := range list(t)[module+"cmd/instance"].Deps {
-		for _, never := range []string{"google.golang.org/grpc", "go.opentelemetry.io"} {
+		for _, never := range []string{"google.golang.org/grpc", "go.opentelemetry.io", "k8s.io/client-go/kubernetes", "sigs.k8s.io/controller-runtime"} {
 			if within(d, never) {
 				t.Errorf("cmd/instance depends on %s", d)
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
@@ -70,7 +71,7 @@ func (k *sourceCheck) run(ctx context.Context) ([]protocol.SourceProblem, error)
 		return nil, fmt.Errorf("the source %s has no connectionParameters, so there is no server to check; kubectl cnmsql status %s shows problems with its store",
 			c.Spec.Replica.Source, c.Name)
 	}
-	secrets, err := source.ReadSecrets(ctx, k.c, c)
+	secrets, err := source.ReadSecrets(c, func(key client.ObjectKey, s *corev1.Secret) error { return k.c.Get(ctx, key, s) })
 	if err != nil {
 		return nil, permitted(err, "read the source's Secrets")
 	}

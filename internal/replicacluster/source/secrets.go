@@ -1,7 +1,6 @@
 package source
 
 import (
-	"context"
 	"crypto/sha256"
 	"crypto/tls"
 	"encoding/hex"
@@ -12,7 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	"k8s.io/apimachinery/pkg/types"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
@@ -35,12 +34,13 @@ func SecretNames(c *api.Cluster) []string {
 	return names
 }
 
-// ReadSecrets returns those of SecretNames that exist.
-func ReadSecrets(ctx context.Context, r client.Reader, c *api.Cluster) (map[string]*corev1.Secret, error) {
+// ReadSecrets returns those of SecretNames that exist. It takes no controller-runtime client, because the instance
+// manager imports this package, and each of its processes would then register every Kubernetes kind.
+func ReadSecrets(c *api.Cluster, get func(types.NamespacedName, *corev1.Secret) error) (map[string]*corev1.Secret, error) {
 	secrets := map[string]*corev1.Secret{}
 	for _, name := range SecretNames(c) {
 		secret := &corev1.Secret{}
-		switch err := r.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: name}, secret); {
+		switch err := get(types.NamespacedName{Namespace: c.Namespace, Name: name}, secret); {
 		case err == nil:
 			secrets[name] = secret
 		case !apierrors.IsNotFound(err):

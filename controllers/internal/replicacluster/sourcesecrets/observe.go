@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -49,7 +50,7 @@ func (r *reconciler) read(ctx context.Context, c *api.Cluster) (reading, error) 
 	if next.inputs == last.inputs {
 		return last, nil
 	}
-	secrets, err := source.ReadSecrets(ctx, r.live, c)
+	secrets, err := source.ReadSecrets(c, func(key client.ObjectKey, s *corev1.Secret) error { return r.live.Get(ctx, key, s) })
 	if err != nil {
 		return reading{}, err
 	}
