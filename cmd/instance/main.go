@@ -22,6 +22,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 
 	"cnmsql.co/operator/cmd/internal/program"
@@ -61,6 +62,7 @@ func command(args []string, out io.Writer) error {
 		if err != nil {
 			return err
 		}
+		debug.FreeOSMemory() // it allocates too little to ever collect what its start left
 		return watchdog.Run(board, os.Stderr)
 	case len(args) > 1 && args[0] == "sidecar":
 		os.Exit(sidecar.Run(args[1:], sidecar.PodTimes, sidecar.Notify(), os.Stderr))

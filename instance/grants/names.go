@@ -23,8 +23,11 @@ const (
 	maxPassword   = 256
 )
 
+// maxHostBytes is not in hostPattern, where it would cost each process 200 KiB as it starts.
+const maxHostBytes = 255
+
 var (
-	hostPattern = regexp.MustCompile(`^[A-Za-z0-9%_.:/-]{1,255}$`)
+	hostPattern = regexp.MustCompile(`^[A-Za-z0-9%_.:/-]+$`)
 	optionName  = regexp.MustCompile(`^[A-Za-z0-9_]{0,64}$`)
 )
 
@@ -51,7 +54,7 @@ func CheckUser(name string) error {
 
 // CheckHost returns why a host pattern cannot be declared. Empty means %.
 func CheckHost(host string) error {
-	if host != "" && !hostPattern.MatchString(host) {
+	if host != "" && (len(host) > maxHostBytes || !hostPattern.MatchString(host)) {
 		return errors.New("must be a host name, address or pattern of at most 255 letters, digits and % _ . : / -")
 	}
 	return nil

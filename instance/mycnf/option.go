@@ -46,7 +46,7 @@ func readings(key string) []string {
 }
 
 func modern(name string) string {
-	return strings.NewReplacer("slave", "replica", "master", "source").Replace(name)
+	return strings.ReplaceAll(strings.ReplaceAll(name, "slave", "replica"), "master", "source")
 }
 
 // identity is the same for two keys that set the same option.

@@ -18,7 +18,10 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-var gcsBucketPattern = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{1,220}[a-z0-9]$`)
+var gcsBucketPattern = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]+[a-z0-9]$`)
+
+// maxGCSBucket is not in the pattern, which would grow with it.
+const maxGCSBucket = 222
 
 // gcs is a bucket of Google Cloud Storage, through its JSON API. See docs/adr/0026-cloud-store-libraries.md.
 type gcs struct {
@@ -27,7 +30,7 @@ type gcs struct {
 }
 
 func newGCS(c protocol.GCS) (*cloud, error) {
-	if !gcsBucketPattern.MatchString(c.Bucket) {
+	if len(c.Bucket) > maxGCSBucket || !gcsBucketPattern.MatchString(c.Bucket) {
 		return nil, misconfigured("bucket: %q is not a valid bucket name", c.Bucket)
 	}
 	source, err := googleTokens(c)
