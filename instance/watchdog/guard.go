@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mysqld"
 )
 
@@ -110,7 +111,7 @@ func (g *Guard) once(ctx context.Context) error {
 		case <-p.Gone():
 			exit, _ := p.Wait(ctx)
 			return fmt.Errorf("it exited: %s", exit)
-		case <-time.After(beatCheck):
+		case <-time.After(clock.UntilTick(beatCheck)):
 		}
 		if now := g.beats(); now != before {
 			before, missed = now, 0

@@ -134,7 +134,7 @@ func (r *Runner) Run(ctx context.Context) error {
 		case r.current() == nil:
 			r.woken.Wait(ctx, time.Hour)
 		default:
-			r.woken.Wait(ctx, poll)
+			r.woken.Wait(ctx, clock.UntilTick(poll))
 		}
 	}
 	return nil

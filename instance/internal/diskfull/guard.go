@@ -74,7 +74,7 @@ func (g *Guard) Run(ctx context.Context) error {
 	// Not waited for: a volume that hangs must not keep the manager from exiting.
 	go func() {
 		defer g.Lock.end()
-		for failing := false; ctx.Err() == nil; clock.Sleep(ctx, g.pause()) {
+		for failing := false; ctx.Err() == nil; clock.Tick(ctx, g.pause()) {
 			err := g.round(ctx)
 			if err != nil && !failing {
 				g.Log.Error(err, "managing the reserve of disk space")

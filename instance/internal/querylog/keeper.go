@@ -10,6 +10,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/clock"
 )
 
 const (
@@ -76,7 +77,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(interval):
+		case <-time.After(clock.UntilTick(interval)):
 		}
 	}
 	k.pass(context.WithoutCancel(ctx))

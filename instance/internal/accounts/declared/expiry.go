@@ -9,6 +9,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor/grantsql"
 	"cnmsql.co/operator/instance/internal/accounts/plan"
+	"cnmsql.co/operator/instance/internal/clock"
 )
 
 const (
@@ -27,16 +28,9 @@ func (a *Applier) Run(ctx context.Context) error {
 	if a.d.PartialRevokes {
 		following.Go(func() { a.followPartialRevokes(ctx) })
 	}
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
 	var due time.Time
 	var scanned int64
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-		}
+	for clock.Tick(ctx, tick) {
 		generation, primary := a.o.Primary()
 		if !primary {
 			due = time.Time{}
@@ -55,6 +49,7 @@ func (a *Applier) Run(ctx context.Context) error {
 			}
 		}
 	}
+	return nil
 }
 
 // discardExpired returns when it is due again.

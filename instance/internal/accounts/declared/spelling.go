@@ -17,7 +17,7 @@ type InitDB struct{ Owner, Database string }
 
 const (
 	// specEvery is how often followPartialRevokes checks the role and the spec. That needs no query.
-	specEvery = 200 * time.Millisecond
+	specEvery = 250 * time.Millisecond
 	// variableEvery is how often it reads the server's variable, which a user may set by hand.
 	variableEvery = 2 * time.Second
 )
@@ -33,10 +33,13 @@ func (a *Applier) followPartialRevokes(ctx context.Context) {
 	}
 	var seen, done state
 	var due time.Time
-	for ; ctx.Err() == nil; clock.Sleep(ctx, specEvery) {
+	for ; ctx.Err() == nil; clock.Tick(ctx, specEvery) {
 		generation, primary := a.o.Primary()
+		if !primary {
+			continue
+		}
 		wanted := a.o.WantsPartialRevokes()
-		if !primary || generation == seen.generation && wanted == seen.wanted && time.Now().Before(due) {
+		if generation == seen.generation && wanted == seen.wanted && time.Now().Before(due) {
 			continue
 		}
 		server, err := a.readSettings(ctx)

@@ -56,7 +56,7 @@ func New(o Options) *Filler { return &Filler{o: o} }
 
 // Run fills the cache after every change until ctx ends.
 func (f *Filler) Run(ctx context.Context) error {
-	for clock.Sleep(ctx, interval) {
+	for clock.Tick(ctx, interval) {
 		if err := f.pass(ctx); err != nil {
 			f.o.Log.V(1).Info("cannot fill the login cache", "error", err.Error())
 		}

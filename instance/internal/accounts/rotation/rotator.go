@@ -13,6 +13,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/accounts/declared"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -92,7 +93,7 @@ func (r *Rotator) Run(ctx context.Context) error {
 		if request.Superuser == nil && len(changing(request)) == 0 && len(found.Checks) > 0 {
 			pause *= checkAfter
 		}
-		again = time.After(pause)
+		again = time.After(clock.UntilTick(pause))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -151,5 +152,5 @@ func (h *Holder) confirmsLease() bool { return h.o.Voters != nil }
 
 // await returns how long to sleep for the given deadline, at most clockCheck.
 func (h *Holder) await(next time.Duration) time.Duration {
-	return min(clockCheck, max(time.Millisecond, next-h.o.Clock.Now()))
+	return min(clock.UntilTick(clockCheck), max(time.Millisecond, next-h.o.Clock.Now()))
 }

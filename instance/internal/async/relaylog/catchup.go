@@ -30,7 +30,10 @@ func (g *Guard) Run(ctx context.Context) error {
 		loops   sync.WaitGroup
 	)
 	loops.Go(func() {
-		g.repeat(ctx, flushInterval, "cannot flush the relay log; reporting it as lost", g.flushInBackground)
+		g.repeat(ctx, flushInterval, "cannot flush the relay log; reporting it as lost", func() error {
+			g.record.awaitMark(ctx, g.o.Cache)
+			return g.flushInBackground()
+		})
 	})
 	loops.Go(func() {
 		g.repeat(ctx, policyInterval, "cannot change how the relay log is flushed", func() error { return g.followPolicy(ctx, &applied) })
@@ -48,7 +51,7 @@ func (g *Guard) repeat(ctx context.Context, interval time.Duration, failure stri
 	const errorPause = time.Second
 	failing := false
 	for pause := interval; ; {
-		if clock.Sleep(ctx, pause); ctx.Err() != nil {
+		if clock.Tick(ctx, pause); ctx.Err() != nil {
 			return
 		}
 		if !g.checked.Load() {

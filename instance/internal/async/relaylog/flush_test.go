@@ -198,6 +198,21 @@ func TestGrowingRelayLogIsFlushedTenTimesASecond(t *testing.T) {
 	})
 }
 
+func TestFlushingStartsWithTheMark(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		v := newVolume(t)
+		g := v.start("a")
+		const markAt = time.Minute + time.Millisecond
+		time.AfterFunc(markAt, func() { v.Expect(g.record.setMark("a")).To(Succeed()) })
+		ctx, cancel := context.WithTimeout(t.Context(), markAt+flushInterval)
+		defer cancel()
+		flushed := false
+		g.flusher.sync = func(string) error { flushed = flushed || ctx.Err() == nil; return nil }
+		v.Expect(g.Run(ctx)).To(Succeed())
+		v.Expect(flushed).To(BeTrue())
+	})
+}
+
 func TestRepairFinishesAnInterruptedChangeOfTheIndex(t *testing.T) {
 	v := newVolume(t)
 	whole := slices.Clone(log(trx(1)))

@@ -11,6 +11,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/divergence/nodata"
 	"cnmsql.co/operator/instance/internal/divergence/rewind"
 	"cnmsql.co/operator/instance/mysql"
@@ -73,7 +74,7 @@ type Guard struct {
 func NewGuard(o Options) *Guard {
 	return &Guard{
 		Server: o.Server, o: o, turn: semaphore.NewWeighted(1),
-		record: record{path: filepath.Join(o.StateDir, recordFile)}, files: files{dir: o.LogDir},
+		record: record{path: filepath.Join(o.StateDir, recordFile), changed: clock.NewSignal()}, files: files{dir: o.LogDir},
 		flusher:     flusher{dir: o.LogDir, sync: syncFile},
 		withoutData: withoutData{finder: nodata.Finder{Dir: o.LogDir, Log: o.Log}, reading: semaphore.NewWeighted(allReaders)},
 	}

@@ -2,6 +2,7 @@ package relaylog
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"sync"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/file"
 )
 
@@ -42,6 +44,8 @@ func (d debt) none() bool { return !d.Unknown && d.Position.IsEmpty() && d.Trunc
 // record keeps a debt and the mark on the volume.
 type record struct {
 	path string
+	// changed is set when the mark may have changed.
+	changed clock.Signal
 
 	// saving is held for a change, and mu only for access to the fields below: a slow volume must not block a report.
 	saving sync.Mutex
@@ -66,6 +70,7 @@ func (r *record) loadLocked() error {
 		r.stored = stored{debt: debt{Unknown: true, Damaged: true}}
 	}
 	r.loaded = true
+	r.changed.Set()
 	return nil
 }
 
@@ -82,6 +87,17 @@ func (r *record) mark() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.stored.Unflushed
+}
+
+// awaitMark returns once the volume has this mark, or ctx is done. Only one goroutine may call it.
+func (r *record) awaitMark(ctx context.Context, cache string) {
+	for r.mark() != cache {
+		select {
+		case <-ctx.Done():
+			return
+		case <-r.changed:
+		}
+	}
 }
 
 // add returns once the debt is on the volume, with any that an earlier call could not save. get returns it either way.
@@ -139,6 +155,7 @@ func (r *record) save(change func(s *stored, epoch uint64) bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.stored.Unflushed = next.Unflushed
+	r.changed.Set()
 	if r.unsaved = r.epoch != epoch; !r.unsaved {
 		r.stored.debt = next.debt
 	}

@@ -161,7 +161,7 @@ func (r *Reloader) Run(ctx context.Context) error {
 			clock.Sleep(ctx, checkEvery<<failures) // an event must not cut this short
 			continue
 		}
-		r.wake.Wait(ctx, checkEvery)
+		r.wake.Wait(ctx, clock.UntilTick(checkEvery))
 	}
 	return nil
 }

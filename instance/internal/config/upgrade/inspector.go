@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -44,16 +45,10 @@ func (i *Inspector) Report() protocol.Upgrade {
 
 // Run reads until ctx ends.
 func (i *Inspector) Run(ctx context.Context) error {
-	tick := time.NewTicker(i.Interval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-			i.latest.Store(i.step(ctx))
-		}
+	for clock.Tick(ctx, i.Interval) {
+		i.latest.Store(i.step(ctx))
 	}
+	return nil
 }
 
 func (i *Inspector) step(ctx context.Context) *protocol.Upgrade {

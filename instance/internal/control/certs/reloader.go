@@ -170,7 +170,7 @@ func (c *Reloader) Run(ctx context.Context) error {
 		}
 	}
 	for {
-		if clock.Sleep(ctx, certificatePoll); ctx.Err() != nil {
+		if clock.Tick(ctx, certificatePoll); ctx.Err() != nil {
 			return nil //nolint:nilerr // the end of ctx is how Run ends
 		}
 		changed, err := c.load()

@@ -45,7 +45,7 @@ func (s *Saver) Report() *protocol.ErrantCopy { return s.last.Load() }
 
 // Run serves requests until ctx is done. It retries one until the operator withdraws it.
 func (s *Saver) Run(ctx context.Context) error {
-	for clock.Sleep(ctx, pollInterval) {
+	for clock.Tick(ctx, pollInterval) {
 		s.serve(ctx)
 	}
 	return nil

@@ -34,7 +34,7 @@ const (
 // RunComparisons keeps a replica's origins current, and takes it out of the primary's history if it has other
 // transactions under the same GTIDs. It returns when ctx ends.
 func (t *Tracker) RunComparisons(ctx context.Context) error {
-	for clock.Sleep(ctx, compareInterval) {
+	for clock.Tick(ctx, compareInterval) {
 		if _, known := t.o.Role(); !known {
 			continue
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/file"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -198,16 +199,10 @@ func (t *Tracker) Restart(loss string) error {
 
 // Run gives a new or cleared replica the primary's history. It returns when ctx ends.
 func (t *Tracker) Run(ctx context.Context) error {
-	ticker := time.NewTicker(adoptInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-			t.adopt(ctx)
-		}
+	for clock.Tick(ctx, adoptInterval) {
+		t.adopt(ctx)
 	}
+	return nil
 }
 
 func (t *Tracker) adopt(ctx context.Context) {

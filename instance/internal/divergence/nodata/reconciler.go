@@ -46,7 +46,7 @@ type Reconciler struct {
 
 // Run returns when ctx ends.
 func (r *Reconciler) Run(ctx context.Context) error {
-	for clock.Sleep(ctx, interval) {
+	for clock.Tick(ctx, interval) {
 		if err := r.reconcile(ctx); err != nil && ctx.Err() == nil {
 			r.Log.Info("cannot commit the GTIDs of a replica's transactions without data; retrying", "error", err.Error())
 			clock.Sleep(ctx, errorPause)

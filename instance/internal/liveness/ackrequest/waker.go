@@ -57,7 +57,7 @@ func NewWaker(o Options, threads Threads) *Waker {
 // Run works until ctx is done, or returns at once on a flavor that does not need it. It sends no query while it knows
 // the thread.
 func (w *Waker) Run(ctx context.Context) error {
-	for failures := 0; w.name != "" && ctx.Err() == nil; clock.Sleep(ctx, wakeEvery) {
+	for failures := 0; w.name != "" && ctx.Err() == nil; clock.Tick(ctx, wakeEvery) {
 		err := w.wake(ctx)
 		if err == nil {
 			failures = 0

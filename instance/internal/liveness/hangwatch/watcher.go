@@ -81,7 +81,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 	defer probing.Wait()
 	probing.Go(func() { w.probe(ctx) })
 	disks := openDisks(w.o.Volumes)
-	for clock.Sleep(ctx, hang.Every) {
+	for clock.Tick(ctx, hang.Every) {
 		if st := w.o.Process.State(); st.Pid != 0 {
 			w.follow(ctx, st.Pid, disks)
 		}
@@ -112,7 +112,7 @@ func (w *Watcher) follow(ctx context.Context, pid int, disks []disk) {
 				w.killIfDue(v, p, s.At)
 			}
 		}
-		clock.Sleep(ctx, hang.Every)
+		clock.Tick(ctx, hang.Every)
 	}
 }
 

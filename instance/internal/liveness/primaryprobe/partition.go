@@ -42,7 +42,7 @@ func (p *PartitionProbe) Report() *protocol.Partition { return p.state.Load() }
 // Run probes until ctx is done.
 func (p *PartitionProbe) Run(ctx context.Context) error {
 	defer p.logins.Wait()
-	for clock.Sleep(ctx, checkEvery) {
+	for clock.Tick(ctx, checkEvery) {
 		if c := p.o.Cluster(); p.quiet(c) {
 			p.follow(ctx, c.Status.CurrentPrimaryGeneration)
 			p.publish(nil)

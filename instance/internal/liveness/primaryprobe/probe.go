@@ -83,7 +83,7 @@ func (p *Probe) Run(ctx context.Context) error {
 			continue
 		}
 		p.publish(nil)
-		clock.Sleep(ctx, idleInterval)
+		clock.Tick(ctx, idleInterval)
 	}
 	return nil
 }

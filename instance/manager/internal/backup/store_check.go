@@ -61,7 +61,7 @@ func (c *storeChecker) Run(ctx context.Context) error {
 	var last trigger
 	var due time.Time
 	retry := clock.Backoff(minRetry, maxRetry)
-	for ; ctx.Err() == nil; clock.Sleep(ctx, pollEvery) {
+	for ; ctx.Err() == nil; clock.Tick(ctx, pollEvery) {
 		d, now := c.observe()
 		if now.destination != last.destination {
 			c.publish(nil)

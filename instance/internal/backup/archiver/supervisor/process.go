@@ -89,7 +89,7 @@ func (p *Process) Running() *mysqld.Process { return p.running.Load() }
 func (p *Process) Run(ctx context.Context) error {
 	first := clock.Backoff(archiverCheckEvery, maxArchiverBackoff)
 	backoff := first
-	for p.Command != nil && clock.Sleep(ctx, backoff.Duration) && p.finishedAt.Load() == nil {
+	for p.Command != nil && clock.Tick(ctx, backoff.Duration) && p.finishedAt.Load() == nil {
 		c := p.Cluster()
 		generation := p.generation(c)
 		if generation == 0 || !p.Leads() {
@@ -147,8 +147,6 @@ func (p *Process) supervise(ctx context.Context, socket string, generation int64
 	}
 	p.running.Store(child)
 	defer p.running.Store(nil)
-	ticker := time.NewTicker(archiverCheckEvery)
-	defer ticker.Stop()
 	for ctx.Err() == nil && p.continues(ctx, generation) {
 		select {
 		case <-child.Gone():
@@ -157,7 +155,7 @@ func (p *Process) supervise(ctx context.Context, socket string, generation int64
 			}
 			return nil
 		case <-ctx.Done():
-		case <-ticker.C:
+		case <-time.After(clock.UntilTick(archiverCheckEvery)):
 		}
 	}
 	p.update(func(r *protocol.Archive) { *r = protocol.Archive{} })

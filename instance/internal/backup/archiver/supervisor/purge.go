@@ -65,7 +65,7 @@ func (p *Purger) Run(ctx context.Context) error {
 	// Not waited for: a volume that hangs must not keep the manager from exiting.
 	go func() {
 		failing := false
-		for clock.Sleep(ctx, p.pause()) {
+		for clock.Tick(ctx, p.pause()) {
 			err := p.round(ctx)
 			if err != nil && !failing && ctx.Err() == nil {
 				p.Log.Error(err, "managing the binary log files")

@@ -28,8 +28,23 @@ type gauge struct {
 	used     uint64
 	busy     bool
 	nextWalk time.Time
+	quiet    quiet
 	// unenforced is the last nominal usage, with the requested size; nil if the file system enforces that.
 	unenforced atomic.Pointer[archiver.Usage]
+}
+
+// quietFor bounds the time without a walk, because a file that another Pod deletes can hide this volume's growth.
+const quietFor = 10 * time.Second
+
+// quiet is the file system's usage at a walk that found enough space.
+type quiet struct {
+	used, requested uint64
+	until           time.Time
+}
+
+// holds reports whether the file system has changed too little for another walk: by under 0.1% of the requested size.
+func (q quiet) holds(used, requested uint64, now time.Time) bool {
+	return now.Before(q.until) && requested == q.requested && max(used, q.used)-min(used, q.used) < requested/1000
 }
 
 // read returns the usage of the file system. If that is much larger than requested, as a node's disk is with local-path,
@@ -44,12 +59,16 @@ func (g *gauge) read(logDir string, requested uint64, now time.Time) ([]archiver
 	actual.Used, actual.Available = actual.Used+owed, actual.Available-owed
 	usages := []archiver.Usage{actual}
 	if requested > 0 && actual.Size()/2 > requested {
-		if now.Before(g.nextWalk) {
+		if now.Before(g.nextWalk) || g.quiet.holds(actual.Used, requested, now) && !g.busy {
 			return usages, nil
 		}
 		data, logs, files := diskUsage(logDir)
 		g.nextWalk = now.Add(time.Duration(files) * pausePerFile)
-		usages = append(usages, nominalUsage(requested, data, logs))
+		nominal := nominalUsage(requested, data, logs)
+		usages = append(usages, nominal)
+		if g.quiet = (quiet{}); !nominal.AtLeast(archiver.EarlyPurgeAt) {
+			g.quiet = quiet{used: actual.Used, requested: requested, until: now.Add(quietFor)}
+		}
 		g.unenforced.Store(&archiver.Usage{Used: data + logs, Nominal: requested})
 	} else {
 		g.unenforced.Store(nil)

@@ -19,6 +19,25 @@ func TestDataBeyondTheNominalSizeLeavesSpaceForLogs(t *testing.T) {
 	}
 }
 
+func TestAWalkIsSkippedOnlyBrieflyAndWhileNothingChanges(t *testing.T) {
+	const used, requested = 5 << 30, 1 << 30
+	now := time.Unix(1e9, 0)
+	q := quiet{used: used, requested: requested, until: now.Add(quietFor)}
+	if !q.holds(used+4096, requested, now) {
+		t.Error("a heartbeat write causes a walk")
+	}
+	for change, skipped := range map[string]bool{
+		"growth":   q.holds(used+2<<20, requested, now),
+		"a purge":  q.holds(used-2<<20, requested, now),
+		"a resize": q.holds(used, 2*requested, now),
+		"quietFor": q.holds(used, requested, q.until),
+	} {
+		if skipped {
+			t.Errorf("no walk after %s", change)
+		}
+	}
+}
+
 func TestANominalUsageIsNotRepeated(t *testing.T) {
 	var g gauge
 	dir, now := t.TempDir(), time.Unix(1e9, 0)
