@@ -13,7 +13,7 @@ import (
 )
 
 // runMemory prints the PSS of our processes in a Pod. The Cluster archives while a client writes, so that its primary
-// runs all of them.
+// runs all of them. Then it measures the idle Pods.
 func (b *bench) runMemory(ctx context.Context) (err error) {
 	b.begin = time.Now()
 	if err := b.freshNamespace(ctx); err != nil {
@@ -42,8 +42,52 @@ func (b *bench) runMemory(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(b.out, "our processes in a Pod (parent, manager, watchdog, archiver): %.1f MiB PSS\n", float64(bytes)/(1<<20))
-	return err
+	_, _ = fmt.Fprintf(b.out, "our processes in a Pod (parent, manager, watchdog, archiver): %.1f MiB PSS\n", float64(bytes)/(1<<20))
+	w.Stop()
+	return b.printIdle(ctx, key, s)
+}
+
+// The Pods are measured for idleFor, from idleAfter after the last write.
+const idleAfter, idleFor = 30 * time.Second, time.Minute
+
+func (b *bench) printIdle(ctx context.Context, key client.ObjectKey, s *side) error {
+	primary, err := s.primary(ctx)
+	if err != nil {
+		return err
+	}
+	before, err := b.usageAfter(ctx, key, idleAfter)
+	if err != nil {
+		return err
+	}
+	after, err := b.usageAfter(ctx, key, idleFor)
+	if err != nil {
+		return err
+	}
+	for _, name := range s.instances {
+		role, was, is := "replica", before[name], after[name]
+		if name == primary {
+			role = "primary"
+		}
+		percent := 100 / is.At.Sub(was.At).Seconds()
+		ours, server := percent*(is.OwnCPU-was.OwnCPU).Seconds(), percent*(is.ServerCPU-was.ServerCPU).Seconds()
+		_, _ = fmt.Fprintf(b.out, "idle %s: %.2f%% of a core against mysqld's %.2f%% (%.2fx); %.1f MiB PSS, of which %.1f anonymous\n",
+			role, ours, server, ours/server, float64(is.PSS)/(1<<20), float64(is.Anonymous)/(1<<20))
+	}
+	return nil
+}
+
+// usageAfter waits, and then reads each Pod of a Cluster.
+func (b *bench) usageAfter(ctx context.Context, key client.ObjectKey, pause time.Duration) (map[string]framework.InstanceUsage, error) {
+	if err := wait(ctx, pause); err != nil {
+		return nil, err
+	}
+	pods, err := b.e.Pods(ctx, key)
+	all := map[string]framework.InstanceUsage{}
+	for i := 0; i < len(pods) && err == nil; i++ {
+		c := framework.Container{Node: pods[i].Spec.NodeName, Namespace: key.Namespace, Name: "mysql", Pod: pods[i].Name}
+		all[c.Pod], err = b.e.Lab.InstanceUsage(ctx, c)
+	}
+	return all, err
 }
 
 // archivingPair creates a Cluster of two that archives to a new bucket.
@@ -61,6 +105,7 @@ func (b *bench) archivingPair(ctx context.Context, key client.ObjectKey) (*side,
 	}
 	c := framework.SmallCluster(key, 2)
 	c.Spec.Backup = framework.Archiving(bucket.Store())
+	c.Spec.Backup.ContinuousArchiving.TargetRPOSeconds = 0 // the default; a short one makes the archiver poll more often
 	return b.operated(ctx, product, framework.MySQL(), c)
 }
 
