@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	"cnmsql.co/operator/instance/flavor"
 )
@@ -15,14 +14,14 @@ import (
 //go:embed options-9.7.txt
 var optionsText string
 
-// listed returns the names in optionsText, as spellings returns them.
-var listed = sync.OnceValue(func() map[string]bool {
+// listed are the names in optionsText, as spellings returns them.
+var listed = func() map[string]bool {
 	all := map[string]bool{}
 	for name := range strings.FieldsSeq(optionsText) {
 		all[spellings(name)[0]] = true
 	}
 	return all
-})
+}()
 
 // listedServer is the version that optionsText comes from.
 var listedServer = flavor.Server{Version: flavor.Version{Major: 9, Minor: 7}}
@@ -60,7 +59,7 @@ func isKnown(key string) bool {
 	name := plainName(key)
 	return strings.HasPrefix(name, "loose_") || slices.ContainsFunc(append(spellings(key), name), func(name string) bool {
 		_, former := listedServer.Lacks(name)
-		return former || defaultCatalog().has(name)
+		return former || defaultCatalog.has(name)
 	})
 }
 

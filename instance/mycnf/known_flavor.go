@@ -16,13 +16,13 @@ type catalog struct {
 	exact bool
 }
 
-func defaultCatalog() catalog { return catalog{product: "MySQL 9.7", names: listed()} }
+var defaultCatalog = catalog{product: "MySQL 9.7", names: listed}
 
 func (t Target) catalog() catalog {
 	if own := t.Server.Dialect().OptionCatalog(); own != nil {
 		return catalog{product: own.Product, names: own.Names, equivalents: own.Equivalents, exact: true}
 	}
-	return defaultCatalog()
+	return defaultCatalog
 }
 
 // Product names the server whose options Strangers and Knows go by.
