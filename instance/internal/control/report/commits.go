@@ -28,7 +28,7 @@ func (r *Reporter) watchCommits(ctx context.Context) {
 			now = read
 		}
 		r.setStalled(s.Track(now.Waiting > 0, now.Done, r.o.Clock.Now()) >= protocol.StalledAfter)
-		clock.Tick(ctx, pause)
+		clock.Sleep(ctx, pause)
 	}
 }
 

@@ -61,7 +61,7 @@ func (r *Requester) Run(ctx context.Context) error {
 			r.o.Log.Error(err, "cannot check or resolve waiting commits; retrying")
 		}
 		failed = err != nil
-		clock.Tick(ctx, interval)
+		clock.Sleep(ctx, interval)
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ type answer struct {
 
 // probe queries the server until ctx is done. It sends nothing to one that answers the manager and writes.
 func (w *Watcher) probe(ctx context.Context) {
-	for clock.Tick(ctx, probeEvery) {
+	for clock.Sleep(ctx, probeEvery) {
 		a := w.ask(ctx)
 		a.peerWrote = w.peerWrote(ctx)
 		w.mu.Lock()

@@ -4,6 +4,7 @@ package hangwatch
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -97,6 +98,7 @@ func (w *Watcher) follow(ctx context.Context, pid int, disks []disk) {
 	p := process{mount: procfs.DefaultMountPoint, pid: pid}
 	workedAt := w.o.Clock.Now()
 	for st := w.o.Process.State(); st.Pid == pid && ctx.Err() == nil; st = w.o.Process.State() {
+		pause := clock.Tick
 		if r := w.o.Report(); !st.Killed && r.Provision == nil {
 			s, full := w.sample(&p, disks, st)
 			if r.MySQL != nil && !r.MySQL.Executed.Equal(executed) {
@@ -105,6 +107,9 @@ func (w *Watcher) follow(ctx context.Context, pid int, disks []disk) {
 			if s.Wrote || s.Active || full {
 				workedAt = s.At
 			}
+			if suspicious(s) {
+				pause = clock.Sleep
+			}
 			w.noteWrite(s)
 			v := judge.Observe(s)
 			w.publish(v.Hang, v.Hang == "" && s.At-workedAt < hang.IdleAfter)
@@ -112,8 +117,13 @@ func (w *Watcher) follow(ctx context.Context, pid int, disks []disk) {
 				w.killIfDue(v, p, s.At)
 			}
 		}
-		clock.Tick(ctx, hang.Every)
+		pause(ctx, hang.Every)
 	}
+}
+
+// suspicious reports whether one of the judge's timeouts may be running.
+func suspicious(s hang.Sample) bool {
+	return s.Stopped || s.Silent || len(s.Committing) > 0 || slices.ContainsFunc(s.Disks, func(d hang.Disk) bool { return d.Stalled })
 }
 
 // sample also reports whether the server has no free connection.

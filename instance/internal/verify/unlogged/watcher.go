@@ -86,7 +86,7 @@ func (w *Watcher) Report() *protocol.Schemas { return w.report.Load() }
 
 // Run compares until ctx is done.
 func (w *Watcher) Run(ctx context.Context) error {
-	for clock.Tick(ctx, interval/3) {
+	for clock.Sleep(ctx, interval/3) {
 		w.pass(ctx, time.Now())
 	}
 	return nil
