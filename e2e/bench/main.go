@@ -71,7 +71,7 @@ func startFailover(ctx context.Context) error {
 	flag.StringVar(&o.results, "results", "", "the `file` to which every result is added at once; only the runs that it lacks are measured (default: a new one in dist/bench-failover)")
 	flag.BoolVar(&o.targets, "targets", false, "measure only what the targets of fencing by acknowledgements need")
 	flag.BoolVar(&o.stalls, "stalls", false, "measure hangs, partial partitions and switchovers after slow statements, on both flavors")
-	flag.BoolVar(&o.memory, "memory", false, "measure only the PSS of our processes in a Pod, with archiving and without faults")
+	flag.BoolVar(&o.memory, "memory", false, "measure only the PSS and the idle CPU time of our processes in a Pod, with archiving and without faults")
 	flag.StringVar(&o.release, "release", "", "measure this released `commit`, in full, instead of the checkout")
 	flag.DurationVar(&o.proxySync, "proxy-sync", time.Second, "kube-proxy's sync `period`; a running lab must have been started with it")
 	flag.BoolVar(&o.busy, "busy", false, "change an unrelated Service every second")
