@@ -58,6 +58,9 @@ type ClusterBackupStatus struct {
 	// LastVerified is when a verification last passed.
 	// +optional
 	LastVerified *metav1.Time `json:"lastVerified,omitempty"`
+	// LastVerifiedLongTerm is the ID of the long-term backup that was verified last.
+	// +optional
+	LastVerifiedLongTerm string `json:"lastVerifiedLongTerm,omitempty"`
 	// Verification is the last verification that was started.
 	// +optional
 	Verification *VerificationStatus `json:"verification,omitempty"`

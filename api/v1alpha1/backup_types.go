@@ -141,6 +141,10 @@ type BackupStatus struct {
 	// FullBecause is why a full backup was stored instead of the requested differential one.
 	// +optional
 	FullBecause string `json:"fullBecause,omitempty"`
+	// KeptAs has weekly, monthly or yearly if the Cluster's longTermRetention keeps this backup.
+	// +listType=atomic
+	// +optional
+	KeptAs []string `json:"keptAs,omitempty"`
 	// VolumeSnapshots hold the data of a backup with method volumeSnapshot.
 	// +optional
 	VolumeSnapshots *BackupSnapshots `json:"volumeSnapshots,omitempty"`

@@ -75,12 +75,16 @@ type Donor struct {
 type VerifyJob struct {
 	Server ServerSettings `json:"server"`
 	SQL    []string       `json:"sql,omitempty"`
+	// LastLongTerm is the long-term backup that was verified last. This run takes the next one.
+	LastLongTerm string `json:"lastLongTerm,omitempty"`
 }
 
 // PruneJob applies the retention policy and removes orphaned objects.
 type PruneJob struct {
 	// Retention is the recovery window; 0 keeps every backup.
 	Retention time.Duration `json:"retention,omitempty"`
+	// LongTerm is how many backups each tier keeps. If it is empty, those that are kept already stay.
+	LongTerm map[Tier]int `json:"longTerm,omitempty"`
 	// Active are the IDs of unfinished Backups, whose parts are not orphans.
 	Active []string `json:"active,omitempty"`
 	// ServerVersion is the primary's. A backup that it cannot open does not replace one that it can. It may be empty.
@@ -133,6 +137,10 @@ type VerifyResult struct {
 	Tables   int    `json:"tables"`
 	// RecoveryTime is how long restore and replay took, without the checks.
 	RecoveryTime time.Duration `json:"recoveryTime"`
+	// LongTermID is the long-term backup that had its turn. LongTermRestored is false if the server cannot open it, so
+	// that only its files were read and checked.
+	LongTermID       string `json:"longTermID,omitempty"`
+	LongTermRestored bool   `json:"longTermRestored,omitempty"`
 }
 
 // PruneResult describes a retention run.
@@ -142,6 +150,8 @@ type PruneResult struct {
 	Deleted  int       `json:"deleted"`
 	// LogicalKeptFrom is the same for logical backups.
 	LogicalKeptFrom time.Time `json:"logicalKeptFrom,omitzero"`
+	// LongTerm are kept whatever their age. It may be nil.
+	LongTerm *LongTermBackups `json:"longTerm,omitempty"`
 	// Warning says what was skipped and why.
 	Warning string `json:"warning,omitempty"`
 }
@@ -152,6 +162,8 @@ type DeleteResult struct {
 	Kept bool `json:"kept,omitempty"`
 	// NeededBy is set with Kept if the reason is instead a differential backup. The base is deleted after the last one.
 	NeededBy string `json:"neededBy,omitempty"`
+	// LongTerm is set with Kept if the base is a long-term backup, or the full backup of one.
+	LongTerm bool `json:"longTerm,omitempty"`
 }
 
 // Progress is how far one step of a Job or of a recovery is.

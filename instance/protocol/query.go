@@ -74,6 +74,10 @@ type StoredBackup struct {
 	BaseID string `json:"baseID,omitempty"`
 	// Snapshot is the VolumeSnapshot that holds the files of a snapshot backup.
 	Snapshot string `json:"snapshot,omitempty"`
+	// KeptAs are the tiers of a long-term backup.
+	KeptAs []Tier `json:"keptAs,omitempty"`
+	// Expired is set for a backup that has left the recovery window. It restores only as it is, by its ID.
+	Expired bool `json:"expired,omitempty"`
 	// Unusable is why the backup cannot be restored.
 	Unusable *Failure `json:"unusable,omitempty"`
 }

@@ -1549,6 +1549,13 @@ spec:
                   JobSettings is what a Job needs from the Cluster to delete this backup after the Cluster is gone, such as its IAM
                   role, pull secrets and security context. The format is internal.
                 type: string
+              keptAs:
+                description: KeptAs has weekly, monthly or yearly if the Cluster's
+                  longTermRetention keeps this backup.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               method:
                 description: Method is the method that was used.
                 enum:

@@ -1148,6 +1148,32 @@ spec:
                         - message: use the unit s, m or h, such as 168h for a week
                           rule: self.matches('[0-9](ms|s|m|h)$')
                     type: object
+                  longTermRetention:
+                    description: LongTermRetention keeps backups beyond the recovery
+                      window. Removing it releases none; a count of 0 does.
+                    properties:
+                      monthly:
+                        description: 'Monthly is how many monthly backups are kept.
+                          Default: 0.'
+                        format: int32
+                        maximum: 120
+                        minimum: 0
+                        type: integer
+                      weekly:
+                        description: 'Weekly is how many weekly backups are kept.
+                          Default: 0.'
+                        format: int32
+                        maximum: 110
+                        minimum: 0
+                        type: integer
+                      yearly:
+                        description: 'Yearly is how many yearly backups are kept.
+                          Default: 0.'
+                        format: int32
+                        maximum: 50
+                        minimum: 0
+                        type: integer
+                    type: object
                   objectStore:
                     description: ObjectStore is a bucket or container. Set this or
                       volumeStore.
@@ -5868,6 +5894,10 @@ spec:
                   lastVerified:
                     description: LastVerified is when a verification last passed.
                     format: date-time
+                    type: string
+                  lastVerifiedLongTerm:
+                    description: LastVerifiedLongTerm is the ID of the long-term backup
+                      that was verified last.
                     type: string
                   oldestGTIDPosition:
                     description: |-
