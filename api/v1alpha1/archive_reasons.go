@@ -43,6 +43,8 @@ const (
 	ReasonRecoveryCompleted = "RecoveryCompleted"
 	// ReasonRecoveryIncomplete: the recovery reached its target, but the tables in the message may lack rows; reload them.
 	ReasonRecoveryIncomplete = "RecoveryIncomplete"
+	// ReasonNoArchive: recoverIfExists found nothing under the Cluster's name in the store, so initdb ran.
+	ReasonNoArchive = "NoArchive"
 	// ReasonImportCompleted: the first instance has loaded the logical backup, and its table checksums match.
 	ReasonImportCompleted = "ImportCompleted"
 	// ReasonImportUnconfirmed: the Cluster has a primary, but no instance reports that it has loaded the logical backup.

@@ -112,6 +112,9 @@ type RecoveryStatus struct {
 	// ArchiveID is the source's archive.
 	// +optional
 	ArchiveID string `json:"archiveID,omitempty"`
+	// Automatic is true if recoverIfExists chose it.
+	// +optional
+	Automatic bool `json:"automatic,omitempty"`
 	// BackupID is the base backup that was restored.
 	// +optional
 	BackupID string `json:"backupID,omitempty"`

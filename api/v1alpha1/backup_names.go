@@ -30,7 +30,7 @@ const (
 	ConditionStoreAccessible = "StoreAccessible"
 	// ConditionBackupVerified on a Cluster: the last verification passed.
 	ConditionBackupVerified = "BackupVerified"
-	// ConditionRecovered on a Cluster with bootstrap.recovery: the first instance holds the requested data.
+	// ConditionRecovered on a Cluster with bootstrap.recovery or recoverIfExists: the first instance holds the requested data.
 	ConditionRecovered = "Recovered"
 	// ConditionImported on a Cluster with bootstrap.initdb.import: the first instance has loaded the logical backup.
 	ConditionImported = "Imported"

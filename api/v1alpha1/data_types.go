@@ -44,6 +44,9 @@ type BootstrapConfiguration struct {
 	// Recovery restores a backup and replays archived binary logs. It excludes initdb.
 	// +optional
 	Recovery *RecoveryConfiguration `json:"recovery,omitempty"`
+	// RecoverIfExists recovers the newest archive of this name in spec.backup's store. initdb runs only if there is none.
+	// +optional
+	RecoverIfExists *RecoverIfExists `json:"recoverIfExists,omitempty"`
 }
 
 // InitDBConfiguration is the initial content of a new server.

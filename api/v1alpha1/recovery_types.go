@@ -36,6 +36,17 @@ type RecoveryConfiguration struct {
 	Secret *corev1.LocalObjectReference `json:"secret,omitempty"`
 }
 
+// RecoverIfExists lets one manifest create a Cluster and bring it back after a disaster.
+type RecoverIfExists struct {
+	// Enabled requires continuous archiving. It can be set on a running Cluster.
+	Enabled bool `json:"enabled"`
+	// ArchiveID limits the choice to this archive and those recovered from it.
+	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9][A-Za-z0-9_-]*$`
+	// +kubebuilder:validation:MaxLength=128
+	// +optional
+	ArchiveID string `json:"archiveID,omitempty"`
+}
+
 // RecoveryTarget is where recovery stops. Set at most one field; none means the latest point.
 type RecoveryTarget struct {
 	// TargetTime includes every transaction committed up to and at this time. It is in RFC 3339 with a time zone, such
@@ -90,3 +101,15 @@ func (c *Cluster) Recovery() *RecoveryConfiguration {
 	}
 	return c.Spec.Bootstrap.Recovery
 }
+
+// RecoversIfExists reports whether spec.bootstrap.recoverIfExists is enabled.
+func (c *Cluster) RecoversIfExists() bool {
+	b := c.Spec.Bootstrap
+	return b != nil && b.RecoverIfExists != nil && b.RecoverIfExists.Enabled
+}
+
+// MayRecover reports whether the first instance gets its data by a recovery, or first looks for an archive.
+func (c *Cluster) MayRecover() bool { return c.Recovery() != nil || c.RecoversIfExists() }
+
+// RecoveredExplicitly reports whether the data came from spec.bootstrap.recovery, so that initdb does not describe it.
+func (s *ClusterStatus) RecoveredExplicitly() bool { return s.Recovery != nil && !s.Recovery.Automatic }

@@ -37,6 +37,8 @@ const (
 	CauseCheckFailed         Cause = "CheckFailed"
 	CauseBinlogUnreadable    Cause = "BinlogUnreadable"
 	CauseVolumeFull          Cause = "VolumeFull"
+	// CauseArchiveInUse is an archive whose Cluster may still be running, so that no other may take its place.
+	CauseArchiveInUse Cause = "ArchiveInUse"
 	// CauseInterrupted is a Job whose Pod was evicted or deleted.
 	CauseInterrupted Cause = "Interrupted"
 	// CauseIncompatibleSettings is a running server whose variables do not allow archiving.

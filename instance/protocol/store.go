@@ -100,11 +100,19 @@ type Recovery struct {
 	Target    Target `json:"target"`
 	// Snapshots are the source's VolumeSnapshots from which the recovering Cluster can create a volume.
 	Snapshots SnapshotNames `json:"snapshots,omitempty"`
+	// Successor is set for bootstrap.recoverIfExists. ArchiveID then includes the archives that descend from it.
+	Successor *Successor `json:"successor,omitempty"`
 	// Import is set if the request is for a logical backup. It then has no Target.
 	Import *DatabaseSelection `json:"import,omitempty"`
 	// Generation is the metadata.generation of the Cluster whose spec this request reflects. A manager does not act on
 	// a request that is older than the spec it has seen.
 	Generation int64 `json:"generation,omitempty"`
+}
+
+// Successor is a Cluster that takes the place of a lost one of its name, if there was one.
+type Successor struct {
+	Namespace string    `json:"namespace"`
+	CreatedAt time.Time `json:"createdAt"`
 }
 
 // TargetKind is a way to say where a recovery stops.
@@ -134,6 +142,8 @@ type Recovered struct {
 	End       gtid.Set `json:"end"`
 	// EndTime is the commit time of the last replayed transaction, else the time of the base backup.
 	EndTime time.Time `json:"endTime"`
+	// Automatic is set if the request had a Successor. Nothing else is set if the store had no archive, so that initdb ran.
+	Automatic bool `json:"automatic,omitempty"`
 	// Imported is set, and nothing else, if the data came from a logical backup.
 	Imported *Imported `json:"imported,omitempty"`
 	// Incomplete is set if tables may lack rows, because a backup does not copy their engine. Warning names them.

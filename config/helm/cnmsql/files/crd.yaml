@@ -1770,6 +1770,23 @@ spec:
                         type: object
                         x-kubernetes-map-type: atomic
                     type: object
+                  recoverIfExists:
+                    description: RecoverIfExists recovers the newest archive of this
+                      name in spec.backup's store. initdb runs only if there is none.
+                    properties:
+                      archiveID:
+                        description: ArchiveID limits the choice to this archive and
+                          those recovered from it.
+                        maxLength: 128
+                        pattern: ^[A-Za-z0-9][A-Za-z0-9_-]*$
+                        type: string
+                      enabled:
+                        description: Enabled requires continuous archiving. It can
+                          be set on a running Cluster.
+                        type: boolean
+                    required:
+                    - enabled
+                    type: object
                   recovery:
                     description: Recovery restores a backup and replays archived binary
                       logs. It excludes initdb.
@@ -7179,6 +7196,9 @@ spec:
                   archiveID:
                     description: ArchiveID is the source's archive.
                     type: string
+                  automatic:
+                    description: Automatic is true if recoverIfExists chose it.
+                    type: boolean
                   backupID:
                     description: BackupID is the base backup that was restored.
                     type: string
