@@ -304,6 +304,9 @@ type ClusterStatus struct {
 	// ReachedStorage is how much of the sizes in the spec all volumes provide. The spec can return to these sizes.
 	// +optional
 	ReachedStorage *ReachedStorage `json:"reachedStorage,omitempty"`
+	// Storage tracks a move to another storage class or to smaller volumes.
+	// +optional
+	Storage *StorageStatus `json:"storage,omitempty"`
 	// ManagedRolesStatus is the state of spec.managed.roles.
 	// +optional
 	ManagedRolesStatus *ManagedRolesStatus `json:"managedRolesStatus,omitempty"`

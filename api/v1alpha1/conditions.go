@@ -195,6 +195,7 @@ const (
 	// EventInstanceDeleted: the operator deleted the Pod of a removed instance and kept its PVCs.
 	EventInstanceDeleted = "InstanceDeleted"
 	// EventInstanceReplaced: the operator recreated a Pod that exited or could not run, or a PVC that was never bound.
+	// Or it replaces an instance for another storage class or a smaller volume.
 	EventInstanceReplaced = "InstanceReplaced"
 	// EventEstablished: all instances of a new Cluster are Ready for the first time.
 	EventEstablished = "Established"

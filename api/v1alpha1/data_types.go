@@ -5,15 +5,14 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// StorageConfiguration is a volume of each instance. The validation rules on Cluster define what is immutable once
-// there is data.
+// StorageConfiguration is a volume of each instance.
 type StorageConfiguration struct {
-	// Size of the volume, such as 10Gi. A larger size expands the existing PVCs, if their storage class allows it. Once
-	// the Cluster has data, it can be lowered only as far as status.reachedStorage.
+	// Size of the volume, such as 10Gi. A larger size expands the existing PVCs, if their storage class allows it. A size
+	// below status.reachedStorage replaces the instances one at a time, if the data fits.
 	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).isGreaterThan(quantity('0'))",message="size must be above zero"
 	Size resource.Quantity `json:"size"`
 
-	// StorageClass of the volume. With data, it can change only while a PVC cannot be bound. Default: the default StorageClass.
+	// StorageClass of the volume. A change replaces the instances one at a time. Default: the default StorageClass.
 	// +optional
 	StorageClass *string `json:"storageClass,omitempty"`
 

@@ -67,8 +67,8 @@ type GrownStorage struct {
 	BinlogSize *resource.Quantity `json:"binlogSize,omitempty"`
 }
 
-// ReachedStorage is the lowest that the sizes in the spec can be set to. It stays below a size that some volume has not
-// reached, so that a refused or failed expansion can be reverted.
+// ReachedStorage is the lowest that the sizes in the spec can be set to without new volumes. It stays below a size that
+// some volume has not reached, so that a refused or failed expansion can be reverted.
 type ReachedStorage struct {
 	// Size is that of the data volumes.
 	// +optional

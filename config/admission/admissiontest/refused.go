@@ -82,6 +82,7 @@ var Fields = map[string]string{
 	"executableHashByInstance":   `{demo-1: abc}`,
 	"failedExecutable":           `{hash: abc, instance: demo-1, message: crashed}`,
 	"reachedStorage":             `{size: 1Mi}`,
+	"storage":                    `{step: {instance: c1-1, successor: c1-2}}`,
 	"adoptedFrom":                `other`,
 	"adoption":                   `{primary: c1-2}`,
 	"managedRolesStatus":         `{byStatus: {reconciled: [reports]}}`,

@@ -1654,16 +1654,16 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Size of the volume, such as 10Gi. A larger size expands the existing PVCs, if their storage class allows it. Once
-                      the Cluster has data, it can be lowered only as far as status.reachedStorage.
+                      Size of the volume, such as 10Gi. A larger size expands the existing PVCs, if their storage class allows it. A size
+                      below status.reachedStorage replaces the instances one at a time, if the data fits.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: size must be above zero
                       rule: quantity(string(self)).isGreaterThan(quantity('0'))
                   storageClass:
-                    description: 'StorageClass of the volume. With data, it can change
-                      only while a PVC cannot be bound. Default: the default StorageClass.'
+                    description: 'StorageClass of the volume. A change replaces the
+                      instances one at a time. Default: the default StorageClass.'
                     type: string
                 required:
                 - size
@@ -4729,16 +4729,16 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Size of the volume, such as 10Gi. A larger size expands the existing PVCs, if their storage class allows it. Once
-                      the Cluster has data, it can be lowered only as far as status.reachedStorage.
+                      Size of the volume, such as 10Gi. A larger size expands the existing PVCs, if their storage class allows it. A size
+                      below status.reachedStorage replaces the instances one at a time, if the data fits.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: size must be above zero
                       rule: quantity(string(self)).isGreaterThan(quantity('0'))
                   storageClass:
-                    description: 'StorageClass of the volume. With data, it can change
-                      only while a PVC cannot be bound. Default: the default StorageClass.'
+                    description: 'StorageClass of the volume. A change replaces the
+                      instances one at a time. Default: the default StorageClass.'
                     type: string
                 required:
                 - size
@@ -7629,6 +7629,89 @@ spec:
                   type: string
                 type: array
                 x-kubernetes-list-type: set
+              storage:
+                description: Storage tracks a move to another storage class or to
+                  smaller volumes.
+                properties:
+                  binlog:
+                    description: Binlog is for spec.binlogStorage.
+                    properties:
+                      bytes:
+                        description: Bytes is the accepted size. A lower one starts
+                          a move.
+                        format: int64
+                        type: integer
+                      formerBytes:
+                        description: FormerBytes is the size that cancels that move.
+                        format: int64
+                        type: integer
+                      larger:
+                        description: Larger has the UIDs of PVCs to replace for their
+                          size.
+                        items:
+                          type: string
+                        type: array
+                      otherClass:
+                        description: OtherClass has the UIDs of PVCs to replace for
+                          their class.
+                        items:
+                          type: string
+                        type: array
+                      storageClass:
+                        description: StorageClass is the accepted class.
+                        type: string
+                    type: object
+                  data:
+                    description: Data is for spec.storage.
+                    properties:
+                      bytes:
+                        description: Bytes is the accepted size. A lower one starts
+                          a move.
+                        format: int64
+                        type: integer
+                      formerBytes:
+                        description: FormerBytes is the size that cancels that move.
+                        format: int64
+                        type: integer
+                      larger:
+                        description: Larger has the UIDs of PVCs to replace for their
+                          size.
+                        items:
+                          type: string
+                        type: array
+                      otherClass:
+                        description: OtherClass has the UIDs of PVCs to replace for
+                          their class.
+                        items:
+                          type: string
+                        type: array
+                      storageClass:
+                        description: StorageClass is the accepted class.
+                        type: string
+                    type: object
+                  step:
+                    description: Step is the replacement in progress.
+                    properties:
+                      claimUIDs:
+                        description: ClaimUIDs are its PVCs, deleted once the other
+                          has caught up.
+                        items:
+                          type: string
+                        type: array
+                      instance:
+                        description: Instance has the old volumes.
+                        type: string
+                      retiring:
+                        description: Retiring is the one of them that is being removed.
+                        type: string
+                      successor:
+                        description: Successor was added for it.
+                        type: string
+                    required:
+                    - instance
+                    - successor
+                    type: object
+                type: object
               targetPrimary:
                 description: |-
                   TargetPrimary is the instance that should be the primary. Set it to request a switchover (kubectl cnmsql promote,
@@ -7687,44 +7770,6 @@ spec:
             : "") == (oldSelf.spec.?bootstrap.?initdb.?collation.hasValue() ? oldSelf.spec.bootstrap.initdb.collation
             : "") || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
             !has(oldSelf.status.currentPrimary))'
-        - fieldPath: .spec.storage.storageClass
-          message: 'storageClass is immutable once the Cluster has data (also as pvcTemplate.storageClassName),
-            because existing volumes cannot change class: revert the change'
-          rule: '(has(self.spec.storage.storageClass) ? self.spec.storage.storageClass
-            : self.spec.storage.?pvcTemplate.?storageClassName.hasValue() ? self.spec.storage.pvcTemplate.storageClassName
-            : ''default class'') == (has(oldSelf.spec.storage.storageClass) ? oldSelf.spec.storage.storageClass
-            : oldSelf.spec.storage.?pvcTemplate.?storageClassName.hasValue() ? oldSelf.spec.storage.pvcTemplate.storageClassName
-            : ''default class'') || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt)
-            && !has(oldSelf.status.currentPrimary)) || has(oldSelf.status.failedInstances)'
-        - fieldPath: .spec.storage.size
-          message: 'size can only grow once the volumes have reached it, because they
-            cannot shrink: revert the change, or use at least status.reachedStorage.size'
-          rule: quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.spec.storage.size)))
-            >= 0 || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
-            !has(oldSelf.status.currentPrimary)) || has(oldSelf.status.reachedStorage)
-            && has(oldSelf.status.reachedStorage.size) && quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.status.reachedStorage.size)))
-            >= 0
-        - fieldPath: .spec.binlogStorage.storageClass
-          message: 'storageClass is immutable once the Cluster has data (also as pvcTemplate.storageClassName),
-            because existing volumes cannot change class: revert the change'
-          rule: '!has(self.spec.binlogStorage) || !has(oldSelf.spec.binlogStorage)
-            || (has(self.spec.binlogStorage.storageClass) ? self.spec.binlogStorage.storageClass
-            : self.spec.binlogStorage.?pvcTemplate.?storageClassName.hasValue() ?
-            self.spec.binlogStorage.pvcTemplate.storageClassName : ''default class'')
-            == (has(oldSelf.spec.binlogStorage.storageClass) ? oldSelf.spec.binlogStorage.storageClass
-            : oldSelf.spec.binlogStorage.?pvcTemplate.?storageClassName.hasValue()
-            ? oldSelf.spec.binlogStorage.pvcTemplate.storageClassName : ''default
-            class'') || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt)
-            && !has(oldSelf.status.currentPrimary)) || has(oldSelf.status.failedInstances)'
-        - fieldPath: .spec.binlogStorage.size
-          message: 'size can only grow once the volumes have reached it, because they
-            cannot shrink: revert the change, or use at least status.reachedStorage.binlogSize'
-          rule: '!has(self.spec.binlogStorage) || !has(oldSelf.spec.binlogStorage)
-            || quantity(string(self.spec.binlogStorage.size)).compareTo(quantity(string(oldSelf.spec.binlogStorage.size)))
-            >= 0 || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
-            !has(oldSelf.status.currentPrimary)) || has(oldSelf.status.reachedStorage)
-            && has(oldSelf.status.reachedStorage.binlogSize) && quantity(string(self.spec.binlogStorage.size)).compareTo(quantity(string(oldSelf.status.reachedStorage.binlogSize)))
-            >= 0'
         - fieldPath: .status.currentPrimaryGeneration
           message: currentPrimaryGeneration must increase by 1, and only with a promotion
           rule: 'self.?status.?currentPrimaryGeneration.orValue(0) == oldSelf.?status.?currentPrimaryGeneration.orValue(0)
