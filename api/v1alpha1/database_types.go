@@ -105,7 +105,7 @@ type DatabaseAccount struct {
 	// +optional
 	Ensure Ensure `json:"ensure,omitempty"`
 
-	// PasswordSecret selects the password. It is required unless ensure is absent.
+	// PasswordSecret selects the password. Default: generated into the Secret <cluster>-<name>.
 	// +optional
 	PasswordSecret *SecretKeySelector `json:"passwordSecret,omitempty"`
 

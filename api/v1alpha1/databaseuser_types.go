@@ -35,7 +35,7 @@ type DatabaseUserList struct {
 	Items           []DatabaseUser `json:"items"`
 }
 
-// DatabaseUserSpec is the desired state of an account. passwordSecret is required unless ensure is absent.
+// DatabaseUserSpec is the desired state of an account. Without passwordSecret, a Secret is generated.
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.host) && self.host.size() > 0 ? self.host : '%') == (has(oldSelf.host) && oldSelf.host.size() > 0 ? oldSelf.host : '%')",fieldPath=".host",message="is immutable: create another DatabaseUser"
 type DatabaseUserSpec struct {

@@ -134,7 +134,7 @@ func TestPasswordRotateWaitsForTheVersionOfTheSecret(t *testing.T) {
 	w.update("c1", func(c *api.Cluster) {
 		c.Status.Passwords[0].SecretName, c.Status.Passwords[0].SecretResourceVersion = secret.Name, secret.ResourceVersion
 	})
-	p, err := newRotation(&request{c: w.client, cluster: client.ObjectKey{Namespace: "a", Name: "c1"}}, w.get("c1"), api.BuiltinApp)
+	p, err := newRotation(t.Context(), &request{c: w.client, cluster: client.ObjectKey{Namespace: "a", Name: "c1"}}, w.get("c1"), api.BuiltinApp)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,4 +156,19 @@ func TestPasswordRotateWaitsForTheVersionOfTheSecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.expect("password rotate app --yes", ExitFailed, "where you manage it")
+}
+
+func TestPasswordRotateChangesOnlyTheAccountsOwnGeneratedSecret(t *testing.T) {
+	w, d := accountsWorld(t), &api.Database{}
+	d.Namespace, d.Name, d.Spec.Cluster.Name = "a", "depot", "c1"
+	d.Spec.Users = []api.DatabaseAccount{
+		{Name: "App", Host: "localhost"},
+		{Name: "borrower", PasswordSecret: &api.SecretKeySelector{Name: "c1-app", Key: api.SecretKeyPassword}},
+	}
+	if err := w.client.Create(t.Context(), d); err != nil {
+		t.Fatal(err)
+	}
+	w.expect("password rotate App --yes", ExitFailed, `no account "App"`)
+	w.expect("password rotate App@localhost --yes", ExitFailed, "Database depot has no password to rotate")
+	w.expect("password rotate borrower --yes", ExitFailed, "sets passwordSecret")
 }

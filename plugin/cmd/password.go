@@ -23,11 +23,11 @@ func passwordCommand(o Options) *cobra.Command {
 		Use:   "rotate",
 		Short: "Replace a generated password",
 		Long: "Write a new random password into the account's generated Secret. NAME is root, app, control, replication or an account of " +
-			"spec.managed.roles. The previous password stays valid for spec.passwordGracePeriod. To rotate a password in a Secret " +
-			"of your own, change that Secret.",
+			"spec.managed.roles, a Database or a DatabaseUser, as name@host if its host is not %. The previous password stays valid for " +
+			"spec.passwordGracePeriod. To rotate a password in a Secret of your own, change that Secret.",
 		Example: "  kubectl cnmsql password rotate demo app --wait",
 	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
-		p, err := newRotation(r, c, name)
+		p, err := newRotation(ctx, r, c, name)
 		if err != nil {
 			return err
 		}
@@ -41,17 +41,20 @@ func passwordCommand(o Options) *cobra.Command {
 	return group(&cobra.Command{Use: "password", Short: "Rotate passwords"}, rotate)
 }
 
-// rotation is a request for a new password of a built-in account or, if role is set, of a managed role.
+const rotationPending, rotationDone = "waiting for the operator", "the new password works"
+
+// rotation is a request for a new password of a built-in account, unless role or declared is set.
 type rotation struct {
 	*request
-	account string
-	role    *api.ManagedRole
-	secret  api.SecretKeySelector
+	account  string
+	role     *api.ManagedRole
+	declared *declaredPassword
+	secret   api.SecretKeySelector
 	// failed is the failure that the status showed before the request. It is not the new password's.
 	failed string
 }
 
-func newRotation(r *request, c *api.Cluster, account string) (*rotation, error) {
+func newRotation(ctx context.Context, r *request, c *api.Cluster, account string) (*rotation, error) {
 	builtin := map[string]string{
 		api.BuiltinRoot: c.RootSecretName(), api.BuiltinApp: c.AppSecretName(),
 		api.BuiltinControl: c.ControlSecretName(), api.BuiltinReplication: c.ReplicationSecretName(),
@@ -76,7 +79,12 @@ func newRotation(r *request, c *api.Cluster, account string) (*rotation, error) 
 			return p, nil
 		}
 	}
-	return nil, fmt.Errorf("there is no account %q: specify root, app, control, replication or one of kubectl cnmsql user list %s", account, c.Name)
+	declared, err := findDeclaredPassword(ctx, r, c, account)
+	if err != nil {
+		return nil, err
+	}
+	p.declared, p.secret = declared, declared.secret
+	return p, nil
 }
 
 func (p *rotation) builtinStatus(c *api.Cluster) *api.BuiltinPassword {
@@ -133,31 +141,37 @@ func (p *rotation) look(ctx context.Context) (done bool, how string, err error) 
 	if err != nil {
 		return false, "", err
 	}
+	if p.declared != nil {
+		return p.declared.look(ctx, p.request, secret.ResourceVersion)
+	}
 	c, err := p.read(ctx)
 	if err != nil {
 		return false, "", err
 	}
-	const pending, works = "waiting for the operator", "the new password works"
 	if p.role != nil {
 		if applied, how := roleState(c, p.role); !applied {
 			return false, how, nil
 		}
 		if c.Status.ManagedRolesStatus.PasswordStatus[p.account].SecretResourceVersion != secret.ResourceVersion {
-			return false, pending, nil
+			return false, rotationPending, nil
 		}
-		return true, works, nil
+		return true, rotationDone, nil
 	}
+	return p.builtinState(c, secret)
+}
+
+func (p *rotation) builtinState(c *api.Cluster, secret *corev1.Secret) (done bool, how string, err error) {
 	switch s := p.builtinStatus(c); {
 	case s == nil:
-		return false, pending, nil
+		return false, rotationPending, nil
 	case s.State == api.RotationFailed && s.Message != p.failed:
 		return false, "", errors.New(s.Message)
 	case s.State == api.RotationFailed:
-		return false, pending + "; the last failure was: " + s.Message, nil
+		return false, rotationPending + "; the last failure was: " + s.Message, nil
 	case s.SecretName == secret.Name && s.SecretResourceVersion == secret.ResourceVersion:
-		return true, works, nil
+		return true, rotationDone, nil
 	case s.State == api.RotationApplied || s.Message == "":
-		return false, pending, nil
+		return false, rotationPending, nil
 	default:
 		return false, s.Message, nil
 	}

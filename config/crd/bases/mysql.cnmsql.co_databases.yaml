@@ -164,8 +164,8 @@ spec:
                       minLength: 1
                       type: string
                     passwordSecret:
-                      description: PasswordSecret selects the password. It is required
-                        unless ensure is absent.
+                      description: 'PasswordSecret selects the password. Default:
+                        generated into the Secret <cluster>-<name>.'
                       properties:
                         key:
                           description: Key in the Secret's data.

@@ -2,6 +2,7 @@ package accountspec
 
 import (
 	"cmp"
+	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
@@ -42,6 +43,15 @@ func FromRole(c *api.Cluster, r *api.ManagedRole) protocol.Declaration {
 		Adopt:    true,
 		Accounts: []protocol.DeclaredAccount{declareAccount(r.Name, &r.AccountOptions, r.Privileges)},
 	}
+}
+
+// Password selects the password of an account of a Database or DatabaseUser: own, or if that is nil the one in the
+// generated Secret <cluster>-<user>, in lower case and with - for _.
+func Password(cluster, user string, own *api.SecretKeySelector) api.SecretKeySelector {
+	if own != nil {
+		return *own
+	}
+	return api.SecretKeySelector{Name: cluster + "-" + strings.ToLower(strings.ReplaceAll(user, "_", "-")), Key: api.SecretKeyPassword}
 }
 
 func declareAccount(name string, o *api.AccountOptions, grants []api.Grant) protocol.DeclaredAccount {

@@ -31,12 +31,15 @@ func Database(d *api.Database, c *api.Cluster) field.ErrorList {
 		return append(errs, nameError(spec, d.Spec.Name, d.SchemaName(), "is reserved for the operator: use another name"))
 	}
 	rules.Schema = d.SchemaName()
-	seen := map[string]bool{}
+	seen, secrets := map[string]bool{}, newSecretNames(d.Spec.Cluster.Name, c)
 	for i, a := range FromDatabase(d).Accounts {
 		at := location{account: spec.Child("users").Index(i), grants: "grants", name: a.Name}
 		errs = append(errs, at.check(rules, a, c)...)
 		errs = append(errs, at.password(a, d.Spec.Users[i].PasswordSecret)...)
 		errs = append(errs, at.unique(a, seen)...)
+		if d.Spec.Users[i].PasswordSecret == nil && len(errs) == 0 {
+			errs = secrets.take(a, at.account)
+		}
 	}
 	return errs
 }
@@ -45,6 +48,9 @@ func Database(d *api.Database, c *api.Cluster) field.ErrorList {
 func User(u *api.DatabaseUser, c *api.Cluster) field.ErrorList {
 	a, at := FromUser(u).Accounts[0], location{account: spec, grants: "grants", name: u.Spec.Name}
 	errs := append(clusterName(u.Spec.Cluster.Name), at.check(rulesOf(c), a, c)...)
+	if u.Spec.PasswordSecret == nil && len(errs) == 0 {
+		return newSecretNames(u.Spec.Cluster.Name, c).take(a, spec)
+	}
 	return append(errs, at.password(a, u.Spec.PasswordSecret)...)
 }
 
@@ -62,7 +68,7 @@ func Roles(c *api.Cluster) []field.ErrorList {
 		case r.PasswordSecret != nil:
 			out[i] = append(out[i], at.password(a, r.PasswordSecret)...)
 		case !a.Absent && len(out[i]) == 0:
-			out[i] = generatedSecret(c, r, at.account)
+			out[i] = generatedSecret(c, r.Name, c.RolePassword(r).Name, at.account)
 		}
 	}
 	return out
@@ -143,11 +149,8 @@ func grantPath(list *field.Path, p grants.Problem) *field.Path {
 
 func (at location) password(a protocol.DeclaredAccount, ref *api.SecretKeySelector) field.ErrorList {
 	path := at.account.Child("passwordSecret")
-	switch {
-	case a.Absent:
+	if a.Absent || ref == nil {
 		return nil
-	case ref == nil:
-		return field.ErrorList{field.Required(path, "set name and key to a Secret with the password")}
 	}
 	var errs field.ErrorList
 	if len(validation.IsDNS1123Subdomain(ref.Name)) > 0 {
@@ -168,9 +171,37 @@ func (at location) unique(a protocol.DeclaredAccount, seen map[string]bool) fiel
 	return nil
 }
 
-// generatedSecret checks that the Secret for a role's generated password can have the name <cluster>-<name>.
-func generatedSecret(c *api.Cluster, r *api.ManagedRole, path *field.Path) field.ErrorList {
-	name, problem := c.RolePassword(r).Name, ""
+// secretNames checks the names of one object's generated Secrets.
+type secretNames struct {
+	cluster *api.Cluster
+	// users has the user name that each Secret is taken for.
+	users map[string]string
+}
+
+func newSecretNames(cluster string, c *api.Cluster) secretNames {
+	if c == nil {
+		c = &api.Cluster{}
+		c.Name = cluster
+	}
+	return secretNames{cluster: c, users: map[string]string{}}
+}
+
+func (s secretNames) take(a protocol.DeclaredAccount, path *field.Path) field.ErrorList {
+	if a.Absent {
+		return nil
+	}
+	name := Password(s.cluster.Name, a.Name, nil).Name
+	if other, taken := s.users[name]; taken && other != a.Name {
+		return field.ErrorList{field.Invalid(path.Child("name"), a.Name,
+			fmt.Sprintf("would share the generated Secret %q with %s: set passwordSecret, or use another name", name, other))}
+	}
+	s.users[name] = a.Name
+	return generatedSecret(s.cluster, a.Name, name, path)
+}
+
+// generatedSecret checks that the Secret for a user's generated password can have this name.
+func generatedSecret(c *api.Cluster, user, name string, path *field.Path) field.ErrorList {
+	var problem string
 	switch {
 	case len(validation.IsDNS1123Subdomain(name)) > 0:
 		problem = "is not a valid Secret name: set passwordSecret, or use only lower-case letters, digits and - in the name"
@@ -179,7 +210,7 @@ func generatedSecret(c *api.Cluster, r *api.ManagedRole, path *field.Path) field
 	default:
 		return nil
 	}
-	return field.ErrorList{field.Invalid(path.Child("name"), r.Name, fmt.Sprintf("its password would be generated into Secret %q, which %s", name, problem))}
+	return field.ErrorList{field.Invalid(path.Child("name"), user, fmt.Sprintf("its password would be generated into Secret %q, which %s", name, problem))}
 }
 
 // operatorSecret reports whether the operator uses a Secret name for this Cluster, or may later.

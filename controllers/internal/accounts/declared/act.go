@@ -71,11 +71,12 @@ func (p *pass) step(ctx context.Context, st *step) error {
 			return err
 		}
 	}
-	if st.generate {
-		if err := p.generate(ctx, st); err != nil {
-			st.result = failure(api.ReasonApplyFailed, "%s", err)
-			return err
+	if err := p.generate(ctx, st); err != nil {
+		st.result = failure(api.ReasonApplyFailed, "%s", err)
+		if st.object != nil {
+			err = errors.Join(err, p.commitObject(ctx, st))
 		}
+		return err
 	}
 	if st.request != nil {
 		if err := p.send(ctx, st); err != nil {

@@ -73,7 +73,8 @@ func (s *snapshot) duplicates() map[id]string {
 	if s.application != "" {
 		holders[claim{"account", grants.AccountName(s.application, "")}] = "spec.bootstrap of Cluster " + s.cluster.Name
 	}
-	for _, sub := range slices.SortedStableFunc(slices.Values(s.subjects), byAge) {
+	oldestFirst := slices.SortedStableFunc(slices.Values(s.subjects), byAge)
+	for _, sub := range oldestFirst {
 		for _, c := range s.claims(sub) {
 			holder, taken := holders[c]
 			switch {
@@ -81,6 +82,25 @@ func (s *snapshot) duplicates() map[id]string {
 				holders[c] = sub.String()
 			case holder != sub.String() && out[sub.id] == "":
 				out[sub.id] = fmt.Sprintf("the %s %s is already declared by %s: remove one of the two, or use another name", c.kind, c.name, holder)
+			}
+		}
+	}
+	shared := sharedSecrets(oldestFirst)
+	maps.Copy(shared, out)
+	return shared
+}
+
+// sharedSecrets is like duplicates, for generated Secrets. Two subjects would overwrite each other's URIs. Roles of one
+// name do share a Secret, because theirs are equal.
+func sharedSecrets(oldestFirst []*subject) map[id]string {
+	holders, out := map[string]*subject{}, map[id]string{}
+	for _, sub := range oldestFirst {
+		for _, name := range sub.generatedSecrets() {
+			switch holder := holders[name]; {
+			case holder == nil:
+				holders[name] = sub
+			case holder.kind != kindRole || sub.kind != kindRole:
+				out[sub.id] = fmt.Sprintf("Secret %s is already generated for %s: set passwordSecret, or use another name", name, holder)
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -46,6 +47,9 @@ func setApplied(s *api.AppliedStatus, st *step, now metav1.Time) bool {
 	condition := metav1.Condition{
 		Type: api.ConditionApplied, Status: metav1.ConditionTrue, Reason: r.reason, Message: "the primary matches the spec",
 		ObservedGeneration: generation, LastTransitionTime: now.Rfc3339Copy(),
+	}
+	if names := st.generatedSecrets(); len(names) > 0 {
+		condition.Message += "; generated Secrets: " + strings.Join(names, ", ")
 	}
 	message := status.Note(r.message)
 	if !r.applied() {

@@ -45,7 +45,8 @@ type step struct {
 	*subject
 	// finalizer is whether the object should have it. A deleted object loses it once its drop has succeeded.
 	finalizer bool
-	generate  bool
+	// generate names the Secrets to create.
+	generate []string
 	// request is the declaration to send, without passwords, or nil. inputs identifies it.
 	request *protocol.Declaration
 	inputs  digest
@@ -91,11 +92,11 @@ func (s *snapshot) step(sub *subject, duplicate string) step {
 	case len(sub.invalid) > 0:
 		st.finalizer = sub.finalized() && sub.dropOnDelete && !sub.deleting() && duplicate == ""
 		st.result = failure(api.ReasonInvalid, "%s", sub.invalid.ToAggregate())
-	case sub.generated && s.secrets[sub.passwords[0].Name].foreign:
+	case sub.kind == kindRole && sub.passwords[0].generated && s.secrets[sub.passwords[0].Name].foreign:
 		st.result = failure(api.ReasonForeignObject,
 			"Secret %s belongs to another Cluster or controller: set passwordSecret, or rename the role", sub.passwords[0].Name)
 	default:
-		st.generate = s.needsSecret(sub)
+		st.generate = s.secretsToGenerate(sub)
 		s.schedule(&st)
 		st.finalizer = st.drops()
 	}
@@ -108,24 +109,33 @@ func (st *step) drops() bool {
 	return st.dropOnDelete && (st.declaration.Schema == nil || st.finalized() || st.result.applied())
 }
 
-// needsSecret reports whether to generate a role's Secret. One that was in use is not generated again, because a new
-// password would lock out the role's clients.
-func (s *snapshot) needsSecret(sub *subject) bool {
-	if !sub.generated {
-		return false
+// secretsToGenerate leaves out the Secret of an account that has been given a password, because a new one would lock
+// out its clients. In a replica cluster, an object's accounts have the source's passwords, so a new one would not work.
+func (s *snapshot) secretsToGenerate(sub *subject) []string {
+	if sub.object != nil && (s.cluster.Spec.WantsReplica() || s.cluster.Status.ReadOnly()) {
+		return nil
 	}
-	name := sub.passwords[0].Name
-	if _, exists := s.secrets[name]; exists {
-		return false
+	return slices.DeleteFunc(sub.generatedSecrets(), func(name string) bool {
+		_, exists := s.secrets[name]
+		return exists || s.inUse(sub, name)
+	})
+}
+
+// inUse reports whether the status records a password that a new Secret of this name would replace.
+func (s *snapshot) inUse(sub *subject, secret string) bool {
+	for n, p := range sub.passwords {
+		if sub.object != nil && p.Name == secret && sub.stored.versions[sub.account(n)] != "" {
+			return true
+		}
 	}
 	if status := s.cluster.Status.ManagedRolesStatus; status != nil {
 		for _, p := range status.PasswordStatus {
-			if p.SecretName == name {
-				return false
+			if p.SecretName == secret {
+				return true
 			}
 		}
 	}
-	return true
+	return false
 }
 
 // heldRecheck is how often a deletion that waits for another finalizer is checked.

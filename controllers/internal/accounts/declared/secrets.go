@@ -2,13 +2,10 @@ package declared
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
-	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -36,28 +33,36 @@ func (p *pass) withPasswords(ctx context.Context, st *step) (filled, error) {
 		secret := &corev1.Secret{}
 		err := p.live.Get(ctx, client.ObjectKey{Namespace: p.snapshot.cluster.Namespace, Name: ref.Name}, secret)
 		if apierrors.IsNotFound(err) {
-			return filled{problem: missingSecret(ref, st.generated)}, nil
+			return filled{problem: missingSecret(p.snapshot.cluster, st.subject, ref)}, nil
 		}
 		if err != nil {
 			return filled{}, fmt.Errorf("reading Secret %s: %w", ref.Name, err)
 		}
-		password := string(secret.Data[ref.Key])
-		if problem := unusablePassword(ref, password); problem != nil {
+		if ref.generated && st.object != nil && !generatedFor(p.snapshot.cluster, st.declaration.Accounts[n].Name, secret) {
+			return filled{problem: failure(api.ReasonForeignObject,
+				"Secret %s exists and was not generated for %s: set passwordSecret to it or to another Secret", ref.Name, st.account(n))}, nil
+		}
+		value := string(secret.Data[ref.Key])
+		if problem := unusablePassword(ref.SecretKeySelector, value); problem != nil {
 			return filled{problem: problem}, nil
 		}
-		if err := p.refresh(ctx, st, secret); err != nil {
+		if err := p.refresh(ctx, st, ref, secret); err != nil {
 			return filled{}, err
 		}
-		f.declaration.Accounts[n].Password, f.versions[st.account(n)] = protocol.Password(password), secret.ResourceVersion
+		f.declaration.Accounts[n].Password, f.versions[st.account(n)] = protocol.Password(value), secret.ResourceVersion
 	}
 	return f, nil
 }
 
-func missingSecret(ref api.SecretKeySelector, generated bool) *result {
+func missingSecret(c *api.Cluster, sub *subject, ref password) *result {
 	r := failure(api.ReasonSecretMissing, "Secret %s does not exist: create it with the key %q", ref.Name, ref.Key)
-	if generated {
+	switch {
+	case ref.generated && sub.object == nil:
 		r.message += ". A new password is not generated, because it would lock out the role's clients"
-	} else {
+	case ref.generated:
+		r.message += fmt.Sprintf(" and the labels %s=%s and %s=%s, or set passwordSecret. A new password is not generated, "+
+			"because it would lock out the account's clients", api.LabelCluster, c.Name, objects.LabelManagedBy, objects.ManagedBy)
+	default:
 		r.message += ", or correct passwordSecret"
 	}
 	return r
@@ -69,47 +74,6 @@ func unusablePassword(ref api.SecretKeySelector, password string) *result {
 	}
 	if err := grants.CheckPassword(password); err != nil {
 		return failure(api.ReasonSecretIncomplete, "the password in the key %q of Secret %s %s", ref.Key, ref.Name, err)
-	}
-	return nil
-}
-
-// generate creates a role's Secret.
-func (p *pass) generate(ctx context.Context, st *step) error {
-	c := p.snapshot.cluster
-	secret := &corev1.Secret{Type: corev1.SecretTypeBasicAuth}
-	secret.Namespace, secret.Name = c.Namespace, st.passwords[0].Name
-	secret.Labels, secret.Annotations = objects.Labels(c, ""), objects.Annotations(c)
-	secret.Data = objects.AccountSecretData(c, st.declaration.Accounts[0].Name, generatePassword(), "")
-	objects.SetRetention(c, secret)
-	switch err := p.client.Create(ctx, secret, client.FieldOwner(Manager)); {
-	case apierrors.IsAlreadyExists(err):
-		// The cache is behind. Its event starts a pass that sees whose Secret this is.
-		st.request = nil
-	case err != nil:
-		return fmt.Errorf("creating Secret %s: %w", secret.Name, err)
-	}
-	return nil
-}
-
-// generatePassword returns 32 characters that need no quoting. They include the classes that password validation
-// plugins ask for.
-func generatePassword() string { return rand.Text() + "-Pw-1x" }
-
-// refresh keeps the URI in a generated Secret in step with its password.
-func (p *pass) refresh(ctx context.Context, st *step, secret *corev1.Secret) error {
-	c := p.snapshot.cluster
-	if !st.generated || !objects.BelongsTo(secret, c) || secret.Immutable != nil && *secret.Immutable {
-		return nil
-	}
-	data := maps.Clone(secret.Data)
-	maps.Copy(data, objects.AccountSecretData(c, st.declaration.Accounts[0].Name, string(secret.Data[api.SecretKeyPassword]), ""))
-	if equality.Semantic.DeepEqual(data, secret.Data) {
-		return nil
-	}
-	patch := optimisticPatch(secret)
-	secret.Data = data
-	if err := p.client.Patch(ctx, secret, patch, client.FieldOwner(Manager)); err != nil {
-		return fmt.Errorf("updating the URI in Secret %s: %w", secret.Name, err)
 	}
 	return nil
 }

@@ -27,13 +27,18 @@ type subject struct {
 	// object is nil for a role.
 	object client.Object
 	// declaration has no passwords. passwords selects one for each of its accounts, and is zero for an absent account.
-	declaration protocol.Declaration
-	passwords   []api.SecretKeySelector
-	// generated is set if the operator creates the Secret.
-	generated           bool
+	declaration         protocol.Declaration
+	passwords           []password
 	invalid             field.ErrorList
 	drift, dropOnDelete bool
 	stored              stored
+}
+
+// password is where an account's password is.
+type password struct {
+	api.SecretKeySelector
+	// generated is set if the operator creates the Secret.
+	generated bool
 }
 
 // stored is what the status records about a subject.
@@ -56,11 +61,22 @@ func (s *subject) account(n int) string {
 	return grants.AccountName(s.declaration.Accounts[n].Name, s.declaration.Accounts[n].Host)
 }
 
-func (s *subject) addPassword(ref *api.SecretKeySelector) {
-	if ref == nil || s.declaration.Accounts[len(s.passwords)].Absent {
-		ref = &api.SecretKeySelector{}
+func (s *subject) addPassword(ref api.SecretKeySelector, generated bool) {
+	p := password{ref, generated}
+	if s.declaration.Accounts[len(s.passwords)].Absent {
+		p = password{}
 	}
-	s.passwords = append(s.passwords, *ref)
+	s.passwords = append(s.passwords, p)
+}
+
+// generatedSecrets names the Secrets that the operator creates for a subject.
+func (s *subject) generatedSecrets() (names []string) {
+	for _, p := range s.passwords {
+		if p.generated && !slices.Contains(names, p.Name) {
+			names = append(names, p.Name)
+		}
+	}
+	return names
 }
 
 // databaseSubject turns a deleted Database into one that declares its names absent. c may be nil.
@@ -72,7 +88,7 @@ func databaseSubject(d *api.Database, c *api.Cluster) *subject {
 	}
 	s.declaration, s.invalid, s.stored.versions = accountspec.FromDatabase(d), accountspec.Database(d, c), d.Status.PasswordStatus
 	for _, u := range d.Spec.Users {
-		s.addPassword(u.PasswordSecret)
+		s.addPassword(accountspec.Password(d.Spec.Cluster.Name, u.Name, u.PasswordSecret), u.PasswordSecret == nil)
 	}
 	return s
 }
@@ -85,7 +101,7 @@ func userSubject(u *api.DatabaseUser, c *api.Cluster) *subject {
 		u.Spec.Ensure, u.Annotations = api.EnsureAbsent, nil
 	}
 	s.declaration, s.invalid = accountspec.FromUser(u), accountspec.User(u, c)
-	s.addPassword(u.Spec.PasswordSecret)
+	s.addPassword(accountspec.Password(u.Spec.Cluster.Name, u.UserName(), u.Spec.PasswordSecret), u.Spec.PasswordSecret == nil)
 	if v := u.Status.PasswordSecretResourceVersion; v != "" {
 		s.stored.versions = map[string]string{s.account(0): v}
 	}
@@ -113,8 +129,7 @@ func roleSubjects(c *api.Cluster) []*subject {
 			continue
 		}
 		s := &subject{id: id{kindRole, key}, declaration: accountspec.FromRole(c, r), invalid: invalid[i], drift: true}
-		s.addPassword(new(c.RolePassword(r)))
-		s.generated = r.PasswordSecret == nil && r.Ensure != api.EnsureAbsent
+		s.addPassword(c.RolePassword(r), r.PasswordSecret == nil)
 		s.stored.applied = status.ObservedGeneration == c.Generation && slices.Contains(status.ByStatus[api.RolesReconciled], key)
 		if p, ok := status.PasswordStatus[key]; ok {
 			s.stored.versions = map[string]string{s.account(0): p.SecretResourceVersion}

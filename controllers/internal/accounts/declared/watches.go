@@ -109,25 +109,20 @@ func clusterNames(o client.Object) []string { return []string{clusterOf(o).Name}
 
 func secretNames(o client.Object) []string {
 	var names []string
-	add := func(ref *api.SecretKeySelector) {
-		if ref != nil {
-			names = append(names, ref.Name)
-		}
-	}
 	switch o := o.(type) {
 	case *api.Cluster:
 		if _, secret := accountspec.Application(o); secret != "" {
 			names = append(names, secret)
 		}
 		for _, role := range o.ManagedRoles() {
-			add(new(o.RolePassword(&role)))
+			names = append(names, o.RolePassword(&role).Name)
 		}
 	case *api.Database:
 		for _, u := range o.Spec.Users {
-			add(u.PasswordSecret)
+			names = append(names, accountspec.Password(o.Spec.Cluster.Name, u.Name, u.PasswordSecret).Name)
 		}
 	case *api.DatabaseUser:
-		add(o.Spec.PasswordSecret)
+		names = append(names, accountspec.Password(o.Spec.Cluster.Name, o.UserName(), o.Spec.PasswordSecret).Name)
 	}
 	return names
 }

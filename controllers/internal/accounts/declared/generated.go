@@ -1,0 +1,105 @@
+package declared
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/grants"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// generate creates a step's Secrets.
+func (p *pass) generate(ctx context.Context, st *step) error {
+	c := p.snapshot.cluster
+	for _, name := range st.generate {
+		secret := &corev1.Secret{Type: corev1.SecretTypeBasicAuth, Data: map[string][]byte{api.SecretKeyPassword: []byte(generatePassword())}}
+		secret.Namespace, secret.Name = c.Namespace, name
+		secret.Labels, secret.Annotations = objects.Labels(c, ""), objects.Annotations(c)
+		st.complete(c, secret)
+		switch err := p.client.Create(ctx, secret, client.FieldOwner(Manager)); {
+		case apierrors.IsAlreadyExists(err):
+			// The cache is behind. Its event starts a pass that sees whose Secret this is.
+			st.request = nil
+		case err != nil:
+			return fmt.Errorf("creating Secret %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// generatePassword returns 32 characters that need no quoting. They include the classes that password validation
+// plugins ask for.
+func generatePassword() string { return rand.Text() + "-Pw-1x" }
+
+// generatedFor reports whether a Secret was generated for a user of this Cluster, or of an earlier one with its name.
+// An object must not use any other, because admission has not checked that its author may read it.
+func generatedFor(c *api.Cluster, user string, secret *corev1.Secret) bool {
+	owner := metav1.GetControllerOfNoCopy(secret)
+	return (owner == nil || owner.UID == c.UID) && cmp.Or(string(secret.Data[api.SecretKeyUsername]), user) == user &&
+		secret.Labels[api.LabelCluster] == c.Name && secret.Labels[objects.LabelManagedBy] == objects.ManagedBy
+}
+
+// refresh keeps the URIs and owners of a generated Secret up to date.
+func (p *pass) refresh(ctx context.Context, st *step, ref password, secret *corev1.Secret) error {
+	c := p.snapshot.cluster
+	if !ref.generated || st.object == nil && !objects.BelongsTo(secret, c) || secret.Immutable != nil && *secret.Immutable {
+		return nil
+	}
+	before := secret.DeepCopy()
+	if st.complete(c, secret); equality.Semantic.DeepEqual(before, secret) {
+		return nil
+	}
+	if err := p.client.Patch(ctx, secret, optimisticPatch(before), client.FieldOwner(Manager)); err != nil {
+		return fmt.Errorf("updating the URI in Secret %s: %w", secret.Name, err)
+	}
+	return nil
+}
+
+// complete sets the owners of one of a subject's generated Secrets, and the keys that follow from its password.
+//
+// The object is a second owner, so the Secret lasts until both it and the Cluster are deleted. Clients thus keep their
+// password when a Cluster is replaced by its recovery, or an object by a renamed one. With retained volumes, it has no owner.
+func (s *subject) complete(c *api.Cluster, secret *corev1.Secret) {
+	account := s.declaration.Accounts[slices.IndexFunc(s.passwords, func(p password) bool { return p.generated && p.Name == secret.Name })]
+	objects.SetRetention(c, secret)
+	database := ""
+	if s.object != nil {
+		database = defaultSchema(s.declaration.Schema, account)
+		owner := metav1.OwnerReference{APIVersion: api.GroupVersion.String(), Kind: s.kind, Name: s.name, UID: s.object.GetUID()}
+		secret.OwnerReferences = slices.DeleteFunc(secret.OwnerReferences, func(r metav1.OwnerReference) bool { return r.UID == owner.UID })
+		if !c.RetainsVolumes() {
+			secret.OwnerReferences = append(secret.OwnerReferences, owner)
+		}
+	}
+	maps.Copy(secret.Data, objects.AccountSecretData(c, account.Name, string(secret.Data[api.SecretKeyPassword]), database))
+}
+
+// defaultSchema is the database in an account's URIs: its Database's schema, or else the first that a grant names. It
+// needs a grant, because the server otherwise refuses the login. own is nil for a DatabaseUser.
+func defaultSchema(own *protocol.DeclaredSchema, account protocol.DeclaredAccount) (first string) {
+	for _, g := range account.Grants {
+		if strings.Contains(g.On, "%") {
+			continue
+		}
+		on, _ := grants.ParseTarget(cmp.Or(g.On, "*.*")) // the subject is valid
+		schema := strings.ReplaceAll(on.Schema, `\_`, "_")
+		if own != nil && (g.On == "" || schema == own.Name) {
+			return own.Name
+		}
+		first = cmp.Or(first, schema)
+	}
+	return first
+}
