@@ -61,7 +61,7 @@ type reading struct {
 // Run reads the source's events while this instance is the primary of a replica cluster, until ctx is done.
 func (h *Heir) Run(ctx context.Context) error {
 	var read time.Time
-	for clock.Tick(ctx, time.Second) {
+	for clock.Sleep(ctx, time.Second) {
 		switch r := h.Current(); {
 		case r.Role.ReadOnlyPrimary && h.Follows():
 			if h.followed.Store(true); time.Since(read) >= sourceEvery {

@@ -77,7 +77,7 @@ func (m *Meter) Run(ctx context.Context) error {
 		}
 	})
 	for ctx.Err() == nil {
-		m.wake.Wait(ctx, clock.UntilTick(m.observe()))
+		m.wake.Wait(ctx, m.observe())
 	}
 	group.Wait()
 	return nil
@@ -99,7 +99,7 @@ func (m *Meter) samplePrimary(ctx context.Context) time.Duration {
 	c, own := m.o.Cluster(), m.o.Report()
 	every, enabled := interval(c)
 	if !enabled || c.Status.CurrentPrimary == "" || c.Status.CurrentPrimary == own.Instance {
-		return clock.UntilTick(every)
+		return every
 	}
 	at := m.o.Clock.Now() // the primary reads its position after this
 	for _, r := range m.o.Peers.Ask(ctx, []string{c.Status.CurrentPrimary}) {
