@@ -21,11 +21,15 @@ func (c Catalog) Text(on Screen) string {
 		if !s.ConsistentAt.IsZero() {
 			at = Stamp(s.ConsistentAt)
 		}
+		if s.Expired {
+			state += "; no binary logs"
+		}
 		if s.Unusable != nil {
 			state = join("unusable", s.Unusable.Message)
 		}
 		t.row(s.ID, cmp.Or(s.Name, "-"), at, cmp.Or(s.ServerVersion, "-"), Bytes(s.Size), state)
 	}
+	t.withKept(c.kept())
 	if len(t.rows) == 0 {
 		b.WriteString("The store has no base backup.\n")
 	} else {

@@ -164,6 +164,10 @@ type Backup struct {
 	FullBecause  string         `json:"fullBecause,omitempty"`
 	// VolumeSnapshot holds the data of a snapshot backup.
 	VolumeSnapshot string `json:"volumeSnapshot,omitempty"`
+	// KeptAs are the tiers of a long-term backup, separated by commas.
+	KeptAs string `json:"keptAs,omitempty"`
+
+	archive string
 }
 
 // NewBackups picks a Cluster's Backups from a list.
@@ -175,6 +179,7 @@ func NewBackups(cluster string, all []api.Backup) Backups {
 				Name: b.Name, ID: b.Status.BackupID, Phase: cmp.Or(b.Status.Phase, api.BackupPending), State: BackupState(&b),
 				Created: b.CreationTimestamp.Time, ConsistentAt: micro(b.Status.ConsistentAt), Size: b.Status.Size,
 				Type: b.Status.Type, BaseBackupID: b.Status.BaseBackupID, FullBecause: b.Status.FullBecause, VolumeSnapshot: snapshotOf(&b),
+				KeptAs: strings.Join(b.Status.KeptAs, ","), archive: archiveOf(&b),
 			})
 		}
 	}
@@ -195,6 +200,7 @@ func (l Backups) Text(on Screen) string {
 		}
 		t.row(b.Name, cmp.Or(b.ID, "-"), age(on.Now.Sub(b.Created)), at, size, strings.Join(strings.Fields(b.State+l.remark(b)), " "))
 	}
+	t.withKept(l.kept())
 	var b strings.Builder
 	t.write(&b, on.Width)
 	return on.Fit(b.String())

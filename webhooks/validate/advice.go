@@ -48,6 +48,7 @@ var advice = []func(*api.Cluster) string{
 	unscrapedMetrics,
 	ignoredName,
 	backupWithoutStore,
+	longTermWithoutWindow,
 	ignoredXtrabackupOptions,
 	insecureBackupStore,
 	unencryptedSnapshots,

@@ -29,7 +29,7 @@ func backupConfiguration(c *api.Cluster) field.ErrorList {
 		volumeSnapshot(backupPath.Child("volumeSnapshot"), b.VolumeSnapshot),
 	)
 	archives := b.ContinuousArchiving != nil && b.ContinuousArchiving.Enabled
-	if b.IsSet() || archives || b.Verifies() || b.RetentionPolicy != "" || b.ReclaimPolicy == api.ReclaimDelete {
+	if b.IsSet() || archives || b.Verifies() || b.RetentionPolicy != "" || b.LongTermRetention != nil || b.ReclaimPolicy == api.ReclaimDelete {
 		errs = append(errs, store(c, backupPath, b.Store)...)
 	}
 	return errs
@@ -160,6 +160,13 @@ func backupWithoutStore(c *api.Cluster) string {
 		return ""
 	}
 	return "spec.backup: has no store, so only Backups with their own objectStore can run. Set objectStore or volumeStore"
+}
+
+func longTermWithoutWindow(c *api.Cluster) string {
+	if b := c.WithProfile().Spec.Backup; b == nil || b.LongTermRetention == nil || b.RetentionPolicy != "" {
+		return ""
+	}
+	return "spec.backup.longTermRetention: every backup and binary log is kept, because there is no recovery window. Set retentionPolicy, such as 30d"
 }
 
 func ignoredXtrabackupOptions(c *api.Cluster) string {

@@ -68,6 +68,9 @@ func (r *reconciler) deleteData(ctx context.Context, b *api.Backup) (time.Durati
 		return r.poll, r.deleting(ctx, b, fmt.Sprintf("Job %s is running", name))
 	case state.Result.Failure != nil:
 		return r.retryDelete(ctx, b, state)
+	case state.Result.Delete != nil && state.Result.Delete.LongTerm:
+		r.event(ctx, b, corev1.EventTypeNormal, api.EventBackupDataKept,
+			"longTermRetention needs this backup; it stays until retention releases it, at "+b.Status.DestinationPath)
 	case state.Result.Delete != nil && state.Result.Delete.NeededBy != "":
 		r.event(ctx, b, corev1.EventTypeNormal, api.EventBackupDataKept, fmt.Sprintf(
 			"differential backup %s needs this backup; it is deleted after the last one that does, at %s", state.Result.Delete.NeededBy, b.Status.DestinationPath))

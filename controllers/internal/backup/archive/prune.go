@@ -3,6 +3,7 @@ package archive
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -65,7 +66,11 @@ func (p *pass) prune(ctx context.Context) error {
 	if err := p.expireSnapshots(ctx, result.KeptFrom); err != nil {
 		p.warn("prune warning", api.EventRetentionIncomplete, "%s", err)
 	}
-	gone := append(withoutBases(p.facts, expired(p.facts, result.KeptFrom)), expiredLogical(p.facts, result.LogicalKeptFrom)...)
+	if err := p.recordLongTerm(ctx, result.LongTerm); err != nil {
+		return err
+	}
+	gone := slices.DeleteFunc(expired(p.facts, result.KeptFrom), func(b *api.Backup) bool { return result.LongTerm.Of(b.Status.BackupID) != nil })
+	gone = append(withoutBases(p.facts, gone), expiredLogical(p.facts, result.LogicalKeptFrom)...)
 	if done, err := p.deleteBackups(ctx, gone); !done || err != nil {
 		return err
 	}
@@ -91,11 +96,17 @@ func (p *pass) startPrune(ctx context.Context, name string) error {
 		p.warn("prune", api.EventInvalidSpec, "%s.retentionPolicy: %s", fieldBackup, err)
 		return nil
 	}
+	if old := p.tooOldForLongTerm(); old != "" {
+		p.warn("prune", api.EventRetentionIncomplete, "retention is paused, because the instance manager of %s is too old for %s.longTermRetention; "+
+			"run: kubectl cnmsql restart %s", old, fieldBackup, p.cluster.Name)
+		p.requeue(statusInterval)
+		return nil
+	}
 	if other, err := jobs.Deleting(ctx, p.Live, p.cluster.Namespace, p.cluster.Name); err != nil || other != "" && other != name {
 		p.requeue(pollBusy)
 		return err
 	}
-	job := &protocol.PruneJob{Retention: retention, ServerVersion: p.cluster.Status.ServerVersion}
+	job := &protocol.PruneJob{Retention: retention, LongTerm: longTermPolicy(p.cluster), ServerVersion: p.cluster.Status.ServerVersion}
 	for _, b := range p.unfinished() {
 		job.Active = append(job.Active, string(b.UID))
 	}

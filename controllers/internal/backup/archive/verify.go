@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -143,6 +144,9 @@ func verifyJob(c *api.Cluster) *protocol.VerifyJob {
 	if v := c.Spec.Backup.Verification; v != nil {
 		job.SQL = v.SQL
 	}
+	if s := c.Status.Backup; s != nil {
+		job.LastLongTerm = s.LastVerifiedLongTerm
+	}
 	return job
 }
 
@@ -155,7 +159,7 @@ func recordVerification(f *facts, s *api.ClusterStatus, result *protocol.JobResu
 	}
 	passed := result.Verify
 	run.RecoverySeconds = int64(math.Ceil(passed.RecoveryTime.Seconds()))
-	s.Backup.LastVerified = seconds(f.now)
+	s.Backup.LastVerified, s.Backup.LastVerifiedLongTerm = seconds(f.now), cmp.Or(passed.LongTermID, s.Backup.LastVerifiedLongTerm)
 	f.set(s, api.ConditionBackupVerified, condition(metav1.ConditionTrue, api.ReasonVerified,
-		fmt.Sprintf("recovered from backup %s in %d s; %d table checksums match", passed.BackupID, run.RecoverySeconds, passed.Tables)))
+		fmt.Sprintf("recovered from backup %s in %d s; %d table checksums match", passed.BackupID, run.RecoverySeconds, passed.Tables)+longTermRemark(passed)))
 }

@@ -9,6 +9,7 @@ import (
 )
 
 // expired returns the Backups beyond the schedule's history limits and retention period, and superseded ones, oldest first.
+// A long-term Backup stays.
 func expired(s snapshot) []*api.Backup {
 	spec := &s.schedule.Spec
 	retention, err := spec.RetentionPolicy.Duration()
@@ -31,7 +32,7 @@ func expired(s snapshot) []*api.Backup {
 		if s.superseded(b) {
 			out = append(out, b)
 		}
-		if !phase.Finished() || phase == api.BackupCompleted && seen[phase] == 1 {
+		if !phase.Finished() || len(b.Status.KeptAs) > 0 || phase == api.BackupCompleted && seen[phase] == 1 {
 			continue
 		}
 		age := s.now.Sub(cmp.Or(b.Status.StoppedAt, &b.CreationTimestamp).Time)

@@ -16,6 +16,8 @@ type Catalog struct {
 	// Index is the highest writer's, with its later chunks and without expired spans; nil if nothing was ever archived.
 	Index   *Index
 	Expired Expired
+	// LongTerm may name expired backups, which are not in Bases.
+	LongTerm LongTerm
 	// LastWriter is the highest one that has stored a chunk. If it is above the index's, its index was lost.
 	LastWriter Writer
 	// Truncated is set if a chunk after the index is lost, so that the end of the archive is not known.

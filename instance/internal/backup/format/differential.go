@@ -53,9 +53,9 @@ func (c Catalog) Differentials() (needs Needs) {
 	return needs
 }
 
-// Retains reports whether a full backup has expired, and is kept for a differential one.
+// Retains reports whether a backup has expired, and is kept for the long term or for a differential one.
 func (c Catalog) Retains(id string) bool {
-	return c.Expired.HasBase(id) && !c.Expired.IsDeleted(id) && c.Differentials().Of(id) != ""
+	return c.Expired.HasBase(id) && (c.LongTerm.Holds(id) || !c.Expired.IsDeleted(id) && c.Differentials().Of(id) != "")
 }
 
 // NewestFull is the ID of the backup that the next differential one is compared with; empty if there is none. It may

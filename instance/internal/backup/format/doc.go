@@ -11,4 +11,5 @@
 //     stays dead when its GTID is used again.
 //   - A plan ends exactly at the target or is refused. It never contains a disowned transaction.
 //   - Retention keeps every point of the recovery window, and always the last usable base backup.
+//   - A long-term backup keeps its full backup, and no binary log.
 package format

@@ -283,6 +283,9 @@ func (h history) refuse(cause protocol.Cause, format string, args ...any) error 
 	if n := len(h.bases); n > 0 {
 		hints = append(hints, fmt.Sprintf("backupID %s of %s with targetImmediate", h.bases[n-1].ID, stamp(h.bases[n-1].ConsistentAt)))
 	}
+	if len(h.catalog.LongTerm) > 0 {
+		hints = append(hints, "a long-term backup by its backupID")
+	}
 	for i, arg := range args {
 		if set, is := arg.(gtid.Set); is {
 			args[i] = branch.Text(set)

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/internal/backup/format"
-	"cnmsql.co/operator/instance/internal/backup/pack"
 	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/snapshot"
@@ -22,7 +21,7 @@ import (
 
 // Verify restores the previous base backup, replays to the newest one and compares that one's checksums. It then
 // replays to the end of the archive and runs the user's queries. If no archived logs lead from the previous base to the
-// newest, it restores the newest.
+// newest, it restores the newest. One long-term backup follows.
 func Verify(ctx context.Context, repo *repository.Repository, space scratch.Scratch, job protocol.VerifyJob, progress transfer.Report) (protocol.VerifyResult, error) {
 	progress.Start(protocol.StepPlanning, 0)
 	c, err := repo.Catalog(ctx)
@@ -47,7 +46,9 @@ func Verify(ctx context.Context, repo *repository.Repository, space scratch.Scra
 		Restore: Restore{Repository: repo, Plan: plan, Host: w.Host, DataDir: w.DataDir, LogDir: w.LogDir, Progress: progress},
 		newest:  newest, result: protocol.VerifyResult{BackupID: plan.Base.ID},
 	}
-	err = v.run(ctx, job.SQL)
+	if err = v.run(ctx, job.SQL); err == nil && len(c.LongTerm) > 0 {
+		err = v.longTerm(ctx, c, space, job)
+	}
 	return v.result, err
 }
 
@@ -96,8 +97,7 @@ func (v *verification) run(ctx context.Context, queries []string) error {
 	// A snapshot has no parts, and its backup Job has opened it.
 	if v.Plan.Base.ID != v.newest.ID && v.newest.Snapshot == "" {
 		// A recovery would use the newest base, so its parts must be intact too.
-		size, err := repository.Files(v.Repository, v.newest, pack.Cursor{}, v.Progress.Start(protocol.StepChecking, repository.StoredSize(v.newest))).Check(ctx)
-		if err := repository.CheckSize(v.newest, size, err); err != nil {
+		if err := v.checkFiles(ctx, v.newest); err != nil {
 			return err
 		}
 	}

@@ -176,7 +176,11 @@ func (r *Repository) Refresh(ctx context.Context, c *format.Catalog) (changed bo
 	} else if err != nil {
 		return false, err
 	}
-	ids, err := r.baseIDs(ctx)
+	var longTerm format.LongTerm
+	ids, marked, err := r.baseIDs(ctx)
+	if err == nil && marked {
+		longTerm, err = readLongTerm(ctx, r)
+	}
 	if err != nil {
 		return false, err
 	}
@@ -186,15 +190,17 @@ func (r *Repository) Refresh(ctx context.Context, c *format.Catalog) (changed bo
 	}
 	changed = !slices.EqualFunc(bases, c.Bases, func(a, b format.Manifest) bool { return a.ID == b.ID }) ||
 		!expired.GTIDs.Equal(c.Expired.GTIDs) || !slices.Equal(expired.Spans, c.Expired.Spans)
-	c.Bases, c.Unreadable, c.Expired = bases, unreadable, expired
+	c.Bases, c.Unreadable, c.Expired, c.LongTerm = bases, unreadable, expired, longTerm
 	*c = c.Named()
 	return changed, nil
 }
 
-// baseIDs are the directories under base/, with or without a manifest.
-func (r *Repository) baseIDs(ctx context.Context) ([]string, error) {
+// baseIDs are those of the backups under base/, with or without a manifest. marked reports whether any is long-term.
+func (r *Repository) baseIDs(ctx context.Context) (ids []string, marked bool, err error) {
 	objects, err := r.list(ctx, format.BasePrefix, store.Shallow)
-	return directories(objects, format.BasePrefix), err
+	ids = directories(objects, format.BasePrefix)
+	marked = slices.Contains(ids, format.LongTermID)
+	return slices.DeleteFunc(ids, func(id string) bool { return id == format.LongTermID }), marked, err
 }
 
 // directories are the names of a shallow listing's directories that could be ours.

@@ -160,12 +160,12 @@ func withParts(ctx context.Context, r *Repository, m format.Manifest) (format.Ma
 	return m, err
 }
 
-// retained returns the catalog of only a full backup that has expired and is kept for a differential one. It restores
-// as it is: its binary logs may be gone.
+// retained returns the catalog of only a backup that has expired and is still kept. It restores as it is:
+// its binary logs may be gone.
 func retained(ctx context.Context, r *Repository, c format.Catalog, id string, t protocol.Target) (format.Catalog, error) {
 	if t.Kind != protocol.TargetImmediate {
 		return c, protocol.Failf(protocol.CauseBackupNotFound,
-			"backup %s has expired and is kept only for differential backups: use targetImmediate, or a later backup", id)
+			"backup %s has left the recovery window and is kept without binary logs: use targetImmediate, or a later backup", id)
 	}
 	m, err := r.Manifest(ctx, id)
 	m.Parts, m.PartCount = nil, len(m.Parts)

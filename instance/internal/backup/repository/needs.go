@@ -11,13 +11,13 @@ import (
 )
 
 // findNeeds finds the differential backups that have not expired. They include those whose manifest is unreadable, and
-// those that may still get one: the active ones, and any with a recent object.
+// those that may still get one: the active ones, and any with a recent object. It adds the long-term backups.
 func findNeeds(ctx context.Context, r *Repository, c format.Catalog, active []string, now time.Time) (format.Needs, error) {
-	ids, err := r.baseIDs(ctx)
+	ids, _, err := r.baseIDs(ctx)
 	if err != nil {
 		return nil, err
 	}
-	needs := c.Differentials()
+	needs := append(c.LongTerm.Needs(), c.Differentials()...)
 	for _, id := range ids {
 		if c.Expired.HasBase(id) || slices.ContainsFunc(c.Bases, func(m format.Manifest) bool { return m.ID == id }) {
 			continue
@@ -44,6 +44,9 @@ func deleteBase(ctx context.Context, r *Repository, job protocol.DeleteJob, now 
 	c, err := r.withoutIndex(ctx)
 	if err != nil {
 		return protocol.DeleteResult{}, err
+	}
+	if c.LongTerm.Holds(job.BackupID) {
+		return protocol.DeleteResult{Kept: true, LongTerm: true}, nil
 	}
 	needs, err := findNeeds(ctx, r, c, []string{job.Running}, now)
 	if err != nil {

@@ -40,7 +40,12 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 	if err != nil {
 		return result, err
 	}
-	c = r.Opening(c.With(found), format.Server{}).WithPrimary(job.ServerVersion)
+	c = r.Opening(c.With(found), format.Server{})
+	longTerm, faults, err := chooseLongTerm(ctx, r, c, job.LongTerm)
+	if err != nil {
+		return result, err
+	}
+	c, warnings, result.LongTerm = c.WithPrimary(job.ServerVersion), append(warnings, faults...), reportLongTerm(longTerm)
 	for _, u := range c.Unreadable {
 		warnings = append(warnings, "kept: "+u.Message)
 	}
@@ -52,13 +57,7 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 		}
 	}
 	result.Warning = strings.Join(warnings[:min(len(warnings), 3)], "; ")
-	// A differential backup that expires now still counts, so that its base outlasts its grace period.
-	needs, err := findNeeds(ctx, r, c, job.Active, now)
-	if err != nil {
-		return result, err
-	}
-	c.Expired = c.Expire(job.Retention, now).Keeping(needs, now)
-	if _, err := put(ctx, r, format.ExpiredKey, c.Expired, store.PutOptions{}); err != nil {
+	if c, err = expire(ctx, r, c, longTerm, job, now); err != nil {
 		return result, err
 	}
 	for _, sweep := range []func() (int, error){
@@ -75,15 +74,35 @@ func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.
 	return result, err
 }
 
+// expire records what is kept for the long term and what is given up, and returns the catalog with both.
+func expire(ctx context.Context, r *Repository, c format.Catalog, longTerm format.LongTerm, job protocol.PruneJob, now time.Time) (format.Catalog, error) {
+	stale, err := markLongTerm(ctx, r, c, longTerm)
+	if err != nil {
+		return c, err
+	}
+	// A differential backup that expires now still counts, so that its base outlasts its grace period. So does the mark of a
+	// long-term backup that is released now.
+	needs, err := findNeeds(ctx, r, c, job.Active, now)
+	if err != nil {
+		return c, err
+	}
+	needs = append(needs, longTerm.Needs()...)
+	c.Expired, c.LongTerm = c.Expire(job.Retention, now).Keeping(needs, now), longTerm
+	if _, err := put(ctx, r, format.ExpiredKey, c.Expired, store.PutOptions{}); err != nil {
+		return c, err
+	}
+	return c, r.remove(ctx, stale)
+}
+
 // sweepBases deletes expired bases, and the parts of backups that never got a manifest.
 func (r *Repository) sweepBases(ctx context.Context, c format.Catalog, active []string, now time.Time) (deleted int, err error) {
-	ids, err := r.baseIDs(ctx)
+	ids, _, err := r.baseIDs(ctx)
 	if err != nil {
 		return 0, err
 	}
 	for _, id := range ids {
 		expired := c.Expired.HasBase(id)
-		if expired && c.Expired.Pending(nil, now).HasBase(id) || !expired && (c.Has(id) || slices.Contains(active, id)) {
+		if expired && c.Expired.Pending(nil, now).HasBase(id) || !expired && (c.Has(id) || c.LongTerm.Holds(id) || slices.Contains(active, id)) {
 			continue
 		}
 		objects, err := r.list(ctx, format.BaseDir(id), store.Recursive)
@@ -135,7 +154,8 @@ func (r *Repository) sweepChunks(ctx context.Context, c format.Catalog, now time
 	return len(obsolete), r.remove(ctx, obsolete)
 }
 
-// Delete removes one base backup, unless a live archive or a differential backup needs it, or the whole archive.
+// Delete removes one base backup, unless it is long-term or a live archive or a differential backup needs it, or the
+// whole archive.
 func (r *Repository) Delete(ctx context.Context, job protocol.DeleteJob, now time.Time) (protocol.DeleteResult, error) {
 	if job.BackupID == "" {
 		return protocol.DeleteResult{}, r.deleteAll(ctx)
@@ -157,7 +177,7 @@ func (r *Repository) Delete(ctx context.Context, job protocol.DeleteJob, now tim
 		}
 		c = r.Opening(c.With(found), format.Server{}).WithPrimary(job.ServerVersion)
 		if c.Needs(job.BackupID, job.Retention, now) {
-			return protocol.DeleteResult{Kept: true}, nil
+			return protocol.DeleteResult{Kept: true, LongTerm: c.LongTerm.Holds(job.BackupID)}, nil
 		}
 	}
 	return deleteBase(ctx, r, job, now)

@@ -32,6 +32,16 @@ func Catalog(c format.Catalog) *protocol.CatalogAnswer {
 	return a
 }
 
+// withLongTerm puts the held backups that a catalog lacks before its own, and adds the tiers.
+func withLongTerm(own []protocol.StoredBackup, c, held format.Catalog) []protocol.StoredBackup {
+	all := slices.DeleteFunc(Catalog(held).Backups, func(b protocol.StoredBackup) bool { return c.Has(b.ID) })
+	all = append(all, own...)
+	for i, b := range all {
+		all[i].KeptAs, all[i].Expired = c.LongTerm[b.ID], c.Expired.HasBase(b.ID)
+	}
+	return all
+}
+
 // Plan describes a recovery.
 func Plan(p format.Plan) *protocol.PlanAnswer {
 	a := &protocol.PlanAnswer{

@@ -8,13 +8,18 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// Describe is Catalog after an inspection of the store, with the logical backups.
+// Describe is Catalog after an inspection of the store, with the long-term and the logical backups.
 func Describe(ctx context.Context, repo *repository.Repository, content format.Catalog) (*protocol.CatalogAnswer, error) {
 	found, err := repo.Inspector().Inspect(ctx, content)
 	if err != nil {
 		return nil, err
 	}
 	a := Catalog(repo.Opening(content.With(found.Findings), format.Server{}))
+	held, err := repository.InspectLongTerm(ctx, repo, content)
+	if err != nil {
+		return nil, err
+	}
+	a.Backups = withLongTerm(a.Backups, content, held)
 	all, err := repository.LogicalsOf(repo).List(ctx)
 	for _, m := range all.Complete {
 		a.Logical = append(a.Logical, protocol.StoredBackup{
