@@ -17,6 +17,9 @@ changes:
 - {name: a field of another operator, change: {spec: {walStorage: {size: 1Gi}}}, says: [walStorage]}
 - {name: a backup that is not there yet, change: {spec: {backup: {retentionPolicy: 30d}}}, says: [backup]}
 - {name: a retention in words, change: {spec: {backup: {retentionPolicy: 30 days}}}, says: [spec.backup.retentionPolicy, such as 30d]}
+- {name: weeks without end, change: {spec: {backup: {longTermRetention: {weekly: -1}}}}, says: [spec.backup.longTermRetention.weekly]}
+- {name: months as a period, change: {spec: {backup: {longTermRetention: {monthly: 12m}}}}, says: [longTermRetention.monthly]}
+- {name: years in days, change: {spec: {backup: {longTermRetention: {yearly: 365}}}}, says: [spec.backup.longTermRetention.yearly, "50"]}
 - {name: a Job that is kept for days, change: {spec: {backup: {jobTemplate: {ttl: 7d}}}}, says: [spec.backup.jobTemplate.ttl, 168h]}
 - {name: a host name for a source, change: {spec: {externalClusters: [{name: db.example}]}}, says: ["spec.externalClusters[0].name", lower-case letters]}
 - {name: another replication, change: {spec: {replication: {mode: galera}}}, says: [spec.replication.mode, async]}

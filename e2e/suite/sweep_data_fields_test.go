@@ -34,6 +34,7 @@ func dataFieldsWithoutCase() map[specField]string {
 		{"Cluster.backup", "reclaimPolicy retentionPolicy target verification.enabled verification.schedule volumeStore.path", works},
 		{"Cluster.backup", "xtrabackupOptions", ignored},
 		{"Cluster.backup.continuousArchiving", "enabled targetRPOSeconds maxBinlogSizeMB binlogExpireSeconds onFullVolume", works},
+		{"Cluster.backup.longTermRetention", "weekly monthly yearly", works},
 		{"Cluster.backup.jobTemplate", "ttl labels annotations", works},
 		{"Cluster.backup.jobTemplate", "tolerations", "a wrong one matters only if every node is tainted, and then acts as a wrong nodeSelector"},
 		{"Cluster.backup.jobTemplate", "scratch.size", "the lab's smallest volume, 300 MiB, holds the data of a sweep"},

@@ -72,6 +72,7 @@ func TestABackupConfigurationIsRefusedWithFieldAndRemedy(t *testing.T) {
 		{`backup: {$PVC}, mysql: {binlogFormat: MIXED, parameters: {sync_binlog: "0"}}`, ""},
 		{`backup: {$S3, $PVC}`, "spec.backup.volumeStore: Forbidden"},
 		{`backup: {continuousArchiving: {enabled: true}}`, "spec.backup.objectStore: Required"},
+		{`backup: {longTermRetention: {yearly: 1}}`, "spec.backup.objectStore: Required"},
 		{`backup: {retentionPolicy: 30d}`, "spec.backup.objectStore: Required"},
 		{`backup: {objectStore: {bucket: "s3://backups", $ROLE}}`, "without s3://"},
 		{`backup: {volumeStore: {claimName: c1-2-binlog}}`, "volume of an instance"},
@@ -145,8 +146,9 @@ func TestARecoveryCanBeCorrectedUntilEstablishedAndNeverRunsAgain(t *testing.T) 
 
 func TestBackupSettingsWithoutEffectOrProtectionGiveAWarning(t *testing.T) {
 	for spec, want := range map[string]string{
-		`target: primary`:                 "has no store",
-		`$S3, xtrabackupOptions: [--a=b]`: "is ignored",
+		`target: primary`:                                                    "has no store",
+		`$S3, longTermRetention: {yearly: 1}`:                                "Set retentionPolicy",
+		`$S3, xtrabackupOptions: [--a=b]`:                                    "is ignored",
 		`objectStore: {bucket: b12, $ROLE, endpoint: "http://minio"}`:        "unencrypted",
 		`objectStore: {bucket: b12, $ROLE, tls: {insecureSkipVerify: true}}`: "not verified",
 	} {

@@ -60,6 +60,7 @@ func TestOnAnAPIServer(t *testing.T) {
 		}, followsArchive},
 		{"an archive without a base gets one Backup", archives, automatic},
 		{"expired Backups are deleted with their data", func(c *api.Cluster) { c.Spec.Backup.RetentionPolicy = "7d" }, retention},
+		{"long-term Backups stay and are verified in turn", withLongTerm, longTermRetention},
 		{"a verification is run and reported", func(c *api.Cluster) { c.Spec.Backup.Verification = &api.BackupVerification{SQL: []string{"SELECT 1"}} }, verifies},
 		{"the archive is deleted after its writers have stopped", deletes, reclaimsArchive},
 		{"Retain releases a Cluster whose archive cannot be deleted", deletes, retainReleases},

@@ -173,6 +173,8 @@ func TestLimitsKeepUnfinishedBackupsAndTheNewestCompletedOne(t *testing.T) {
 			run("f2", api.BackupFailed, day(19, 0)), run("c1", api.BackupCompleted, day(2, 0)), run("c3", api.BackupCompleted, day(4, 0)),
 			run("c2", api.BackupCompleted, day(3, 0)), run("f1", api.BackupFailed, day(5, 0)), run("running", api.BackupRunning, day(1, 0)),
 		}
+		yearly := run("yearly", api.BackupCompleted, day(1, 0))
+		yearly.Status.KeptAs, s.backups = []string{"yearly"}, append(s.backups, yearly)
 		tc.change(&s.schedule.Spec)
 		var got []string
 		for _, b := range expired(s) {

@@ -48,6 +48,7 @@ var actions = []action{
 	{"damage", 2, 20, damageBackup},
 	{"snapshot", 5, 40, takeSnapshotBackup},
 	{"lost snapshot", 3, 25, loseSnapshot},
+	{yearsAction, 5, 15, passYears},
 }
 
 // failoverWeights replace the actions' weights and shares in histories that concentrate on failovers.

@@ -51,6 +51,8 @@ type cluster struct {
 	snapshot *volume
 	// restored is when the archive was last complete before a volume was put back, until the archiver has seen that.
 	restored time.Time
+	// kept is what the last retention run reported.
+	kept *protocol.LongTermBackups
 }
 
 // clusterSpec is what differs between Clusters.
@@ -116,6 +118,7 @@ func (c *cluster) failOver(s *server) {
 	c.lost, _ = c.primary.state.since(s.state)
 	c.world.logf("failover to %s, which has %q (diverged: %t)", s, s.state.executed, s.diverged())
 	c.stale = nil
+	c.world.noteAbandoned(s.state)
 	c.promote(s)
 }
 
@@ -133,6 +136,7 @@ func (c *cluster) putBack(v volume) {
 	c.primary.rotate()
 	c.primary.openWrites()
 	c.world.begin(v.state)
+	c.world.noteAbandoned(v.state)
 	c.restartArchiver()
 }
 
@@ -190,6 +194,9 @@ type backup struct {
 	lag time.Duration
 	// archive is set for a snapshot backup.
 	archive string
+	cluster *cluster
+	// abandoned is set once a primary has lacked some of its transactions.
+	abandoned bool
 }
 
 func (c *cluster) startBackup(donor *server) {
@@ -205,7 +212,7 @@ func (c *cluster) startBackup(donor *server) {
 	}
 	time.Sleep(time.Second)
 	m.ConsistentAt = time.Now()
-	c.running = &backup{manifest: m, state: donor.state, release: donor.release, key: w.key, lag: donorLag}
+	c.running = &backup{cluster: c, manifest: m, state: donor.state, release: donor.release, key: w.key, lag: donorLag}
 	if donor == c.primary && !w.withoutOrigins {
 		c.running.lag = 0
 	}
@@ -256,13 +263,16 @@ func (c *cluster) donor() *server {
 
 func (c *cluster) prune() {
 	w := c.world
-	job := protocol.PruneJob{Retention: retention}
+	job := protocol.PruneJob{Retention: retention, LongTerm: w.longTerm}
 	if c.running != nil {
 		job.Active = []string{c.running.manifest.ID}
 	}
 	result, err := c.open(w.bucket, w.key).Prune(w.ctx, job, time.Now())
 	c.revision++
 	w.logf("retention deletes %d objects (error: %v)", result.Deleted, err)
+	if err == nil {
+		c.checkTiers(result.LongTerm)
+	}
 	c.expireSnapshots(result.KeptFrom)
 	c.checkBases()
 }

@@ -158,7 +158,7 @@ func (c *cluster) checkBases() {
 // checkReleased runs retention twice, and then requires that no expired backup remains unless it is needed.
 func (c *cluster) checkReleased() {
 	w := c.world
-	if w.damaged || !slices.ContainsFunc(w.backups, func(b *backup) bool { return b.base != nil }) {
+	if w.damaged || c.kept == nil && !slices.ContainsFunc(w.backups, func(b *backup) bool { return b.base != nil }) {
 		return
 	}
 	var before format.Catalog
@@ -169,7 +169,7 @@ func (c *cluster) checkReleased() {
 	c.prune()
 	for _, b := range before.Expired.Bases {
 		dir := clusterName + "/" + c.info.ID + "/" + format.BaseDir(b.ID)
-		if before.Differentials().Of(b.ID) == "" && slices.ContainsFunc(w.bucket.Keys(), func(key string) bool { return strings.HasPrefix(key, dir) }) {
+		if before.Differentials().Of(b.ID) == "" && !c.holds(b.ID) && slices.ContainsFunc(w.bucket.Keys(), func(key string) bool { return strings.HasPrefix(key, dir) }) {
 			w.violate(baseLeft, "backup %s has expired, and no backup needs it", b.ID)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
@@ -87,6 +88,7 @@ func (h history) play(host *host, trace *strings.Builder, script func(*world)) (
 	w.random = rand.New(rand.NewPCG(h.seed, 2))
 	w.checkHealing()
 	w.production.checkReleased()
+	w.checkLongTerm()
 	return nil
 }
 
@@ -135,12 +137,15 @@ func (w *world) take(s step) {
 }
 
 // minimize removes the steps that a violation does not need.
-func (h history) minimize(host *host, c code) history {
+func (h history) minimize(t *testing.T, host *host, c code) history {
+	t.Helper()
 	for i := range slices.Backward(h.steps) {
 		shorter := history{h.seed, slices.Delete(slices.Clone(h.steps), i, i+1)}
-		if v := shorter.run(host, nil); v != nil && v.code == c {
-			h = shorter
-		}
+		bubble(t, func() {
+			if v := shorter.run(host, nil); v != nil && v.code == c {
+				h = shorter
+			}
+		})
 	}
 	return h
 }

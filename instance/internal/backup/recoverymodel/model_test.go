@@ -52,8 +52,10 @@ func search(t *testing.T, host *host, seed, end uint64) (h history, found *viola
 	t.Helper()
 	for seed < end && found == nil {
 		bubble(t, func() {
-			for last := min(seed+historiesPerBubble, end); seed < last && found == nil; seed++ {
-				h = newHistory(seed)
+			for first, last := seed, min(seed+historiesPerBubble, end); seed < last && found == nil; seed++ {
+				if h = newHistory(seed); h.spansYears() && seed != first {
+					return
+				}
 				found = h.run(host, nil)
 			}
 		})
@@ -69,8 +71,8 @@ func TestRandomHistoriesRecoverWhatWasCommitted(t *testing.T) {
 			return
 		}
 		var trace strings.Builder
+		h = h.minimize(t, host, v.code)
 		bubble(t, func() {
-			h = h.minimize(host, v.code)
 			if again := h.run(host, &trace); again != nil {
 				v = again
 			}

@@ -58,6 +58,14 @@ var mutants = []mutant{
 		"retention deletes the snapshot at the start of the window", "../../../../internal/rules/recoverable/snapshot.go",
 		"consistentAt.Before(keptFrom.Truncate(time.Microsecond)) &&", "", snapshotRemoved,
 	},
+	{
+		"a long-term backup does not hold its full backup", "../format/longterm.go",
+		"next.Hold(m.Base.ID)", "", notAlone,
+	},
+	{
+		"the months of different years are confused", "../format/longterm.go",
+		"100*t.Year() + int(t.Month())", "int(t.Month())", wrongTiers,
+	},
 }
 
 // Each mutant is compiled into a test binary of its own, so the shipped code has no switches.

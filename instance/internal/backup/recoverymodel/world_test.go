@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/store"
 	"cnmsql.co/operator/instance/internal/testing/storetest"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // check and must are for errors of the model itself.
@@ -80,6 +81,8 @@ type world struct {
 	keys int
 	// backups are production's completed ones.
 	backups []*backup
+	// longTerm is production's longTermRetention; it may be nil.
+	longTerm map[protocol.Tier]int
 	// snapshots are the backups whose VolumeSnapshots exist.
 	snapshots []*backup
 	// staleUntil is when the status must have noticed the last lost object.

@@ -25,6 +25,10 @@ func main() {
 		err = r.Init(ctx)
 	case "prune":
 		_, err = r.Prune(ctx, protocol.PruneJob{Retention: time.Hour}, later)
+	case "prune-later":
+		for year := 1; year <= 3 && err == nil; year++ {
+			_, err = r.Prune(ctx, protocol.PruneJob{Retention: time.Hour}, later.AddDate(year, 0, 0))
+		}
 	case "delete-live":
 		_, err = r.Delete(ctx, protocol.DeleteJob{BackupID: "full", Live: true}, later)
 	case "delete":

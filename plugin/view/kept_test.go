@@ -1,0 +1,28 @@
+package view
+
+import (
+	"testing"
+
+	. "github.com/onsi/gomega"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func TestBothListsShowWhyEachBackupIsKept(t *testing.T) {
+	var objects []api.Backup
+	for _, s := range []api.BackupStatus{
+		{BackupID: "b1"}, {BackupID: "b2", BaseBackupID: "b1", KeptAs: []string{"monthly", "yearly"}}, {BackupID: "b3"},
+		{BackupID: "b4", DestinationPath: "s3://other/c1/uid/base/b4"},
+	} {
+		s.Phase, s.ArchiveID = api.BackupCompleted, "uid"
+		objects = append(objects, api.Backup{Status: s})
+	}
+	stored := Catalog{Backups: []protocol.StoredBackup{
+		{ID: "b1", Expired: true}, {ID: "b2", BaseID: "b1", Expired: true, KeptAs: []protocol.Tier{"monthly", "yearly"}}, {ID: "b3"},
+	}}
+	for _, text := range []string{NewBackups("", objects).Text(Screen{}), stored.Text(Screen{})} {
+		NewWithT(t).Expect(text).To(MatchRegexp(`KEPT FOR.*\n *b1 .* differential .*\n *b2 .* monthly,yearly .*\n *b3 .* recovery window `))
+		NewWithT(t).Expect(text).NotTo(MatchRegexp(`b4 .* recovery window`))
+	}
+}
