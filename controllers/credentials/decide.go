@@ -73,7 +73,7 @@ func application(c *api.Cluster) (account, bool) {
 	// A seeded Cluster has its source's accounts, so a generated password would be wrong. A demoted one keeps its Secret.
 	app.optional = app.field == "" && (c.Spec.WantsReplica() && !c.Established() || c.Status.Replica != nil)
 	// Defaulting adds initdb once bootstrap.recovery is removed.
-	return app, app.field != "" || c.Status.Recovery == nil
+	return app, app.field != "" || !c.Status.RecoveredExplicitly()
 }
 
 // step creates one Secret, or adds the keys that it lacks.

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/protocol"
@@ -262,7 +263,10 @@ func (m *provisioner) createData(ctx context.Context) error {
 	}
 	switch origin {
 	case Recover:
-		return m.recoverData(ctx)
+		if err := m.recoverData(ctx); !errors.Is(err, repository.ErrNoArchive) {
+			return err
+		}
+		err = m.initWithoutArchive(ctx, accounts)
 	case Seed:
 		return m.seedData(ctx)
 	case InitDB:

@@ -50,7 +50,7 @@ func (r *Recovery) expected() bool { return r != nil && r.Expected() }
 var errRequestChanged = errors.New("spec.bootstrap.recovery has changed")
 
 // errReplan repeats the recovery without counting a failure.
-var errReplan = errors.New("the recovery waits for a volume from a snapshot")
+var errReplan = errors.New("the recovery needs a new plan")
 
 // recoverData recovers the data and starts the server on it. Until the data is complete, only a private scratch server
 // runs: nothing can connect, replicate or archive.
@@ -147,7 +147,8 @@ func (m *provisioner) awaitCorrection(ctx context.Context, pause time.Duration) 
 // sameData reports whether two requests ask for the same data. Credentials may rotate during a recovery.
 func sameData(a, b protocol.Recovery) bool {
 	return a.Store.Location() == b.Store.Location() && a.Cluster == b.Cluster && a.ArchiveID == b.ArchiveID && a.BackupID == b.BackupID &&
-		a.Target.Kind == b.Target.Kind && a.Target.Time.Equal(b.Target.Time) && a.Target.GTIDs.Equal(b.Target.GTIDs)
+		a.Target.Kind == b.Target.Kind && a.Target.Time.Equal(b.Target.Time) && a.Target.GTIDs.Equal(b.Target.GTIDs) &&
+		(a.Successor == nil) == (b.Successor == nil)
 }
 
 func (m *provisioner) restore(ctx context.Context, request protocol.Recovery) (protocol.Recovered, error) {
@@ -170,6 +171,9 @@ func (m *provisioner) restore(ctx context.Context, request protocol.Recovery) (p
 	}
 	defer s.Kill()
 	warning, err := m.replay(ctx, r, s, request.Target)
+	if err == nil {
+		err = m.awaitPredecessor(ctx, r, request)
+	}
 	if err != nil {
 		return protocol.Recovered{}, err
 	}
@@ -179,8 +183,8 @@ func (m *provisioner) restore(ctx context.Context, request protocol.Recovery) (p
 		warning = strings.TrimSpace(warning + " " + r.Plan.Unauthenticated)
 	}
 	return protocol.Recovered{
-		Incomplete: s.LacksRows(),
-		ArchiveID:  r.Plan.ArchiveID, BackupID: r.Plan.Base.ID, End: branch.Plain(r.Plan.End), EndTime: r.Plan.EndTime, Warning: warning,
+		Incomplete: s.LacksRows(), Automatic: request.Successor != nil,
+		ArchiveID: r.Plan.ArchiveID, BackupID: r.Plan.Base.ID, End: branch.Plain(r.Plan.End), EndTime: r.Plan.EndTime, Warning: warning,
 	}, nil
 }
 

@@ -65,7 +65,7 @@ func (m *provisioner) newAccounts(ctx context.Context) (Accounts, Account, error
 		err = owner.validate()
 	}
 	if err != nil {
-		return Accounts{}, Account{}, fmt.Errorf("spec.bootstrap.recovery.secret: %w", err)
+		return Accounts{}, Account{}, fmt.Errorf("the owner's secret in spec.bootstrap: %w", err)
 	}
 	return accounts, owner, nil
 }
@@ -81,7 +81,8 @@ func (m *provisioner) resetAccounts(ctx context.Context, s *scratch.Server) erro
 		if err != nil {
 			return fmt.Errorf("reading the accounts of %s: %w", owner.User, err)
 		}
-		if len(hosts) == 0 {
+		// An owner that was dropped since initdb must not hold up recoverIfExists.
+		if len(hosts) == 0 && m.attempted.Successor == nil {
 			return fmt.Errorf("the recovered data has no account named %q: %w", owner.User, errNoOwner)
 		}
 		for _, h := range hosts {

@@ -121,7 +121,7 @@ func (r *recovery) run(cmd *cobra.Command, o Options, sourceName, name string) e
 // precedesRecovery reports whether the status shows that a Cluster inherited the target from an earlier one of its name.
 func precedesRecovery(c *api.Cluster, t protocol.Target) bool {
 	spec, done := c.Recovery(), c.Status.Recovery
-	if spec == nil || done == nil || spec.Source != c.Name {
+	if done == nil || !done.Automatic && (spec == nil || spec.Source != c.Name) {
 		return false
 	}
 	if t.Kind == protocol.TargetTime {

@@ -17,6 +17,7 @@ import (
 var advice = []func(*api.Cluster) string{
 	profileInstances,
 	profileBackups,
+	recoveryFromVolume,
 	unacknowledged,
 	everyReplicaNeeded,
 	oneAcknowledgement,

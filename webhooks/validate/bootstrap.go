@@ -115,7 +115,7 @@ func bootstrapChange(before, after *api.Cluster) field.ErrorList {
 	if before.Established() && (before.Recovery() != nil || after.Recovery() != nil) {
 		return recoveryChange(before, after)
 	}
-	if before.Established() && !equality.Semantic.DeepEqual(before.Spec.Bootstrap, after.Spec.Bootstrap) {
+	if before.Established() && !equality.Semantic.DeepEqual(before.Spec.Bootstrap.InitDB, after.Spec.Bootstrap.InitDB) {
 		return field.ErrorList{field.Forbidden(spec.Child("bootstrap"), "is immutable once the Cluster is initialized: revert the change")}
 	}
 	return importChange(before, after)

@@ -36,6 +36,7 @@ var otherChecks = []func(*api.Cluster) field.ErrorList{
 	extensions,
 	storage,
 	bootstrap,
+	recoverIfExists,
 	mariadbCharacters,
 	secrets,
 	certificates,

@@ -83,6 +83,8 @@ func recoveryChange(before, after *api.Cluster) field.ErrorList {
 	switch {
 	case was == nil:
 		return field.ErrorList{field.Forbidden(recoveryPath, "recovery never overwrites an existing Cluster: create a new Cluster with it")}
+	case is == nil && after.RecoversIfExists() && before.Status.Recovery != nil:
+		return replaceRecovery(was, after.Spec.Bootstrap.InitDB)
 	case is == nil:
 		return field.ErrorList{field.Forbidden(recoveryPath,
 			"records that this Cluster has no generated application account: keep it. It is not run again, and its source may be removed")}
@@ -97,7 +99,7 @@ func recoveryChange(before, after *api.Cluster) field.ErrorList {
 
 // repeatedRecovery warns that a new source or target does not recover an established Cluster again.
 func repeatedRecovery(before, after *api.Cluster) []string {
-	if equality.Semantic.DeepEqual(before.Recovery(), after.Recovery()) {
+	if after.RecoversIfExists() || equality.Semantic.DeepEqual(before.Recovery(), after.Recovery()) {
 		return nil
 	}
 	return []string{"spec.bootstrap.recovery: the Cluster is already recovered, so this change has no effect. To recover to another point, create a new Cluster"}

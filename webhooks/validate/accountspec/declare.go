@@ -89,7 +89,7 @@ func Application(c *api.Cluster) (name, secret string) {
 	switch {
 	case initdb.Secret != nil && initdb.Secret.Name != "":
 		return nameOrSecret(initdb.Owner, initdb.Secret.Name)
-	case c.Status.Recovery != nil: // defaulting adds initdb once bootstrap.recovery is removed
+	case c.Status.RecoveredExplicitly(): // defaulting adds initdb once bootstrap.recovery is removed
 		return "", ""
 	case c.Status.Replica != nil, c.Spec.WantsReplica() && !c.Established(): // a seeded Cluster has no generated Secret
 		return "", c.AppSecretName()

@@ -72,7 +72,8 @@ func (p *pass) warnOfBootstrap() {
 // parentKnown reports whether it is settled which archive, if any, this Cluster's archive descends from. A running primary
 // settles it even without an outcome: the status may have been lost after the recovered instance was replaced.
 func parentKnown(f *facts, next *api.ClusterStatus) bool {
-	if f.cluster.Recovery() == nil || next.Recovery != nil {
+	archived := next.ContinuousArchiving != nil && next.ContinuousArchiving.LastArchivedGTID != ""
+	if !f.cluster.MayRecover() || next.Recovery != nil || f.cluster.RecoversIfExists() && archived {
 		return true
 	}
 	primary := f.primary()

@@ -101,7 +101,7 @@ func (p *pass) announce(before, after *api.ClusterStatus) {
 		case !changed, repeated, was == nil && is.Reason == api.ReasonArchiveLinear:
 		case is.Reason == api.ReasonOldVersionsKept:
 			p.emit(corev1.EventTypeWarning, is.Reason, "%s", is.Message)
-		case is.Status == c.healthy, is.Reason == api.ReasonNoBaseBackup && after.Backup.LastSuccessful == nil:
+		case is.Status == c.healthy, is.Reason == api.ReasonNoArchive, is.Reason == api.ReasonNoBaseBackup && after.Backup.LastSuccessful == nil:
 			p.emit(corev1.EventTypeNormal, is.Reason, "%s", is.Message)
 		default:
 			p.emit(corev1.EventTypeWarning, is.Reason, "%s", is.Message)

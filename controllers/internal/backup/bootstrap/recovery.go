@@ -13,11 +13,14 @@ import (
 
 const fieldRecovery = "spec.bootstrap.recovery"
 
-// Recovering reports whether bootstrap.recovery still applies.
-func Recovering(c *api.Cluster) bool { return c.Recovery() != nil && !c.Established() }
+// Recovering reports whether bootstrap.recovery or recoverIfExists still applies.
+func Recovering(c *api.Cluster) bool { return c.MayRecover() && !c.Established() }
 
 func recoverySource(c *api.Cluster) *Source {
 	r := c.Recovery()
+	if r == nil {
+		return ownSource(c)
+	}
 	from := api.BackupReference{Backup: r.Backup, Source: r.Source, ArchiveID: r.ArchiveID, BackupID: r.BackupID}
 	return &Source{BackupReference: from, Field: fieldRecovery, cluster: c, begin: beginRecovery, checkMethod: checkPhysical}
 }
@@ -55,7 +58,7 @@ func (p Progress) RecordRecovery(next *api.ClusterStatus) {
 		// The outcome of a replica cluster's dump names no backup.
 		if report := p.Reports[instance]; report != nil && report.Recovered != nil && report.Recovered.BackupID != "" {
 			r := report.Recovered
-			next.Recovery = &api.RecoveryStatus{ArchiveID: r.ArchiveID, BackupID: r.BackupID, EndGTID: r.End.String(), Warning: r.Warning}
+			next.Recovery = &api.RecoveryStatus{ArchiveID: r.ArchiveID, BackupID: r.BackupID, EndGTID: r.End.String(), Warning: r.Warning, Automatic: r.Automatic}
 			if !r.EndTime.IsZero() {
 				next.Recovery.EndTime = new(metav1.NewMicroTime(r.EndTime.Truncate(time.Microsecond)))
 			}
@@ -77,7 +80,7 @@ func (p Progress) Recovered(next *api.ClusterStatus) *metav1.Condition {
 		return condition(metav1.ConditionTrue, p.recoveryReason(), message)
 	}
 	if !Recovering(p.Cluster) {
-		return nil
+		return p.initialized()
 	}
 	return p.unfinished("recovery", protocol.StepRestoring, protocol.StepReplaying)
 }

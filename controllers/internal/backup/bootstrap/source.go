@@ -35,8 +35,11 @@ func SourceOf(c *api.Cluster) *Source {
 }
 
 // External returns the store of the external cluster that the source names, and the path of that entry. Both are empty
-// if there is no such entry.
+// if there is no such entry. For recoverIfExists it is the Cluster's own store.
 func (s *Source) External() (store api.Store, field string) {
+	if s.Field == fieldIfExists {
+		return s.cluster.BackupStore(), "spec.backup"
+	}
 	for n, e := range s.cluster.Spec.ExternalClusters {
 		if e.Name == s.Source {
 			return e.Store, fmt.Sprintf("spec.externalClusters[%d]", n)

@@ -14,7 +14,7 @@ import (
 // else is left to scaleUp: other origins may take hours, and a group admits one member at a time.
 func addFirstReplicas(p *plan.Plan) {
 	c, first := p.Cluster, p.Instance(firstPrimary(p))
-	if p.Judge.Traits().Quorum || c.Recovery() != nil || c.Spec.Import() != nil || c.Spec.WantsReplica() {
+	if p.Judge.Traits().Quorum || c.MayRecover() || c.Spec.Import() != nil || c.Spec.WantsReplica() {
 		return
 	}
 	if first == nil || first.Report == nil || p.Snapshot.SpecProblem != "" || p.Snapshot.NotReadyYet != "" {

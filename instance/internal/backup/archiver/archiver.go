@@ -33,6 +33,8 @@ type View struct {
 	Server *Server `json:"server,omitempty"`
 	// Final is set when the instance stops: the archiver uploads once more and exits.
 	Final bool `json:"final,omitempty"`
+	// Heartbeat is set with recoverIfExists. An idle archiver then writes more often, so that a successor waits less.
+	Heartbeat bool `json:"heartbeat,omitempty"`
 	// RPO is how long a committed transaction may wait for its upload.
 	RPO time.Duration `json:"rpo"`
 	// Revision changes when a backup completes or retention has run. It is never empty.
@@ -41,6 +43,14 @@ type View struct {
 	BackedUp time.Time `json:"backedUp,omitzero"`
 	// Peers are the other instances.
 	Peers []string `json:"peers,omitempty"`
+}
+
+// heartbeat is Index.Heartbeat.
+func (v View) heartbeat() time.Duration {
+	if v.Heartbeat {
+		return heartbeatEvery
+	}
+	return 0
 }
 
 // poll is the time between two rounds.
@@ -170,7 +180,7 @@ func (a *Archiver) write(ctx context.Context) error {
 			return err
 		}
 	}
-	indexDue := t.dirty || a.view.Final || a.view.Server != nil && time.Since(t.indexedAt) >= indexEvery
+	indexDue := t.dirty || a.view.Final || a.view.Server != nil && t.indexDue(a.view.heartbeat())
 	if !a.uploadDue() && !indexDue {
 		return nil
 	}

@@ -14,7 +14,9 @@ import (
 
 const (
 	// indexEvery is how often the index is written and the base backups are listed without a cause.
-	indexEvery = 5 * time.Minute
+	indexEvery = format.IndexEvery
+	// heartbeatEvery is the longest time without a write if View.Heartbeat is set.
+	heartbeatEvery = 30 * time.Second
 	// catalogTimeout bounds a takeover or a refresh, which make many requests.
 	catalogTimeout = 2 * time.Minute
 )
@@ -78,6 +80,12 @@ func (t *term) index() *format.Index { return t.catalog.Index }
 
 func (t *term) adopt(c format.Catalog) {
 	t.catalog, t.covered, t.bases, t.summary = c, c.Covered(), len(c.Usable()), nil
+}
+
+// indexDue reports whether the index must be written to show that the primary is running.
+func (t *term) indexDue(heartbeat time.Duration) bool {
+	age := time.Since(t.indexedAt)
+	return age >= indexEvery || heartbeat != t.index().Heartbeat || heartbeat > 0 && min(age, time.Since(t.lastUpload)) >= heartbeat
 }
 
 // wanted is what the primary's own files should supply.

@@ -245,6 +245,8 @@ type Index struct {
 	Origins *protocol.Origins `json:"origins,omitempty"`
 	// Final is set if the primary has shut down with everything archived, so that no chunk follows.
 	Final bool `json:"final,omitempty"`
+	// Heartbeat is the longest time between two writes of this writer, if that is less than IndexEvery.
+	Heartbeat time.Duration `json:"heartbeat,omitempty"`
 
 	// From is when this history began; zero for the archive's first. Earlier are those before it, newest first.
 	From    time.Time `json:"from,omitzero"`

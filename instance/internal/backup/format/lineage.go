@@ -14,16 +14,7 @@ import (
 // link their parents and children. Unless each archive certainly replaced the one before it, the choice is refused: a
 // guess could recover a rehearsal or another Cluster's data.
 func Lineage(all []Catalog) ([]Catalog, error) {
-	parents := map[string]string{}
-	for _, c := range all {
-		parents[c.Info.ID] = c.Info.Parent
-	}
-	ancestors := func(c Catalog) (ids []string) {
-		for id := c.Info.Parent; id != "" && !slices.Contains(ids, id); id = parents[id] {
-			ids = append(ids, id)
-		}
-		return ids
-	}
+	ancestors := ancestry(all)
 	line := slices.DeleteFunc(slices.Clone(all), func(c Catalog) bool {
 		return len(c.Bases) == 0 && len(c.Unreadable) == 0 && len(c.Index.AllSpans()) == 0
 	})
@@ -46,6 +37,20 @@ func Lineage(all []Catalog) ([]Catalog, error) {
 		}
 	}
 	return line, nil
+}
+
+// ancestry returns a function that lists the archives from which one descends, its parent first.
+func ancestry(all []Catalog) func(Catalog) []string {
+	parents := map[string]string{}
+	for _, c := range all {
+		parents[c.Info.ID] = c.Info.Parent
+	}
+	return func(c Catalog) (ids []string) {
+		for id := c.Info.Parent; id != "" && !slices.Contains(ids, id); id = parents[id] {
+			ids = append(ids, id)
+		}
+		return ids
+	}
 }
 
 // firstActive is the earliest time at which the archive's Cluster is known to have run.
@@ -106,6 +111,10 @@ func (c Catalog) commits() string {
 
 // Ambiguous asks the user to choose among archives.
 func Ambiguous(all []Catalog, fact string) error {
+	return protocol.Failf(protocol.CauseAmbiguousArchive, "%s: set bootstrap.recovery.archiveID to one of %s", fact, describe(all))
+}
+
+func describe(all []Catalog) string {
 	choices := make([]string, len(all))
 	for i, c := range all {
 		newest := "no backup"
@@ -114,5 +123,5 @@ func Ambiguous(all []Catalog, fact string) error {
 		}
 		choices[i] = fmt.Sprintf("%s (namespace %s, %s, %s)", c.Info.ID, c.Info.Namespace, c.commits(), newest)
 	}
-	return protocol.Failf(protocol.CauseAmbiguousArchive, "%s: set bootstrap.recovery.archiveID to one of %s", fact, strings.Join(choices, ", "))
+	return strings.Join(choices, ", ")
 }

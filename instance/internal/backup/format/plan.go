@@ -26,6 +26,8 @@ type Plan struct {
 	Unconfirmed time.Time
 	// Unauthenticated is a warning if the reader has a key, and cannot tell who wrote the archive.
 	Unauthenticated string
+	// Predecessor is set for a request with a Successor.
+	Predecessor Activity
 }
 
 // Warning has Unauthenticated, and explains Unconfirmed. It is empty without them.

@@ -38,6 +38,8 @@ var actions = []action{
 	{"age", 4, 15, passDays},
 	{"upgrade", 3, 15, upgradeOrRevert},
 	{"disaster", 2, 15, recoverProduction},
+	{"same manifest", 4, 20, applyAfterDisaster},
+	{"duplicate", 2, 15, applyDuplicate},
 	{"rehearsal", 2, 10, rehearse},
 	{"outage", 3, 25, toggleOutage},
 	{"lost object", 2, 25, loseObjects},

@@ -36,6 +36,8 @@ type cluster struct {
 	generation int64
 	timeline   gtid.Timeline
 	archiving  bool
+	// recoversIfExists is set if the manifest has bootstrap.recoverIfExists.
+	recoversIfExists bool
 	// revision counts completed backups and retention runs.
 	revision int
 	// oldest is status.continuousArchiving.oldestGTIDPosition, and oldestBase status.backup.oldestGTIDPosition.

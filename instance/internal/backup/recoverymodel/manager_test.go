@@ -84,7 +84,7 @@ func (c *cluster) settle() {
 func (m *manager) View(ctx context.Context) (archiver.View, error) {
 	c := m.server.cluster
 	v := archiver.View{Generation: m.generation, Server: new(m.server.read(ctx)), RPO: rpo, Revision: strconv.Itoa(c.revision), CheckOnly: !c.archiving}
-	v.Final = m.final
+	v.Final, v.Heartbeat = m.final, c.recoversIfExists
 	for _, peer := range c.servers {
 		if peer != m.server {
 			v.Peers = append(v.Peers, peer.String())

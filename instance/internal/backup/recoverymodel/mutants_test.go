@@ -31,6 +31,10 @@ var mutants = []mutant{
 		"case child.Info.Namespace != parent.Info.Namespace:", "case false:", wrongData,
 	},
 	{
+		"a successor does not wait for the writer", "../format/succession.go",
+		"if !now.Before(a.StoppedBy) {", "if true {", secondWriter,
+	},
+	{
 		"replay allows engines that the source did not", "../../../flavor/replay.go",
 		`"--innodb-strict-mode=OFF",`, `"--loose-disabled-storage-engines=", "--loose-enforce-storage-engine=",`, wrongData,
 	},

@@ -23,6 +23,9 @@ func Resolve(ctx context.Context, q protocol.Recovery, server format.Server) (*R
 
 // ResolveIn is Resolve in a store that is open already.
 func ResolveIn(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery, server format.Server) (*Repository, format.Plan, error) {
+	if q.Successor != nil {
+		return resolveSuccessor(ctx, s, codec, q, server)
+	}
 	line, err := lineage(ctx, s, codec, q)
 	if err != nil {
 		return nil, format.Plan{}, err

@@ -22,6 +22,12 @@ func bucketOf(s Store) (*s3, string) {
 	return bucket, p.prefix
 }
 
+// MayListElsewhere reports whether the endpoint seems to name the bucket. Some servers then list nothing, without an error.
+func MayListElsewhere(s Store) bool {
+	bucket, _ := bucketOf(s)
+	return bucket != nil && bucket.bucketTwice
+}
+
 // CheckListed fails unless a shallow listing of its parent shows an object or a directory that is known to exist.
 // Recovery finds everything by listing, so what is not listed is lost.
 func CheckListed(ctx context.Context, s Store, key string) error {

@@ -30,7 +30,7 @@ func (s *Subsystem) wantsPartialRevokes() bool {
 // initDB returns declared.Options.InitDB.
 func (s *Subsystem) initDB() declared.InitDB {
 	c := s.Cluster()
-	if c == nil || c.Spec.Bootstrap == nil || c.Spec.Bootstrap.InitDB == nil || c.Status.Recovery != nil {
+	if c == nil || c.Spec.Bootstrap == nil || c.Spec.Bootstrap.InitDB == nil || c.Status.RecoveredExplicitly() {
 		return declared.InitDB{}
 	}
 	i := c.Spec.Bootstrap.InitDB

@@ -41,7 +41,7 @@ func firstOrigin(c *api.Cluster) (provision.Origin, bool) {
 	switch seeding := c.Status.ReadOnly(); {
 	case c.Spec.WantsReplica() && !seeding:
 		return "", false
-	case c.Recovery() != nil:
+	case c.MayRecover():
 		return provision.Recover, true
 	case seeding:
 		return provision.Seed, true

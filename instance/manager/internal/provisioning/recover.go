@@ -35,7 +35,7 @@ func (s *Subsystem) recovery() *provision.Recovery {
 	}
 }
 
-func awaitsRecovery(c *api.Cluster) bool { return c != nil && c.Recovery() != nil && !kube.HadData(c) }
+func awaitsRecovery(c *api.Cluster) bool { return c != nil && c.MayRecover() && !kube.HadData(c) }
 
 // recoveryRequest waits until the mounted request reflects the spec as last seen. The kubelet updates it with a delay.
 func (s *Subsystem) recoveryRequest(ctx context.Context, file string) (request protocol.Recovery, err error) {
@@ -65,8 +65,12 @@ func readRecovery(file string) (request protocol.Recovery, present bool, err err
 	return request, true, nil
 }
 
-// recoveryOwner is the account that spec.bootstrap.recovery gives a new password, if any.
-func (s *Subsystem) recoveryOwner(context.Context) (provision.Account, error) {
+// recoveryOwner is the account that spec.bootstrap gives a new password, if any.
+func (s *Subsystem) recoveryOwner(ctx context.Context) (provision.Account, error) {
+	if s.Cluster().RecoversIfExists() {
+		database, err := s.database(ctx)
+		return database.Owner, err
+	}
 	r := s.Cluster().Recovery()
 	if r == nil || r.Secret == nil {
 		return provision.Account{}, nil

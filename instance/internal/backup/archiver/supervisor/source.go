@@ -83,7 +83,7 @@ func (a *Source) viewOf(c *api.Cluster) archiver.View {
 		backedUp = b.LastSuccessful.Time
 	}
 	return archiver.View{
-		Generation: a.generation(c), CheckOnly: !c.Archiving().Enabled || a.checkOnly.Load(),
+		Generation: a.generation(c), CheckOnly: !c.Archiving().Enabled || a.checkOnly.Load(), Heartbeat: c.RecoversIfExists(),
 		RPO:      time.Duration(c.Archiving().TargetRPOSeconds) * time.Second,
 		Revision: fmt.Sprintf("%d/%d", pruned.Unix(), backedUp.Unix()), BackedUp: backedUp, Peers: a.peers(c),
 	}

@@ -1,0 +1,30 @@
+package bootstrap
+
+import (
+	"testing"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+func TestTheStatusKeepsTheWayThatRecoverIfExistsTook(t *testing.T) {
+	for want, outcome := range map[string]*protocol.Recovered{
+		api.ReasonNoArchive:         {Automatic: true},
+		api.ReasonRecoveryCompleted: {Automatic: true, ArchiveID: "old", BackupID: "b"},
+		"":                          nil, // It was enabled on a running Cluster.
+	} {
+		c := newCluster(api.BootstrapConfiguration{RecoverIfExists: &api.RecoverIfExists{Enabled: true}})
+		c.Status = api.ClusterStatus{CurrentPrimary: "c-1", InstanceNames: []string{"c-1"}}
+		for _, reports := range []map[string]*protocol.Report{{"c-1": {Recovered: outcome}}, nil} {
+			p, got := Progress{Cluster: c, Reports: reports}, ""
+			p.RecordRecovery(&c.Status)
+			if condition := p.Recovered(&c.Status); condition != nil {
+				got, condition.Type = condition.Reason, api.ConditionRecovered
+				c.Status.Conditions = append(c.Status.Conditions[:0], *condition)
+			}
+			if got != want || c.Status.RecoveredExplicitly() {
+				t.Errorf("with %d reports: got %q and %+v, want %q", len(reports), got, c.Status.Recovery, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,90 @@
+package format
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"cnmsql.co/operator/instance/protocol"
+)
+
+const (
+	// IndexEvery is the longest time between two writes of a running archiver, unless its index has a Heartbeat.
+	IndexEvery = 5 * time.Minute
+	// heartbeatGrace is how late a write may be: a failover, or an archiver's longest backoff.
+	heartbeatGrace = time.Minute
+	// creationSkew is how far the store's clock may be ahead of the API server's without a longer wait.
+	creationSkew = 5 * time.Second
+)
+
+// Succession orders the archives that a new Cluster continues, newest first. all are those with any object, and must
+// include from unless that is empty. from limits the choice to one archive and its descendants.
+//
+// It is stricter than Lineage, because no user reviews the choice: an archive without a backup is never passed over.
+func Succession(all []Catalog, namespace, from string) ([]Catalog, error) {
+	ancestors := ancestry(all)
+	descends := func(c Catalog, id string) bool { return slices.Contains(ancestors(c), id) }
+	elsewhere := func(c Catalog) bool { return c.Info.Namespace != "" && c.Info.Namespace != namespace }
+	excluded := func(c Catalog) bool { return from != "" && c.Info.ID != from && (elsewhere(c) || !descends(c, from)) }
+	refuse := func(fact string) ([]Catalog, error) {
+		return nil, protocol.Failf(protocol.CauseAmbiguousArchive,
+			"%s: set bootstrap.recoverIfExists.archiveID to the archive to continue, or move the others out of the store; it has %s", fact, describe(all))
+	}
+	line := slices.DeleteFunc(slices.Clone(all), excluded)
+	slices.SortStableFunc(line, func(a, b Catalog) int { return len(ancestors(b)) - len(ancestors(a)) })
+	if from == "" && slices.ContainsFunc(line, elsewhere) {
+		return refuse("a Cluster of this name in another namespace wrote to the store")
+	}
+	for n, parent := range line[1:] {
+		switch child := line[n]; {
+		case !descends(child, parent.Info.ID):
+			return refuse("several unrelated Clusters of this name wrote to the store")
+		case parent.lastActive().After(child.firstActive()):
+			return refuse("a Cluster of this name kept running after another was recovered from it")
+		}
+	}
+	// from stays in the manifest, and must not hide what was written after the user chose it.
+	newest := line[0]
+	for _, c := range all {
+		switch {
+		case !excluded(c), elsewhere(c):
+		case c.Info.Namespace == "" && !descends(newest, c.Info.ID):
+			return refuse("archive " + c.Info.ID + " has no readable " + InfoKey + ", and may be the newest")
+		case newest.Info.ID != from && c.lastActive().After(newest.firstActive()):
+			return refuse("archive " + c.Info.ID + " was written after archiveID was last used")
+		}
+	}
+	return line, nil
+}
+
+// Activity is the last sign of an archive's Cluster.
+type Activity struct {
+	ArchiveID string
+	LastWrite time.Time
+	// StoppedBy is when the Cluster counts as stopped unless it writes again. It is zero after a recorded shutdown.
+	StoppedBy time.Time
+	// Overlaps is set if it was still running after its successor was created.
+	Overlaps bool
+}
+
+// Activity judges the archive for a successor. indexed is when the store last received an index.
+func (c Catalog) Activity(indexed time.Time, s protocol.Successor) Activity {
+	a := Activity{ArchiveID: c.Info.ID, LastWrite: later(indexed, c.lastActive())}
+	switch a.Overlaps = a.LastWrite.After(s.CreatedAt.Add(creationSkew)); {
+	case a.Overlaps: // A duplicate may wait for weeks, and must not take the first restart for the end.
+		a.StoppedBy = a.LastWrite.Add(IndexEvery + heartbeatGrace)
+	case !c.index().Final:
+		a.StoppedBy = a.LastWrite.Add(cmp.Or(c.index().Heartbeat, IndexEvery) + heartbeatGrace)
+	}
+	return a
+}
+
+// CheckStopped fails while the Cluster may be running.
+func (a Activity) CheckStopped(now time.Time) error {
+	if !now.Before(a.StoppedBy) {
+		return nil
+	}
+	return protocol.Failf(protocol.CauseArchiveInUse, "the Cluster of archive %s wrote to it at %s and may still be running. "+
+		"Without another write, this one takes its place at %s. If it is running, stop it, or give this one another name or store path",
+		a.ArchiveID, stamp(a.LastWrite.Truncate(time.Second)), stamp(a.StoppedBy.Truncate(time.Second)))
+}

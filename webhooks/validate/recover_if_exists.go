@@ -1,0 +1,46 @@
+package validate
+
+import (
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+// recoverIfExists also checks an established Cluster, whose manifest must be accepted again after a disaster.
+func recoverIfExists(c *api.Cluster) field.ErrorList {
+	var problem string
+	switch {
+	case !c.RecoversIfExists():
+		return nil
+	case c.Recovery() != nil:
+		problem = "excludes bootstrap.recovery: disable it until that recovery has completed, then remove bootstrap.recovery"
+	case c.Spec.Import() != nil:
+		problem = "excludes bootstrap.initdb.import: remove one of them"
+	case c.Spec.WantsReplica():
+		problem = "does not apply to a replica cluster, which gets its data from its source: disable it until the promotion"
+	case !c.BackupStore().IsSet() || !c.Archiving().Enabled:
+		problem = "needs an archive: set spec.backup.objectStore and spec.backup.continuousArchiving.enabled"
+	case c.Spec.Backup.ReclaimPolicy == api.ReclaimDelete:
+		problem = "needs an archive that outlives the Cluster: set spec.backup.reclaimPolicy to Retain"
+	default:
+		return nil
+	}
+	return field.ErrorList{field.Forbidden(spec.Child("bootstrap", "recoverIfExists", "enabled"), problem)}
+}
+
+func recoveryFromVolume(c *api.Cluster) string {
+	if !c.RecoversIfExists() || c.BackupStore().VolumeStore == nil {
+		return ""
+	}
+	return "spec.bootstrap.recoverIfExists: the PVC of spec.backup.volumeStore is deleted with the namespace, and an empty one " +
+		"gives an empty Cluster. Bind it to a retained PersistentVolume, or use objectStore"
+}
+
+// replaceRecovery lets a recovered Cluster return to a manifest with recoverIfExists, if it keeps its application account.
+func replaceRecovery(was *api.RecoveryConfiguration, is *api.InitDBConfiguration) field.ErrorList {
+	if equality.Semantic.DeepEqual(was.Secret, is.Secret) && (was.Secret == nil || was.Owner == is.Owner) {
+		return nil
+	}
+	return field.ErrorList{field.Forbidden(spec.Child("bootstrap", "initdb", "secret"), "give initdb the owner and secret that bootstrap.recovery had")}
+}

@@ -1,0 +1,62 @@
+package validate
+
+import (
+	"slices"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
+
+func withRecoverIfExists(change func(*api.ClusterSpec)) *api.Cluster {
+	c := &api.Cluster{Status: api.ClusterStatus{CurrentPrimary: "c-1"}, Spec: api.ClusterSpec{
+		Profile:   api.ProfileProduction,
+		Bootstrap: &api.BootstrapConfiguration{RecoverIfExists: &api.RecoverIfExists{Enabled: true}},
+		Backup:    &api.BackupConfiguration{Store: api.Store{VolumeStore: &api.VolumeStore{ClaimName: "backups"}}},
+	}}
+	change(&c.Spec)
+	c.Default()
+	return c
+}
+
+func TestRecoverIfExistsNeedsALastingArchiveAndNoOtherSource(t *testing.T) {
+	type spec = api.ClusterSpec
+	for name, change := range map[string]func(*spec){
+		"no store":          func(s *spec) { s.Backup = nil },
+		"no archiving":      func(s *spec) { s.Profile = "" },
+		"a deleted archive": func(s *spec) { s.Backup.ReclaimPolicy = api.ReclaimDelete },
+		"a recovery":        func(s *spec) { s.Bootstrap.Recovery = &api.RecoveryConfiguration{} },
+		"an import":         func(s *spec) { s.Bootstrap.InitDB = &api.InitDBConfiguration{Import: &api.Import{}} },
+		"a replica cluster": func(s *spec) { s.Replica = &api.ReplicaConfiguration{Source: "other"} },
+	} {
+		c := withRecoverIfExists(change)
+		if len(recoverIfExists(c)) != 1 {
+			t.Errorf("%s is accepted", name)
+		}
+		if c.Spec.Bootstrap.RecoverIfExists.Enabled = false; len(recoverIfExists(c)) != 0 {
+			t.Errorf("%s is refused while disabled", name)
+		}
+	}
+	if c := withRecoverIfExists(func(*spec) {}); len(recoverIfExists(c)) != 0 || !slices.Contains(Advice(c), recoveryFromVolume(c)) {
+		t.Error("the profile with a volume store must be accepted with a warning")
+	}
+}
+
+func TestRecoverIfExistsIsAddedToARunningCluster(t *testing.T) {
+	after := withRecoverIfExists(func(*api.ClusterSpec) {})
+	for name, tc := range map[string]struct {
+		recovery *api.RecoveryConfiguration
+		errors   int
+	}{
+		"after initdb":           {nil, 0},
+		"in place of a recovery": {&api.RecoveryConfiguration{Source: "c"}, 0},
+		"without its Secret":     {&api.RecoveryConfiguration{Source: "c", Secret: &corev1.LocalObjectReference{Name: "owner"}}, 1},
+	} {
+		before := withRecoverIfExists(func(s *api.ClusterSpec) { s.Bootstrap = &api.BootstrapConfiguration{Recovery: tc.recovery} })
+		before.Status.Recovery = &api.RecoveryStatus{}
+		if errs := bootstrapChange(before, after); len(errs) != tc.errors {
+			t.Errorf("%s: %v", name, errs)
+		}
+	}
+}
