@@ -89,6 +89,17 @@ func (b *Bucket) Objects(ctx context.Context, prefix string) (map[string]string,
 	return objects, nil
 }
 
+// Remove deletes every object under a prefix.
+func (b *Bucket) Remove(ctx context.Context, prefix string) error {
+	objects, err := b.Objects(ctx, prefix)
+	for key := range objects {
+		if err := b.s3.client.RemoveObject(ctx, b.Name, key, minio.RemoveObjectOptions{}); err != nil {
+			return fmt.Errorf("deleting %s: %w", key, err)
+		}
+	}
+	return err
+}
+
 // Get reads an object.
 func (b *Bucket) Get(ctx context.Context, key string) ([]byte, error) {
 	object, err := b.s3.client.GetObject(ctx, b.Name, key, minio.GetObjectOptions{})

@@ -18,7 +18,7 @@ import (
 
 // dataFieldSweeps cover the fields of a Cluster about backups and sources, and those of all other kinds.
 func dataFieldSweeps() []sweep {
-	return []sweep{backupSettingsSweep(), backupKindsSweep(), recoverySweep(), importSweep(), replicaSourceSweep()}
+	return []sweep{backupSettingsSweep(), backupKindsSweep(), recoverySweep(), recoverIfExistsSweep(), importSweep(), replicaSourceSweep()}
 }
 
 func dataFieldsWithoutCase() map[specField]string {

@@ -66,6 +66,9 @@ func (o *dataOrigin) setSource(t *testing.T, r *sweepRun, wrong func(*api.Cluste
 	r.amendDemo(t, func(s *api.ClusterSpec) {
 		right := o.right.DeepCopy()
 		s.Bootstrap, s.ExternalClusters, s.Replica = right.Bootstrap, right.ExternalClusters, right.Replica
+		if b := right.Bootstrap; b != nil && b.RecoverIfExists != nil {
+			s.Backup = right.Backup
+		}
 		wrong(s)
 	})
 }
