@@ -54,11 +54,11 @@ func (p *primary) close() {
 }
 
 func (p *primary) checkWritable(ctx context.Context) error {
-	rows, err := p.Rows(ctx, "SELECT @@global.read_only + 0")
+	rows, err := p.Rows(ctx, "SELECT @@global.read_only")
 	if err != nil {
 		return err
 	}
-	if rows[0][0] != "0" {
+	if readOnly, _ := flavor.IsReadOnly(rows[0][0]); readOnly { // also for an unknown value
 		return errors.New("it is read-only")
 	}
 	return nil
