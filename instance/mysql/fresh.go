@@ -3,6 +3,8 @@ package mysql
 import (
 	"context"
 	"fmt"
+
+	"cnmsql.co/operator/instance/internal/processlist"
 )
 
 // As returns a Server that logs in as another account and keeps the server's default session variables.
@@ -29,7 +31,17 @@ func (s *Server) ForgetBinaryLogs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.short(ctx, "resetting the binary log", server.ResetBinaryLogs)
+	return ResetBinaryLog(ctx, s, server.ResetBinaryLogs)
+}
+
+// ResetBinaryLog runs statements that delete the binary logs and set a new position, and disconnects the logs' readers.
+func ResetBinaryLog(ctx context.Context, s *Server, statements ...string) error {
+	ctx, cancel := step(ctx)
+	defer cancel()
+	if err := processlist.ResetBinaryLog(ctx, s.db, s.d, statements...); err != nil {
+		return fmt.Errorf("resetting the binary log: %w", err)
+	}
+	return nil
 }
 
 // PartialRevokes reports whether the server treats a database name in a GRANT literally, not as a pattern.

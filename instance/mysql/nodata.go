@@ -7,6 +7,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/processlist"
 )
 
 // CommitEmpty commits an empty transaction under one GTID on a writable MySQL server. A replica that had the GTID when it
@@ -39,7 +40,7 @@ func (s *Server) CommitEmpty(ctx context.Context, id gtid.Set, at time.Time) err
 func (p *Pause) RestartBinaryLog(ctx context.Context, position gtid.Set) error {
 	ctx, cancel := step(context.WithoutCancel(ctx))
 	defer cancel()
-	if err := run(ctx, p.conn, flavor.RestartBinaryLog(position)...); err != nil {
+	if err := processlist.ResetBinaryLog(ctx, p.conn, p.s.d, flavor.RestartBinaryLog(position)...); err != nil {
 		return fmt.Errorf("restarting the binary log at %s: %w", position, err)
 	}
 	return nil

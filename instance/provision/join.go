@@ -135,10 +135,8 @@ func (m *provisioner) setPosition(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, statement := range tools.SetPosition(position.String()) {
-		if err := m.p.Server.Execute(ctx, statement); err != nil {
-			return fmt.Errorf("setting the position of the copy: %w", err)
-		}
+	if err := mysql.ResetBinaryLog(ctx, m.p.Server, tools.SetPosition(position.String())...); err != nil {
+		return fmt.Errorf("setting the position of the copy: %w", err)
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/dump/session"
+	"cnmsql.co/operator/instance/internal/processlist"
 	"cnmsql.co/operator/instance/internal/timezone"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
@@ -163,12 +164,12 @@ func (c *copier) setPosition(ctx context.Context, position gtid.Set) error {
 	quoted := flavor.Quote(position.String())
 	switch {
 	case c.dialect.IsMariaDB() && logging == "1":
-		err = c.target.Exec(ctx, c.dialect.DataTools().SetPosition(position.String())...)
+		err = c.resetBinaryLog(ctx, c.dialect.DataTools().SetPosition(position.String())...)
 	case c.dialect.IsMariaDB():
 		err = c.target.Exec(ctx, flavor.SetGlobal("gtid_slave_pos", quoted))
 	default:
-		if err = c.target.Exec(ctx, "RESET BINARY LOGS AND GTIDS"); sqlconn.HasErrno(err, flavor.ErrnoSyntax) {
-			err = c.target.Exec(ctx, "RESET MASTER")
+		if err = c.resetBinaryLog(ctx, "RESET BINARY LOGS AND GTIDS"); sqlconn.HasErrno(err, flavor.ErrnoSyntax) {
+			err = c.resetBinaryLog(ctx, "RESET MASTER")
 		}
 		if err == nil {
 			err = c.target.Exec(ctx, flavor.SetGlobal("gtid_purged", quoted))
@@ -188,6 +189,10 @@ func (c *copier) setPosition(ctx context.Context, position gtid.Set) error {
 		return errors.Join(fmt.Errorf("the target's GTID position is %q instead of %q", text, position), err)
 	}
 	return nil
+}
+
+func (c *copier) resetBinaryLog(ctx context.Context, statements ...string) error {
+	return processlist.ResetBinaryLog(ctx, c.target.Conn, c.dialect.Dialect, statements...)
 }
 
 // loadTimeZones fills the target's time zone tables if the source has named zones. Events, replicated statements and
