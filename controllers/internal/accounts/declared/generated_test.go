@@ -150,3 +150,25 @@ func TestTheURINamesASchemaThatTheAccountMayUse(t *testing.T) {
 		}
 	}
 }
+
+func TestAReplicaClusterGeneratesASecretOnceItIsPromoted(t *testing.T) {
+	w := newWorld(t)
+	w.setStatus(func(s *api.ClusterStatus) { s.Replica = &api.ReplicaStatus{State: api.ReplicaDemoting} })
+	w.shows(w.generatedUser("ann", ""), api.ReasonClusterReadOnly, "")
+	if w.secret("c1-ann").Data != nil {
+		t.Error("a password was generated that cannot work")
+	}
+	w.setStatus(func(s *api.ClusterStatus) { s.Replica.State = api.ReplicaPromoted })
+	w.settle()
+	w.hasPassword("ann", w.passwordOf("c1-ann"))
+}
+
+func TestAGeneratedSecretIsRetainedWithTheVolumes(t *testing.T) {
+	w := newWorld(t)
+	c := w.cluster()
+	w.edit(c, func() { c.Spec.VolumeRetention = api.VolumesRetain })
+	w.generatedUser("ann", "")
+	if s := w.secret("c1-ann"); len(s.OwnerReferences) > 0 || !objects.BelongsTo(s, c) {
+		t.Errorf("the Secret has %+v", s.ObjectMeta)
+	}
+}
