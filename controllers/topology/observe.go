@@ -168,8 +168,8 @@ func (r *Reconciler) podReader(c *api.Cluster) client.Reader {
 // pass.
 const optionalTimeout = time.Second
 
-// storageClasses lists the storage classes without a cache, since they are few and rarely needed. They only explain why
-// a PVC is not bound, so it returns nil on an error.
+// storageClasses lists the storage classes without a cache, since they are few and rarely needed. A pass can do without
+// them, so it returns nil on an error.
 func (r *Reconciler) storageClasses(ctx context.Context) *storagev1.StorageClassList {
 	ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
 	defer cancel()

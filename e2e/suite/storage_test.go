@@ -83,7 +83,6 @@ func storageGrowthIsRefused(t *testing.T, e *framework.Environment, key client.O
 	g.Expect(storageClaim(t, e, key, key.Name+"-1-binlog").Spec.Resources.Requests.Storage().String()).To(Equal("1Gi"))
 	g.Expect(status(t, e, key).Status.ResizingPVC).To(BeEmpty())
 	g.Expect(storagePods(t, e, key)).To(Equal(pods), "an instance was restarted")
-	g.Expect(tryPatch(t, e, key, `{"spec":{"storage":{"size":"2Gi"}}}`)).To(MatchError(ContainSubstring("spec.storage.size")))
 	g.Expect(tryPatch(t, e, key, `{"spec":{"storage":{"maxSize":"2Gi"}}}`)).To(MatchError(ContainSubstring("spec.storage.maxSize")))
 	must(t, tryPatch(t, e, key, `{"spec":{"binlogStorage":{"size":"1Gi"}}}`))
 	storageAwaitReason(t, e, key, api.ConditionVolumesReady, api.ReasonReconciled)

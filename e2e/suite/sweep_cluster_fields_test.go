@@ -240,6 +240,12 @@ var wrongAttachments = []wrongSpec{dualStack, {
 }, {
 	name: "a series that the catalog lacks", fields: "imageCatalogRef.series", in: api.ConditionSpecValid, says: []string{"spec.imageCatalogRef", "no series"},
 	wrong: `imageName: null, imageCatalogRef: {kind: ImageCatalog, name: servers, series: "SERIES"}`, right: absentCatalog.right,
+}, absentDataClass, absentBinlogClass, {
+	name: "a volume that is too small for the data", fields: "storage.size",
+	wrong: `storage: {size: 10Mi}`, right: `storage: {size: 1Gi}`,
+}, {
+	name: "a volume that is too small for binary logs", fields: "binlogStorage.size",
+	wrong: `binlogStorage: {size: 10Mi}`, right: `binlogStorage: {size: 1Gi}`,
 }, {
 	name: "volumes that cannot grow", fields: "storage.size binlogStorage.size", in: api.ConditionVolumesReady,
 	wrong: `storage: {size: 1Pi}, binlogStorage: {size: 1Pi}`, right: `storage: {size: 1Gi}, binlogStorage: {size: 1Gi}`,

@@ -21,7 +21,7 @@ func resizeCommand(o Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "resize [CLUSTER] SIZE",
 		Short:             "Expand the volumes of all instances",
-		Long:              "Set spec.storage.size. The StorageClass must allow volume expansion, and a volume never shrinks. A size that not all volumes have reached can be lowered again. " + namesCluster,
+		Long:              "Set spec.storage.size. The StorageClass must allow volume expansion. A size that not all volumes have reached can be lowered again. For smaller volumes, edit the spec, which replaces the instances. " + namesCluster,
 		Example:           "  kubectl cnmsql resize demo 200Gi --wait",
 		Args:              arguments(1, 2),
 		ValidArgsFunction: completeCluster(o),
@@ -72,7 +72,8 @@ func (z *resize) apply(c *api.Cluster) error {
 		least = &storage.Size
 	}
 	if z.size.Cmp(*least) < 0 {
-		return fmt.Errorf("%s is less than the current size %s, and volumes cannot shrink", &z.size, least)
+		return fmt.Errorf("%s is less than the current size %s, and volumes cannot shrink in place: "+
+			"to replace the instances with smaller ones, lower the size in the spec", &z.size, least)
 	}
 	storage.Size = z.size
 	return nil

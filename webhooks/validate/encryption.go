@@ -12,8 +12,8 @@ import (
 
 // defaultBinlogClass warns about binary logs that miss the data's class. Scratch volumes inherit it.
 func defaultBinlogClass(c *api.Cluster) string {
-	class, logs := classOf(&c.Spec.Storage), c.Spec.BinlogStorage
-	if class == nil || logs == nil || classOf(logs) != nil {
+	class, logs := c.Spec.Storage.Class(), c.Spec.BinlogStorage
+	if class == nil || logs == nil || logs.Class() != nil {
 		return ""
 	}
 	return fmt.Sprintf("spec.binlogStorage.storageClass: is not set, so the binary logs get the default StorageClass, not %q of spec.storage. "+
@@ -21,7 +21,7 @@ func defaultBinlogClass(c *api.Cluster) string {
 }
 
 func plainVolumeStore(c *api.Cluster) string {
-	class, store := classOf(&c.Spec.Storage), c.BackupStore().VolumeStore
+	class, store := c.Spec.Storage.Class(), c.BackupStore().VolumeStore
 	if class == nil || store == nil || store.EncryptionKey != nil {
 		return ""
 	}

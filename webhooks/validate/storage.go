@@ -30,7 +30,7 @@ func volume(path *field.Path, s *api.StorageConfiguration) field.ErrorList {
 	if s.MaxSize != nil && s.MaxSize.Cmp(s.Size) < 0 {
 		errs = append(errs, field.Invalid(path.Child("maxSize"), s.MaxSize.String(), fmt.Sprintf("must be at least size (%s): raise or remove it", &s.Size)))
 	}
-	if class := text(classOf(s)); class != "" {
+	if class := text(s.Class()); class != "" {
 		errs = append(errs, named(path.Child("storageClass"), class)...)
 	}
 	if t := s.PVCTemplate; t != nil {
@@ -97,14 +97,20 @@ func immutable(before, after *api.Cluster) field.ErrorList {
 	return errs
 }
 
-// storageChange refuses changes that volumes cannot apply. Before there is data, the PVCs are recreated instead.
+// storageChange refuses an edit that the operator would not notice, because status.storage does not have the earlier
+// values yet. Before there is data, the PVCs are recreated instead.
 func storageChange(before, after *api.Cluster) field.ErrorList {
-	if !before.Established() {
+	if s := before.Status.Storage; !before.Established() || s != nil && s.Data.Bytes > 0 {
 		return nil
 	}
-	data, binlog := before.Status.ReachedStorage.Sizes()
-	// The class may have been deleted, or mistyped in a Cluster that adopted its volumes. Bound PVCs keep theirs.
+	// The class may have been deleted, or mistyped in a Cluster that adopted its volumes.
 	unbound := slices.ContainsFunc(before.Status.Conditions, func(c metav1.Condition) bool { return c.Reason == api.ReasonVolumeNotBound })
+	return volumeChanges(before, after, unbound)
+}
+
+// volumeChanges lists the edits that need new volumes.
+func volumeChanges(before, after *api.Cluster, unbound bool) field.ErrorList {
+	data, binlog := before.Status.ReachedStorage.Sizes()
 	errs := volumeChange(spec.Child("storage"), &before.Spec.Storage, &after.Spec.Storage, data, unbound)
 	if before.Spec.BinlogStorage != nil && after.Spec.BinlogStorage != nil {
 		errs = append(errs, volumeChange(spec.Child("binlogStorage"), before.Spec.BinlogStorage, after.Spec.BinlogStorage, binlog, unbound)...)
@@ -119,24 +125,28 @@ func volumeChange(path *field.Path, before, after *api.StorageConfiguration, rea
 		least = reached
 	}
 	if after.Size.Cmp(*least) < 0 {
-		errs = append(errs, field.Forbidden(path.Child("size"), fmt.Sprintf("cannot shrink from %s to %s: revert the change, or use at least %[1]s", least, &after.Size)))
+		errs = append(errs, field.Forbidden(path.Child("size"), fmt.Sprintf("cannot shrink from %s to %s until the operator has written status.storage: retry then", least, &after.Size)))
 	}
-	if was, is := classOf(before), classOf(after); !unbound && (text(was) != text(is) || (was == nil) != (is == nil)) {
+	if was, is := before.Class(), after.Class(); !unbound && (text(was) != text(is) || (was == nil) != (is == nil)) {
 		where := path.Child("storageClass")
 		if after.StorageClass == nil && before.StorageClass == nil {
 			where = path.Child("pvcTemplate", "storageClassName")
 		}
-		errs = append(errs, field.Forbidden(where, "is immutable, because existing volumes cannot change class: revert the change"))
+		errs = append(errs, field.Forbidden(where, "cannot change until the operator has written status.storage: retry then"))
 	}
 	return errs
 }
 
-// classOf is the storage class that the PVCs request; nil for the default class.
-func classOf(s *api.StorageConfiguration) *string {
-	if s.StorageClass == nil && s.PVCTemplate != nil {
-		return s.PVCTemplate.StorageClassName
+// storageMove warns of an edit that replaces the instances.
+func storageMove(before, after *api.Cluster) (warnings []string) {
+	if !before.Established() {
+		return nil
 	}
-	return s.StorageClass
+	for _, change := range volumeChanges(before, after, false) {
+		warnings = append(warnings, change.Field+": instances whose volumes differ are replaced one at a time under new names, with one switchover, "+
+			"and their old PVCs are deleted. The condition UpToDate reports the progress, a missing class or a size that is too small")
+	}
+	return warnings
 }
 
 func text(s *string) string {

@@ -25,3 +25,13 @@ func TestASizeCanBeLoweredToWhatTheVolumesHaveReached(t *testing.T) {
 		}
 	}
 }
+
+func TestAMoveToOtherVolumesIsAdmittedWithAWarning(t *testing.T) {
+	before := &api.Cluster{Status: api.ClusterStatus{CurrentPrimary: "c1-1", Storage: &api.StorageStatus{Data: api.AcceptedStorage{Bytes: 2 << 30}}}}
+	before.Spec.Storage.Size = resource.MustParse("2Gi")
+	after := before.DeepCopy()
+	after.Spec.Storage.Size, after.Spec.Storage.StorageClass = resource.MustParse("1Gi"), new("fast")
+	if errs, warnings := storageChange(before, after), storageMove(before, after); len(errs) > 0 || len(warnings) != 2 || storageMove(before, before) != nil {
+		t.Errorf("errors %v, warnings %q", errs, warnings)
+	}
+}

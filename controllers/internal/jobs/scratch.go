@@ -84,7 +84,8 @@ func (b builder) scratchSize() resource.Quantity {
 	if s := b.template.Scratch; s != nil && s.Size != nil {
 		return *s.Size
 	}
-	sizes := []resource.Quantity{b.cluster.Spec.Storage.Size, *resource.NewQuantity(b.dataSize, resource.BinarySI)}
+	data, _ := b.cluster.VolumeSizes()
+	sizes := []resource.Quantity{data, *resource.NewQuantity(b.dataSize, resource.BinarySI)}
 	if grown := b.cluster.Status.GrownStorage; grown != nil && grown.Size != nil {
 		sizes = append(sizes, *grown.Size)
 	}

@@ -1,6 +1,7 @@
 package volumes
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -45,16 +46,17 @@ func (p *plan) grow(f *facts) {
 	if c.Status.GrownStorage != nil {
 		before = *c.Status.GrownStorage
 	}
+	moves := cmp.Or(c.Status.Storage, &api.StorageStatus{})
 	data := group{field: "spec.storage", spec: &c.Spec.Storage, reported: protocol.VolumeData}
 	data.members = members(f, func(instance string) string { return instance })
-	grown.Size = p.growGroup(f, data, before.Size)
+	grown.Size = p.growApart(f, data, before.Size, moves.Data.Larger)
 	var reached api.ReachedStorage
 	dataReached, binlogsReached := c.Status.ReachedStorage.Sizes()
 	reached.Size = data.reached(dataReached, grown.Size)
 	if c.Spec.BinlogStorage != nil {
 		binlogs := group{field: "spec.binlogStorage", spec: c.Spec.BinlogStorage, reported: protocol.VolumeBinlog}
 		binlogs.members = members(f, api.BinlogPVCName)
-		grown.BinlogSize = p.growGroup(f, binlogs, before.BinlogSize)
+		grown.BinlogSize = p.growApart(f, binlogs, before.BinlogSize, moves.Binlog.Larger)
 		reached.BinlogSize = binlogs.reached(binlogsReached, grown.BinlogSize)
 	}
 	if reached != (api.ReachedStorage{}) {
@@ -81,6 +83,23 @@ func members(f *facts, name func(instance string) string) []member {
 		}
 	}
 	return list
+}
+
+// growApart keeps the new PVCs of a move to smaller volumes from growing to match the old ones, which have these UIDs.
+// The grown size lasts as long as a PVC has it, because the move may be reverted.
+func (p *plan) growApart(f *facts, g group, grown *resource.Quantity, oldUIDs []string) *resource.Quantity {
+	old, moved := g, g
+	isOld := func(m member) bool { return slices.Contains(oldUIDs, string(m.claim.UID)) }
+	old.members = slices.DeleteFunc(slices.Clone(g.members), func(m member) bool { return !isOld(m) })
+	if len(old.members) > 0 {
+		moved.members = slices.DeleteFunc(slices.Clone(g.members), isOld)
+		p.growGroup(f, moved, nil)
+		return p.growGroup(f, old, grown)
+	}
+	if grown != nil && len(g.members) > 0 && !slices.ContainsFunc(g.members, func(m member) bool { return grown.Cmp(m.request()) <= 0 }) {
+		grown = nil
+	}
+	return p.growGroup(f, g, grown)
 }
 
 // growGroup expands a group's PVCs, and returns the size that automatic growth has reached; nil once the volumes have

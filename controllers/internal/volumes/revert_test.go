@@ -53,3 +53,16 @@ func TestAFailedRequestFollowsALoweredSize(t *testing.T) {
 		}
 	}
 }
+
+func TestSmallerVolumesDoNotGrowToMatchTheOldOnes(t *testing.T) {
+	f := converged().sized("20Gi", "20Gi", "c1-1").used("50Gi", "20Gi", 10)
+	f.cluster.Status.GrownStorage = &api.GrownStorage{Size: quantity("20Gi")}
+	f.cluster.Status.Storage = &api.StorageStatus{Data: api.AcceptedStorage{Larger: []string{"pvc-c1-1"}}}
+	if p := decide(f); len(p.expansions) > 0 || p.grown == nil {
+		t.Errorf("during the move: %d expansions, grown %v", len(p.expansions), p.grown)
+	}
+	f.cluster.Status.InstanceNames, f.cluster.Status.Storage = []string{"c1-2"}, nil
+	if p := decide(f); len(p.expansions) > 0 || p.grown != nil {
+		t.Errorf("after it: %d expansions, grown %v", len(p.expansions), p.grown)
+	}
+}

@@ -46,6 +46,6 @@ func lookedAt(s *api.ClusterStatus) any {
 	}
 	return []any{
 		s.InstanceNames, s.LatestGeneratedNode, s.CurrentPrimary, s.CurrentPrimaryGeneration, s.DivergedInstances, s.AdoptedFrom, s.Adoption,
-		s.ResizingPVC, s.GrownStorage, s.ReachedStorage, meta.FindStatusCondition(s.Conditions, api.ConditionVolumesReady), excluded,
+		s.ResizingPVC, s.GrownStorage, s.ReachedStorage, s.Storage, meta.FindStatusCondition(s.Conditions, api.ConditionVolumesReady), excluded,
 	}
 }

@@ -166,14 +166,14 @@ func (f *Facts) needs() []need {
 		need{c.ClientTLSSecretName(), "certificates", api.ConditionCertificatesReady})
 }
 
-// WaitsForVolume reports whether a PVC is still unbound. The storage classes are then needed to explain why.
+// WaitsForVolume reports whether a PVC is still unbound, or the spec has a new class. The storage classes are then needed.
 func (f *Facts) WaitsForVolume() bool {
 	for _, claim := range f.claims {
 		if waits(claim) {
 			return true
 		}
 	}
-	return false
+	return slices.ContainsFunc(f.volumeKinds(), volumeKind.classEdited)
 }
 
 // Snapshot builds the snapshot from the facts.
@@ -195,7 +195,7 @@ func (f *Facts) Snapshot() snapshot.Snapshot {
 	for _, name := range f.Names() {
 		s.Instances = append(s.Instances, f.instance(name, classes, waiting))
 	}
-	s.Patience, s.Adoption = waiting.again, f.adoption()
+	s.Patience, s.Adoption, s.Storage = waiting.again, f.adoption(), f.storage(&s, classes)
 	s.Resolve(protocol.TimelineOf(&f.Cluster.Status))
 	return s
 }

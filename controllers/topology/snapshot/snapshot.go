@@ -53,6 +53,8 @@ type Snapshot struct {
 	UnfitCertificates string `json:"unfitCertificates,omitempty"`
 	// Adoption is set while the Cluster could adopt the volumes of an earlier one and has not committed to it.
 	Adoption *Adoption `json:"adoption,omitempty"`
+	// Storage is nil before there is a primary.
+	Storage *Storage `json:"storage,omitempty"`
 }
 
 // Instance is one instance as seen by the operator.

@@ -1,7 +1,6 @@
 package volume
 
 import (
-	"cmp"
 	"fmt"
 
 	"golang.org/x/sys/unix"
@@ -23,15 +22,11 @@ func LogsArchived(c *api.Cluster) mycnf.Archiving {
 
 // RequestedLogSpace is the size that the PVCs with the binary logs request, in bytes.
 func RequestedLogSpace(c *api.Cluster) uint64 {
-	status := cmp.Or(c.Status.GrownStorage, &api.GrownStorage{})
-	size, grown := c.Spec.Storage.Size.Value(), status.Size
-	if s := c.Spec.BinlogStorage; s != nil {
-		size, grown = s.Size.Value(), status.BinlogSize
+	size, binlog := c.VolumeSizes()
+	if c.Spec.BinlogStorage != nil {
+		size = binlog
 	}
-	if grown != nil {
-		size = max(size, grown.Value())
-	}
-	return uint64(max(size, 0))
+	return uint64(max(size.Value(), 0))
 }
 
 // MeasureLogSpace returns the bytes that are used and available on the file system of a directory.

@@ -38,6 +38,7 @@ func (m mode) observe(s *snapshot.Snapshot) *plan.Plan {
 	for n := range s.Instances {
 		lifecycle.CancelUnsafeReinit(p, &s.Instances[n])
 	}
+	lifecycle.RecordStorage(p)
 	lifecycle.Hibernation(p)
 	if meta.IsStatusConditionTrue(p.Status.Conditions, api.ConditionHibernated) {
 		failover.EndHealthyPeriod(p, s.Now)

@@ -38,7 +38,7 @@ func summarize(p *plan.Plan) {
 		return
 	}
 	lacking, scalingOnly := shortfalls(p)
-	complete := st.ReadyInstances == p.Cluster.Spec.Instances && st.Instances == p.Cluster.Spec.Instances && len(lacking) == 0
+	complete := st.ReadyInstances == st.Instances && int(st.Instances) == lifecycle.Wanted(p) && len(lacking) == 0
 	if p.Outcome.Phase == api.PhaseReady && !complete {
 		reportIncomplete(p, lacking, scalingOnly)
 	}
@@ -155,10 +155,10 @@ func shortfalls(p *plan.Plan) (why []string, scalingOnly bool) {
 			scalingOnly = scalingOnly && (!seen || name == p.Status.LeavingInstance || firstStart(p, i) || n == len(p.Status.InstanceNames)-1 && neverReady(p, i))
 		}
 	}
-	if missing := int(p.Cluster.Spec.Instances) - len(p.Status.InstanceNames); missing > 0 {
+	if missing := lifecycle.Wanted(p) - len(p.Status.InstanceNames); missing > 0 {
 		why = append(why, fmt.Sprintf("%d more to be created", missing)+nextWaits(p))
 	}
-	if extra := len(p.Status.InstanceNames) - int(p.Cluster.Spec.Instances); extra > 0 && len(why) == 0 {
+	if extra := len(p.Status.InstanceNames) - lifecycle.Wanted(p); extra > 0 && len(why) == 0 {
 		why = append(why, fmt.Sprintf("%d to be removed", extra))
 	}
 	return why, scalingOnly
@@ -178,7 +178,7 @@ func firstStart(p *plan.Plan, i *snapshot.Instance) bool {
 // have become complete, or another instance would have been added.
 func neverReady(p *plan.Plan, last *snapshot.Instance) bool {
 	scalingUp := p.Cluster.Status.Phase == api.PhaseProvisioning && p.HadReason(api.ReasonProvisioning) &&
-		len(p.Status.InstanceNames) <= int(p.Cluster.Spec.Instances)
+		len(p.Status.InstanceNames) <= lifecycle.Wanted(p)
 	return p.Status.EstablishedAt == nil || scalingUp && last.Running()
 }
 

@@ -140,7 +140,7 @@ func sameVersion(read, live *api.Cluster) bool {
 	return live.UID == read.UID && live.ResourceVersion == read.ResourceVersion
 }
 
-// checkDeletions rejects a decision that deletes a PVC before the commit, or one that status.reinit does not list. Even
+// checkDeletions rejects a decision that deletes a PVC before the commit, or one that the status does not list. Even
 // with a defect in the rules, data is then deleted only by a stored decision. DeleteUnbound needs no request,
 // because it checks with the API server that the PVC never had a volume.
 func checkDeletions(d *plan.Decision) error {
@@ -150,9 +150,17 @@ func checkDeletions(d *plan.Decision) error {
 		}
 	}
 	for _, a := range d.Actions {
-		if a.Kind == plan.DeleteVolume && !d.Status.Discarding(a.Instance).Names(a.Volume, a.VolumeUID) {
+		if a.Kind == plan.DeleteVolume && !d.Status.Discarding(a.Instance).Names(a.Volume, a.VolumeUID) && !retired(&d.Status, a) {
 			return fmt.Errorf("refusing to %s %s: status.reinit does not list it", a.Kind, a.Volume)
 		}
 	}
 	return nil
+}
+
+// retired reports whether a move to other volumes has removed the instance of this PVC.
+func retired(s *api.ClusterStatus, a plan.Action) bool {
+	if s.Storage == nil || s.Storage.Step == nil || slices.Contains(s.InstanceNames, a.Instance) {
+		return false
+	}
+	return s.Storage.Step.Retiring == a.Instance && slices.Contains(s.Storage.Step.ClaimUIDs, a.VolumeUID)
 }

@@ -30,16 +30,17 @@ func primaryCordoned(p *plan.Plan) bool {
 	return true
 }
 
-// primaryRestarts switches over when the primary is the last instance left to restart.
+// primaryRestarts switches over when the primary is the last instance left to restart, or to move to other volumes.
 func primaryRestarts(p *plan.Plan) bool {
-	if !lifecycle.PrimaryRestartDue(p) {
+	cause := lifecycle.HandoverCause(p)
+	if cause == "" {
 		return false
 	}
 	to, _ := plannedTarget(p, switchover.MayTakeOver(p))
 	if to == "" || !switchover.MayStart(p, api.CauseRestart, to) {
 		return false
 	}
-	startSwitchover(p, api.CauseRestart, to, "the primary needs a restart")
+	startSwitchover(p, api.CauseRestart, to, cause)
 	return true
 }
 

@@ -49,7 +49,7 @@ func knowsCluster(i *snapshot.Instance) bool {
 
 // ReportUpToDate sets the condition UpToDate: whether every Pod and volume matches the current spec.
 func ReportUpToDate(p *plan.Plan) {
-	if reportRollout(p) {
+	if reportRollout(p) || reportMove(p) {
 		return
 	}
 	var small, why []string

@@ -19,6 +19,7 @@ func Reconcile(p *plan.Plan) {
 		stopAll(p)
 		return
 	}
+	moveStorage(p)
 	scaleDown(p)
 	addFirstReplicas(p)
 	scaleUp(p)
@@ -45,7 +46,7 @@ func Reconcile(p *plan.Plan) {
 // scaleUp names the next instance once all others have their data and the previous one is Ready, so that they are
 // cloned from the primary in turn.
 func scaleUp(p *plan.Plan) {
-	if len(p.Status.InstanceNames) >= int(p.Cluster.Spec.Instances) || p.Pending() != nil || !p.PrimaryLeads() {
+	if len(p.Status.InstanceNames) >= Wanted(p) || p.Pending() != nil || !p.PrimaryLeads() {
 		return
 	}
 	if p.Snapshot.SpecProblem != "" || p.Snapshot.NotReadyYet != "" || OtherSeries(p, "") != "" {

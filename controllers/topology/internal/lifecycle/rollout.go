@@ -218,3 +218,14 @@ func PrimaryRestartDue(p *plan.Plan) bool {
 	left := restartsLeft(p)
 	return len(left) > 0 && left[0] == p.Status.CurrentPrimary && handsOver(p, p.Primary()) && restartBlocker(p, left[0]) == ""
 }
+
+// HandoverCause is why the primary must switch over now, for a restart or for other volumes; empty if it need not.
+func HandoverCause(p *plan.Plan) string {
+	switch {
+	case PrimaryRestartDue(p):
+		return "the primary needs a restart"
+	case MovesPrimary(p):
+		return "the primary's volumes are being replaced"
+	}
+	return ""
+}

@@ -25,7 +25,7 @@ type ReinitRule struct {
 }
 
 // ReinitRules are tried in order, and the first match wins. If none matches, the instance's data is discarded. This is
-// the only way for the operator to delete a bound PVC.
+// the only way for the operator to delete a member's bound PVC.
 var ReinitRules = []ReinitRule{
 	{"NoSuchInstance", "there is no such instance", "Correct the name.", true, noSuchInstance},
 	{"BeingRemoved", "it is being removed", "Scaling down keeps its volume. After the removal, `kubectl cnmsql destroy` deletes it.", true, reinitOfLeaving},

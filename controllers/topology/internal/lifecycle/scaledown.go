@@ -19,8 +19,11 @@ import (
 func scaleDown(p *plan.Plan) {
 	told := p.Status.LeavingInstance
 	p.Status.LeavingInstance = ""
-	if len(p.Status.InstanceNames) <= int(p.Cluster.Spec.Instances) || p.Snapshot.SpecProblem != "" {
+	if len(p.Status.InstanceNames) <= Wanted(p) && retiring(p) == "" || p.Snapshot.SpecProblem != "" {
 		return
+	}
+	if len(p.Status.InstanceNames) <= Wanted(p) && told != retiring(p) {
+		told = "" // its scale-down was reverted
 	}
 	quorum := p.Judge.Traits().Quorum
 	if sourceProblem(p) != "" {
@@ -38,7 +41,7 @@ func scaleDown(p *plan.Plan) {
 	others := slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return name == p.Status.CurrentPrimary })
 	slices.SortStableFunc(others, func(a, b string) int { return removalRank(p, a, told) - removalRank(p, b, told) })
 	from := len(others) - 1
-	if p.Cluster.Spec.Instances == 1 && !quorum {
+	if Wanted(p) == 1 && !quorum {
 		from = 0
 	}
 	leave, stay := others[from:], others[:from]
@@ -62,6 +65,8 @@ func removalRank(p *plan.Plan, name, leaving string) int {
 	_, problem := health.Problem(i)
 	switch r := p.Standing(name).Replica(); {
 	case name == leaving:
+		return 5
+	case name == retiring(p):
 		return 4
 	case p.Diverged(name):
 		return 3

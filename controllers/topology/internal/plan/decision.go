@@ -68,7 +68,7 @@ const (
 	FreeLease ActionKind = "free lease"
 	// RecordFailover depends only on the stored status, and runs even if the status write fails.
 	RecordFailover ActionKind = "record failover"
-	// DeleteVolume deletes a PVC and its data, only if status.reinit lists it.
+	// DeleteVolume deletes a PVC and its data, only if status.reinit or status.storage.step lists it.
 	DeleteVolume ActionKind = "delete volume claim"
 	// DeleteUnbound deletes a PVC that never had a volume, only if the API server confirms that at the time.
 	DeleteUnbound ActionKind = "delete unbound volume claim"

@@ -35,7 +35,12 @@ type Plan struct {
 	CaughtUp *api.CatchUpStatus
 	// Disrupted is set once an action deletes a Pod or a volume: one instance is disrupted at a time.
 	Disrupted bool
+	// Move is zero unless volumes are to be replaced.
+	Move Move
 }
+
+// Move is the state of a move to other volumes, with a reason of the condition UpToDate.
+type Move struct{ Reason, Message string }
 
 // New returns a plan that changes nothing.
 func New(s *snapshot.Snapshot) *Plan {

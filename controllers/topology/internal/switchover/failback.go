@@ -81,6 +81,9 @@ func FailbackWaits(p *plan.Plan, to string) (why string, left time.Duration) {
 	if p.Status.Rollout.Underway() {
 		return "the end of the rollout", 0
 	}
+	if lifecycle.HasOldVolume(p, to) {
+		return "its new volumes", 0
+	}
 	if len(p.Status.InstanceNames) < int(p.Cluster.Spec.Instances) {
 		return "all instances to be created", 0
 	}

@@ -20,17 +20,18 @@ func MayTakeOver(p *plan.Plan) func(*snapshot.Instance) bool {
 	return func(i *snapshot.Instance) bool { return readyToSucceed(p, i) && !i.Report.WarmingUp() }
 }
 
-// PrimaryRestarts switches over when the primary is the last instance left to restart.
+// PrimaryRestarts switches over when the primary is the last instance left to restart, or to move to other volumes.
 func PrimaryRestarts(p *plan.Plan) bool {
-	if !lifecycle.PrimaryRestartDue(p) {
+	cause := lifecycle.HandoverCause(p)
+	if cause == "" {
 		return false
 	}
 	to, _ := successor(p, MayTakeOver(p))
 	if to == "" || !MayStart(p, api.CauseRestart, to) {
 		return false
 	}
-	transition.StartSwitchover(p, api.CauseRestart, to, "the primary needs a restart")
-	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s because the primary needs a restart", p.Status.CurrentPrimary, to)
+	transition.StartSwitchover(p, api.CauseRestart, to, cause)
+	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s because %s", p.Status.CurrentPrimary, to, cause)
 	return true
 }
 
@@ -40,7 +41,7 @@ func Handover(p *plan.Plan) string {
 		return why
 	}
 	_, why := successor(p, MayTakeOver(p))
-	if why != "" && !lifecycle.UpdatesPrimary(p) && election.BestReplica(p.View, MayTakeOver(p)) == "" {
+	if why != "" && !lifecycle.UpdatesPrimary(p) && !lifecycle.MovesPrimary(p) && election.BestReplica(p.View, MayTakeOver(p)) == "" {
 		// Its replicas may be beyond repair until it is restarted, as after a change of the MySQL series.
 		why += " (repair a replica, or set spec.enableSwitchoverOnDrain to false to restart the primary in place, with downtime)"
 	}

@@ -26,5 +26,8 @@ func WarmUpWait(p *plan.Plan, blocker func(*plan.View, string) string) string {
 
 // readyToSucceed is MayTakeOver without the buffer pool check.
 func readyToSucceed(p *plan.Plan, i *snapshot.Instance) bool {
+	if lifecycle.HasOldVolume(p, i.Name) && lifecycle.MovesPrimary(p) && lifecycle.HasMovedReplica(p) {
+		return false
+	}
 	return i.Pod.Ready && (!lifecycle.UpdatesPrimary(p) || !i.Pod.Behind)
 }

@@ -1,7 +1,6 @@
 package dbserver
 
 import (
-	"cmp"
 	"database/sql"
 	"slices"
 
@@ -33,9 +32,8 @@ func (s *Subsystem) newGuard() *diskfull.Guard {
 }
 
 func requestedDataSize(c *api.Cluster) uint64 {
-	size := c.Spec.Storage.Size
-	grown := cmp.Or(cmp.Or(c.Status.GrownStorage, &api.GrownStorage{}).Size, &size)
-	return uint64(max(size.Value(), grown.Value(), 0))
+	size, _ := c.VolumeSizes()
+	return uint64(max(size.Value(), 0))
 }
 
 func (s *Subsystem) state() diskfull.Server {

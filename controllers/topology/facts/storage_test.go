@@ -1,0 +1,82 @@
+package facts
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// storedOnSlow has one instance with two volumes of 10Gi in the default class slow. It has 4Gi of data and 8Gi of logs.
+func storedOnSlow() *Facts {
+	c, size := aCluster(), resource.MustParse("10Gi")
+	c.Spec.Storage.Size, c.Spec.BinlogStorage = size, &api.StorageConfiguration{Size: size}
+	c.Status.CurrentPrimary, c.Status.InstanceNames, c.Status.ReachedStorage = "c1-1", []string{"c1-1"}, &api.ReachedStorage{Size: &size, BinlogSize: &size}
+	claims := objects.PVCs(c, "c1-1")
+	for _, claim := range claims {
+		claim.UID, claim.Spec.StorageClassName = types.UID(claim.Name), new("slow")
+		claim.Status = corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound, Capacity: claim.Spec.Resources.Requests}
+	}
+	f := read(start, c, claims[0], claims[1], &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "fast"}},
+		&storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "slow", Annotations: map[string]string{annotationDefaultClass: "true"}}})
+	f.Sights = map[string]Sight{"c1-1": {Report: &protocol.Report{Binlogs: &protocol.Binlogs{Bytes: 8 << 30}, Volumes: []protocol.Volume{
+		{Name: protocol.VolumeData, SizeBytes: 10 << 30, AvailableBytes: 6 << 30}, {Name: protocol.VolumeBinlog, SizeBytes: 10 << 30, AvailableBytes: 2 << 30},
+	}}}}
+	return f
+}
+
+func TestOnlyACheckedEditListsVolumesForAMove(t *testing.T) {
+	type edits []func(*Facts)
+	class := func(name *string) func(*Facts) { return func(f *Facts) { f.Cluster.Spec.Storage.StorageClass = name } }
+	size := func(text string) func(*Facts) {
+		return func(f *Facts) { f.Cluster.Spec.Storage.Size = resource.MustParse(text) }
+	}
+	seen := func(*Facts) {}
+	grown := func(f *Facts) {
+		f.Cluster.Status.GrownStorage = &api.GrownStorage{Size: new(resource.MustParse("10Gi"))}
+		size("8Gi")(f)
+	}
+	for _, tc := range []struct {
+		name                       string
+		passes                     edits
+		listed, requested, refusal string
+	}{
+		{"PVCs that differed before the upgrade", edits{func(f *Facts) { class(new("fast"))(f); size("6Gi")(f) }, seen}, "", "6Gi", ""},
+		{"another class", edits{seen, class(new("fast")), seen}, "c1-1", "10Gi", ""},
+		{"the default class by name", edits{seen, class(new("slow"))}, "", "10Gi", ""},
+		{"a reverted class", edits{seen, class(new("fast")), class(nil)}, "", "10Gi", ""},
+		{"a missing class", edits{seen, class(new("fsat")), seen}, "", "10Gi", "spec.storage.storageClass"},
+		{"a corrected class", edits{seen, class(new("fsat")), class(new("fast"))}, "c1-1", "10Gi", ""},
+		{"an unknown default", edits{class(new("slow")), func(f *Facts) { f.Classes = nil }, class(nil)}, "", "10Gi", "spec.storage.storageClass"},
+		{"a smaller size", edits{seen, size("6Gi"), seen}, "c1-1", "6Gi", ""},
+		{"a size that is too small", edits{seen, size("5Gi"), seen}, "", "10Gi", "5184Mi"},
+		{"a class with such a size", edits{seen, size("5Gi"), class(new("fast"))}, "", "10Gi", "spec.storage.size"},
+		{"unknown usage", edits{func(f *Facts) { f.Sights = nil }, size("6Gi")}, "", "10Gi", "spec.storage.size"},
+		{"a reverted expansion", edits{seen, size("1Ti"), size("10Gi")}, "", "10Gi", ""},
+		{"grown volumes keep their size in another class", edits{grown, class(new("fast"))}, "c1-1", "10Gi", ""},
+		{"grown volumes shrink", edits{grown, size("7Gi")}, "c1-1", "7Gi", ""},
+		{"that is reverted", edits{grown, size("7Gi"), size("8Gi")}, "", "10Gi", ""},
+		{"binary logs need not fit", edits{seen, func(f *Facts) { f.Cluster.Spec.BinlogStorage.Size = resource.MustParse("1Gi") }}, "c1-1-binlog", "10Gi", ""},
+	} {
+		f, listed, refusal := storedOnSlow(), "", ""
+		for _, edit := range tc.passes {
+			edit(f)
+			s := f.Snapshot().Storage
+			f.Cluster.Status.Storage = &api.StorageStatus{Data: s.Data, Binlog: s.Binlog}
+			listed, refusal = strings.Join(slices.Concat(s.Data.OtherClass, s.Data.Larger, s.Binlog.OtherClass, s.Binlog.Larger), " "), s.Refused
+		}
+		requested := objects.PVCs(f.Cluster, "c1-2")[0].Spec.Resources.Requests.Storage().String()
+		if listed != tc.listed || requested != tc.requested || (refusal == "") != (tc.refusal == "") || !strings.Contains(refusal, tc.refusal) {
+			t.Errorf("%s: listed %q, a new PVC requests %s, refusal %q", tc.name, listed, requested, refusal)
+		}
+	}
+}

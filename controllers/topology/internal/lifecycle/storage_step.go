@@ -1,0 +1,166 @@
+package lifecycle
+
+import (
+	"cmp"
+	"slices"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/health"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/flavor"
+)
+
+// continueStep decides again in every pass which of the two instances goes, until that one has stopped replicating.
+func continueStep(p *plan.Plan, s *api.StorageStep) plan.Move {
+	if !p.IsMember(s.Instance) || !p.IsMember(s.Successor) {
+		return finishStep(p, s)
+	}
+	if name := retiring(p); name != "" && name == p.Status.LeavingInstance && !p.Diverged(name) {
+		return moving("%s is being removed", name)
+	}
+	s.Retiring, s.ClaimUIDs = "", nil
+	goes, stays := roles(p, s)
+	switch m := retirementWait(p, goes, stays); {
+	case m.Reason != "":
+		return m
+	case goes == p.Status.CurrentPrimary:
+		return moving("%s", cmp.Or(p.Standing(goes).Handover(), "a switchover is next"))
+	case goes == s.Instance && namedInSpec(p, goes):
+		// The successor only stands in, and goes once this instance is back.
+		return recloneForMove(p, goes)
+	}
+	s.Retiring = goes
+	for _, v := range p.InstanceOrEmpty(goes).Volumes {
+		if v.Ours {
+			s.ClaimUIDs = append(s.ClaimUIDs, v.UID)
+		}
+	}
+	return moving("%s is being removed", goes)
+}
+
+// roles returns the instance that gives up its volumes, and the other. After a revert, the successor goes.
+func roles(p *plan.Plan, s *api.StorageStep) (goes, stays string) {
+	old, unwanted := HasOldVolume(p, s.Instance), HasOldVolume(p, s.Successor)
+	sparesSwitchover := old == unwanted && s.Successor == p.Status.CurrentPrimary && (old || !namedInSpec(p, s.Instance))
+	if old && !unwanted || sparesSwitchover {
+		return s.Instance, s.Successor
+	}
+	return s.Successor, s.Instance
+}
+
+// namedInSpec reports whether an instance must keep its name.
+func namedInSpec(p *plan.Plan, name string) bool {
+	f := p.Cluster.Spec.FailoverPolicy
+	return f != nil && (slices.Contains(f.PreferredPrimary, name) || slices.Contains(f.NeverPromote, name))
+}
+
+func neverHadData(p *plan.Plan, name string) bool {
+	_, seen := p.Status.GTIDExecutedByInstance[name]
+	return !seen
+}
+
+// retirementWait is what keeps an instance in service; zero for nothing.
+func retirementWait(p *plan.Plan, goes, stays string) plan.Move {
+	if why := cmp.Or(p.Snapshot.Storage.Refused, sourceProblem(p)); why != "" {
+		return moving("%s", why)
+	}
+	if p.PrimaryUnlabeled() {
+		return moving("a primary change is in progress")
+	}
+	if neverHadData(p, goes) && goes == storageStep(p).Successor {
+		return plan.Move{}
+	}
+	primary := goes == p.Status.CurrentPrimary
+	crowded := needsNode(p, stays)
+	others := slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return name == goes || crowded && name == stays })
+	switch why := notCaughtUp(p, others...); {
+	case why != "":
+		return moving("%s", why)
+	case p.Discarding(goes):
+		return moving("%s is being re-cloned", goes)
+	case !primary && !p.Judge.WithinPrimary(goes) && notCaughtUp(p, goes) != "":
+		return moving("%[2]s is kept until it replicates, because it may have transactions that the primary lacks; "+
+			"kubectl cnmsql reinit %[1]s %[2]s discards them", p.Cluster.Name, goes)
+	case crowded && !mayYieldNode(p, goes, others):
+		return blocked("no node fits %[2]s, and %[3]s cannot give up its own: add a node, or re-clone each replica in place "+
+			"with kubectl cnmsql reinit %[1]s INSTANCE", p.Cluster.Name, stays, goes)
+	case slices.ContainsFunc(others, func(name string) bool { return archiveNeeds(p, p.Instance(goes), p.Instance(name)) }):
+		return moving("%s has binary logs that are not archived yet", goes)
+	case primary && p.Cluster.UpdateStrategy() == api.UpdateSupervised:
+		return plan.Move{Reason: api.ReasonWaitingForUser, Message: "switch over with kubectl cnmsql promote " + p.Cluster.Name + " INSTANCE"}
+	}
+	return awaitWindow(p)
+}
+
+// needsNode reports whether an instance waits for the node of the other. A successor that ran has had its own.
+func needsNode(p *plan.Plan, name string) bool {
+	return slices.Contains(p.Snapshot.Storage.Crowded, name) && (neverHadData(p, name) || name == storageStep(p).Instance)
+}
+
+// mayYieldNode reports whether an instance may be removed before its successor runs. A primary and a replica must
+// remain, and enough ackers.
+func mayYieldNode(p *plan.Plan, name string, others []string) bool {
+	return len(others) >= 2 && (name == p.Status.CurrentPrimary || !namedInSpec(p, name) && indispensable(p, name) == "")
+}
+
+// archiveNeeds reports whether an instance has unarchived binary logs that another lacks, as a clone does.
+func archiveNeeds(p *plan.Plan, i, other *snapshot.Instance) bool {
+	if !i.Running() || !other.Running() || !health.PurgedUnarchived(p.View, other) {
+		return false
+	}
+	covered := p.ParseOrEmpty(p.Status.ContinuousArchiving.LastArchivedGTID)
+	return !covered.Union(i.Report.MySQL.Purged).Contains(other.Report.MySQL.Purged.WithoutSource(flavor.HeartbeatSource))
+}
+
+// MovesPrimary reports whether a move only waits for the primary to switch over.
+func MovesPrimary(p *plan.Plan) bool {
+	s := storageStep(p)
+	if s == nil || p.Snapshot.Storage == nil || !p.IsMember(s.Instance) || !p.IsMember(s.Successor) {
+		return false
+	}
+	goes, stays := roles(p, s)
+	return goes == p.Status.CurrentPrimary && retirementWait(p, goes, stays).Reason == ""
+}
+
+// HasMovedReplica reports whether a replica on new volumes could take over, which spares a second switchover.
+func HasMovedReplica(p *plan.Plan) bool {
+	return slices.ContainsFunc(p.Status.InstanceNames, func(name string) bool {
+		return !HasOldVolume(p, name) && p.Standing(name).Replica().Following && !p.Cluster.Spec.NeverPromotes(name)
+	})
+}
+
+func recloneForMove(p *plan.Plan, name string) plan.Move {
+	for _, r := range ReinitRules {
+		if why := r.keeps(p, name); why != "" {
+			return moving("%s is not re-cloned yet: %s", name, why)
+		}
+	}
+	startDiscard(p, name, "", "onto new volumes")
+	return moving("%s is being re-cloned", name)
+}
+
+// finishStep deletes the PVCs of the retired instance. Those of one that the user's scale-down removed are kept.
+func finishStep(p *plan.Plan, s *api.StorageStep) plan.Move {
+	stays, gone := s.Successor, p.InstanceOrEmpty(s.Retiring)
+	if s.Retiring == s.Successor {
+		stays = s.Instance
+	}
+	volumes := slices.DeleteFunc(slices.Clone(gone.Volumes), func(v snapshot.Volume) bool { return v.Terminating || !slices.Contains(s.ClaimUIDs, v.UID) })
+	switch why := cmp.Or(sourceProblem(p), notCaughtUp(p, stays)); {
+	case len(volumes) == 0 || !p.IsMember(stays) || p.IsMember(gone.Name):
+		p.Status.Storage.Step = nil
+		return plan.Move{}
+	case neverHadData(p, stays) && HasOldVolume(p, stays) && !p.Discarding(stays) && p.Snapshot.Storage.Refused == "":
+		// The spec was corrected, and this clone might never finish.
+		return recloneForMove(p, stays)
+	case why != "":
+		return moving("the volumes of %s are kept: %s", gone.Name, why)
+	case gone.Pod == nil && !p.Disrupted:
+		for _, v := range volumes {
+			p.Act(plan.Action{Kind: plan.DeleteVolume, Instance: gone.Name, Volume: v.Name, VolumeUID: v.UID, Why: stays + " has replaced it",
+				Done: plan.OnDone(api.EventInstanceReplaced, "deleted PVC %s: %s has caught up", v.Name, stays)})
+		}
+	}
+	return moving("%s is being removed", gone.Name)
+}

@@ -1,0 +1,15 @@
+package snapshot
+
+import api "cnmsql.co/operator/api/v1alpha1"
+
+// Storage compares the storage in the spec with status.storage.
+type Storage struct {
+	// Data and Binlog are what status.storage becomes.
+	Data   api.AcceptedStorage `json:"data"`
+	Binlog api.AcceptedStorage `json:"binlog"`
+	// Refused is why an edit is not accepted, and TooSmall why the data no longer fits an accepted size.
+	Refused  string `json:"refused,omitempty"`
+	TooSmall string `json:"tooSmall,omitempty"`
+	// Crowded are the instances of the step that have no node, if only the required anti-affinity is known to be in the way.
+	Crowded []string `json:"crowded,omitempty"`
+}
