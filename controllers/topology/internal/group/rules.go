@@ -80,7 +80,7 @@ var Rules = []primary.Rule{
 		api.PhaseSwitchover),
 	// The last member of the old version cannot switch over. Its Pod is deleted instead, and the group elects.
 	primary.NewRule("PrimaryRestart", "the primary needs a restart", onceRouted(primaryRestarts),
-		"Switches over once the secondaries have restarted or moved to new volumes, unless they all run a later version.",
+		"Switches over once the secondaries have restarted or moved, unless they all run a later version.",
 		api.PhaseSwitchover),
 	// Not while an instance is being cloned, nor during a rollout or the failover cooldown. After an aborted attempt it
 	// pauses for ten minutes, doubling each time.

@@ -117,7 +117,7 @@ func startStep(p *plan.Plan, name string) plan.Move {
 		return moving("the rollout comes first")
 	case len(p.Status.InstanceNames) != Wanted(p):
 		return moving("scaling comes first")
-	case p.Cluster.UsesLease() && !p.Cluster.LeaseEnabled():
+	case !p.Judge.Traits().Quorum && !p.Cluster.LeaseEnabled():
 		return blocked("a second instance is needed meanwhile: set spec.enablePrimaryLease to true")
 	case p.Judge.Traits().Quorum && Wanted(p) >= maxGroupMembers:
 		return blocked("a group cannot have a tenth member meanwhile: lower spec.instances")

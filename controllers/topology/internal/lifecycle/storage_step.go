@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/flavor"
@@ -106,10 +105,11 @@ func mayYieldNode(p *plan.Plan, name string, others []string) bool {
 
 // archiveNeeds reports whether an instance has unarchived binary logs that another lacks, as a clone does.
 func archiveNeeds(p *plan.Plan, i, other *snapshot.Instance) bool {
-	if !i.Running() || !other.Running() || !health.PurgedUnarchived(p.View, other) {
+	a := p.Status.ContinuousArchiving
+	if a == nil || !a.Enabled || a.LastArchivedGTID == "" || !i.Running() || !other.Running() {
 		return false
 	}
-	covered := p.ParseOrEmpty(p.Status.ContinuousArchiving.LastArchivedGTID)
+	covered := p.ParseOrEmpty(a.LastArchivedGTID)
 	return !covered.Union(i.Report.MySQL.Purged).Contains(other.Report.MySQL.Purged.WithoutSource(flavor.HeartbeatSource))
 }
 

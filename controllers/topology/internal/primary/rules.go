@@ -207,7 +207,7 @@ var Rules = []Rule{
 	// switchover. After an aborted switchover it pauses as a failback does.
 	{
 		Code: "PrimaryRestart", Name: "the primary needs a restart", apply: switchover.PrimaryRestarts,
-		Does:   "Switches over once the replicas have restarted or moved to new volumes, unless the primary is to restart in place.",
+		Does:   "Switches over once the replicas have restarted or moved, unless the primary is to restart in place.",
 		Phases: []api.Phase{api.PhaseSwitchover},
 	},
 	// Switches over to the first eligible instance in failoverPolicy.preferredPrimary, but not while an instance is
