@@ -139,7 +139,7 @@ func volumeChange(path *field.Path, before, after *api.StorageConfiguration, rea
 
 // storageMove warns of an edit that replaces the instances.
 func storageMove(before, after *api.Cluster) (warnings []string) {
-	if !before.Established() {
+	if before.Status.Storage == nil {
 		return nil
 	}
 	for _, change := range volumeChanges(before, after, false) {

@@ -86,7 +86,7 @@ func (f *Facts) storage(s *snapshot.Snapshot, classes *storageClasses) *snapshot
 // accept returns the record of a kind as if its spec had passed the checks. PVCs are listed only at an edit, so a move
 // ends even if a webhook changes each new PVC.
 func (f *Facts) accept(k volumeKind, classes *storageClasses) api.AcceptedStorage {
-	was, size := k.stored, k.spec.Size.Value()
+	was, size := k.stored, max(k.spec.Size.Value(), 0)
 	next := api.AcceptedStorage{StorageClass: k.spec.Class(), Bytes: min(was.Bytes, size)}
 	if k.reached != nil {
 		next.Bytes = max(next.Bytes, min(size, k.reached.Value()))
