@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
@@ -68,9 +69,17 @@ func TestReplicasThatStartWithoutDNSFollowThePrimary(t *testing.T) {
 	extended(featureFailover).require(t)
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	c := newCluster("no-dns", 2)
-	c.Spec.SmartShutdownTimeout = new(int32(1))
+	c.Spec.SmartShutdownTimeout, c.Spec.MySQL.SemiSync.DataDurability = new(int32(1)), api.DurabilityRequired
 	key := createReady(t, e, c)
 	explainFailure(t, e, key)
+	db, err := e.Database(ctx, key)
+	must(t, err)
+	pool, err := db.Open("no-dns-1")
+	must(t, err)
+	defer pool.Close()
+	session, err := pool.Conn(ctx)
+	must(t, err)
+	defer session.Close()
 	t.Cleanup(func() { must(t, e.ScaleDNS(context.WithoutCancel(ctx), 1)) })
 	must(t, e.ScaleDNS(ctx, 0))
 	old := pod(t, e, key, "no-dns-2")
@@ -80,6 +89,9 @@ func TestReplicasThatStartWithoutDNSFollowThePrimary(t *testing.T) {
 		err := e.Client.Get(ctx, client.ObjectKeyFromObject(old), now)
 		return now.UID != old.UID && framework.PodReady(now), err
 	}, "90s", "1s").Should(BeTrue())
-	asked(t, e, key, "no-dns-1", "CREATE DATABASE without_dns")
-	g.Eventually(func() string { return asked(t, e, key, old.Name, "SHOW DATABASES") }, "30s", "1s").Should(ContainSubstring("without_dns"))
+	// The session is from before the outage, because the test's client needs DNS too.
+	soon, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	_, err = session.ExecContext(soon, "CREATE TABLE without_dns (id INT PRIMARY KEY)")
+	must(t, err)
 }

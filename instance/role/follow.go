@@ -233,12 +233,12 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	if needsSemiSyncToAttach(f, i, p) {
 		return wait(Replica, "needs a semi-sync connection to get its own transactions back; waiting until status.neverPromote no longer lists it")
 	}
-	if attached {
-		return do(Replica, StartReplica, "replicating from "+i.CurrentPrimary)
-	}
-	// Enable acknowledgements first, or the receiver would have to start twice.
+	// Enable acknowledgements first. A waiting commit that arrives without them is not sent again, and so keeps waiting.
 	if d, due := enableAcks(f, i); due {
 		return d
+	}
+	if attached {
+		return do(Replica, StartReplica, "replicating from "+i.CurrentPrimary)
 	}
 	d := do(Replica, Follow, "replicating from "+i.CurrentPrimary)
 	held := m.Held()

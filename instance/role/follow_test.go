@@ -30,6 +30,11 @@ func TestAReplicaFollowsThePrimary(t *testing.T) {
 			s.f.SemiSync, s.f.MySQL.Replication = true, nil
 			s.f.MySQL.SemiSync.SourceEnabled = true
 		}, role.Acknowledge, nil},
+		{"a restarted one acknowledges before it receives", healthyReplica, func(s *scenario) {
+			newPrimary(s)
+			r := s.f.MySQL.Replication
+			s.f.SemiSync, r.SourceHost, r.IORunning, r.SQLRunning = true, "c.ns.svc", false, false
+		}, role.Acknowledge, nil},
 		{"one whose server has lost its relay log begins a new one", healthyReplica, func(s *scenario) {
 			newPrimary(s)
 			s.f.MySQL.Replication.SourceHost = "c.ns.svc"

@@ -87,10 +87,11 @@ func (r *Resolver) Run(ctx context.Context) error {
 	r.fileMu.Unlock()
 	r.load()
 	for {
-		for _, host := range r.due(r.o.Peers()) {
+		peers := r.o.Peers()
+		for _, host := range r.due(peers) {
 			lookups.Go(func() { _, _ = r.lookUp(ctx, host) })
 		}
-		go r.save()
+		go r.save(peers)
 		if !clock.Sleep(ctx, time.Second) {
 			return nil
 		}
@@ -122,11 +123,11 @@ func (r *Resolver) lookUp(ctx context.Context, host string) ([]netip.Addr, error
 	addresses, err := r.o.Lookup(ctx, host)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if k := r.known[host]; err != nil {
-		if !k.failing {
+	if k, isPeer := r.known[host]; err != nil {
+		if isPeer && !k.failing {
 			r.o.Log.Info("cannot resolve a peer", "host", host, "remembered", r.remembered(host), "error", err.Error())
+			r.known[host] = record{k.addresses, k.asked, true}
 		}
-		r.known[host] = record{k.addresses, k.asked, true}
 		return nil, err
 	}
 	r.known[host] = record{addresses, began, false}

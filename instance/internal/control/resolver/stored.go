@@ -33,14 +33,14 @@ func (r *Resolver) remembered(host string) []netip.Addr {
 }
 
 // save writes the peers' addresses if they have changed. It does not wait for an earlier write, which a frozen volume blocks.
-func (r *Resolver) save() {
+func (r *Resolver) save(peers []string) {
 	if r.o.StateFile == "" || !r.saveMu.TryLock() {
 		return
 	}
 	defer r.saveMu.Unlock()
 	r.mu.Lock()
 	next := map[string][]netip.Addr{}
-	for host := range r.known {
+	for _, host := range peers {
 		next[host] = r.remembered(host)
 	}
 	unchanged := len(next) == 0 || maps.EqualFunc(next, r.stored, slices.Equal)
