@@ -44,7 +44,7 @@ func TestGeneratedSecretsLogInRotateAndOutliveTheirCluster(t *testing.T) {
 	password := a.loginByURIs("shop", "shop")
 	a.remove(u)
 	a.loginByURIs("read_only", "app")
-	a.remove(status(t, e, key))
+	remove(t, e, key)
 	a.g.Eventually(a.reload, accountsWithin, "200ms").WithArguments(&corev1.Secret{ObjectMeta: a.meta("read-only")}).
 		Should(MatchError(apierrors.IsNotFound, "not found"))
 	a.await(d, api.ReasonAccountClusterNotFound)
