@@ -216,7 +216,7 @@ func generatedSecret(c *api.Cluster, user, name string, path *field.Path) field.
 // operatorSecret reports whether the operator uses a Secret name for this Cluster, or may later.
 func operatorSecret(c *api.Cluster, name string) bool {
 	switch name {
-	case c.Name + "-app", c.AppSecretName(), c.RootSecretName(), c.ControlSecretName(), c.ReplicationSecretName(),
+	case c.Name + "-app", c.Name + "-root", c.AppSecretName(), c.RootSecretName(), c.ControlSecretName(), c.ReplicationSecretName(),
 		c.CASecretName(), c.TrustSecretName(), c.StoreSecretName():
 		return true
 	}

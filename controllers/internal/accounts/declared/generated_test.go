@@ -172,3 +172,26 @@ func TestAGeneratedSecretIsRetainedWithTheVolumes(t *testing.T) {
 		t.Errorf("the Secret has %+v", s.ObjectMeta)
 	}
 }
+
+func TestNoAccountTakesASecretOfItsCluster(t *testing.T) {
+	for user, name := range map[string]string{
+		"root": "c1-root", "Root": "c1-root", "app": "c1-app", "ca": "c1-ca", "client_tls": "c1-client-tls", "control": "c1-control",
+		"replication": "c1-replication", "trust": "c1-trust", "store": "c1-store", "1_server_tls": "c1-1-server-tls", "admin": "c1-admin",
+	} {
+		for _, exists := range []bool{false, true} {
+			w, secret := newWorld(t), &corev1.Secret{Data: map[string][]byte{api.SecretKeyPassword: []byte("private")}}
+			c := w.cluster()
+			w.edit(c, func() { c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: "c1-admin"} })
+			if secret.Labels = objects.Labels(c, ""); exists {
+				w.create(name, secret)
+			}
+			d := w.database("shop", "", "")
+			w.edit(d, func() { d.Spec.Users = []api.DatabaseAccount{{Name: user, Host: "10.%"}} })
+			w.shows(w.generatedUser("u", user), api.ReasonInvalid, "spec.name")
+			w.shows(d, api.ReasonInvalid, "spec.users[0].name")
+			if w.secret(name).ResourceVersion != secret.ResourceVersion || w.server.requests > 0 {
+				t.Errorf("the account %s created, changed or used Secret %s", user, name)
+			}
+		}
+	}
+}
