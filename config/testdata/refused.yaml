@@ -267,11 +267,8 @@ changes:
 
 # The same for a Cluster that has a primary: fields that are used only once, or that volumes cannot apply.
 established:
-  status: {establishedAt: "2026-01-02T03:04:05Z", currentPrimary: shop-1, targetPrimary: shop-1, currentPrimaryGeneration: 1, serverVersion: 9.7.4}
+  status: {establishedAt: "2026-01-02T03:04:05Z", currentPrimary: shop-1, targetPrimary: shop-1, currentPrimaryGeneration: 1, serverVersion: 9.7.4, storage: {data: {bytes: 10737418240}}}
 later:
-- {name: a smaller volume, change: {spec: {storage: {size: 1Mi}}}, says: [spec.storage, size can only grow]}
-- {name: another storage class, change: {spec: {storage: {storageClass: another}}}, says: [spec.storage.storageClass, storageClass is immutable]}
-- {name: another storage class by the template, change: {spec: {storage: {pvcTemplate: {storageClassName: another}}}}, says: [pvcTemplate.storageClassName, is immutable]}
 - {name: a group later, change: {spec: {replication: {mode: groupReplication}}}, says: [replication.mode is immutable, create a new Cluster]}
 - {name: a second volume later, change: {spec: {binlogStorage: {size: 1Gi}}}, says: [binlogStorage cannot be added or removed later]}
 - {name: another database for what has one, change: {spec: {bootstrap: {initdb: {database: other}}}}, says: [spec.bootstrap]}
@@ -288,6 +285,9 @@ later:
 
 # Changes to that Cluster which must be accepted, because recreating the Pods applies them.
 allowed:
+- {name: a smaller volume, change: {spec: {storage: {size: 1Mi}}}}
+- {name: another storage class, change: {spec: {storage: {storageClass: another}}}}
+- {name: another storage class by the template, change: {spec: {storage: {pvcTemplate: {storageClassName: another}}}}}
 - {name: another image, change: {spec: {imageName: "mysql:9.8"}}}
 - {name: another priority, change: {spec: {priorityClassName: important}}}
 - {name: other nodes, change: {spec: {affinity: {nodeSelector: {disk: fast}}}}}

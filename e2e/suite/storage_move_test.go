@@ -15,6 +15,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // The tests kill the operator and compare write pauses, so they run alone.
@@ -72,7 +73,7 @@ func volumesMove(t *testing.T, e *framework.Environment, c *api.Cluster, instanc
 	if instances == 1 {
 		removed := replica(t, e, key)
 		must(t, tryPatch(t, e, key, `{"spec":{"instances":1}}`))
-		ready(t, e, key)
+		NewWithT(t).Eventually(func() int { return len(storagePods(t, e, key)) }, readyWithin, "500ms").Should(Equal(1))
 		_, err := e.Kubectl(t.Context(), "-n", key.Namespace, "delete", "pvc", removed, api.BinlogPVCName(removed))
 		must(t, err)
 	}
@@ -97,7 +98,7 @@ func volumesMove(t *testing.T, e *framework.Environment, c *api.Cluster, instanc
 	t.Run("killed", func(t *testing.T) {
 		m.underWrites(t, 1, func() {
 			m.edit(t, framework.CSIExt4StorageClass, "800Mi")
-			must(t, e.KillContainer(t.Context(), named(key, m.joiner(t))))
+			NewWithT(t).Eventually(e.KillContainer, "1m", "100ms").WithArguments(t.Context(), named(key, m.joiner(t))).Should(Succeed())
 			leader, err := e.OperatorLeader(t.Context())
 			must(t, err)
 			must(t, e.Client.Delete(t.Context(), leader, client.GracePeriodSeconds(0)))
@@ -140,7 +141,9 @@ func (m *volumeMove) joiner(t *testing.T) (name string) {
 	t.Helper()
 	m.until(t, func(c *api.Cluster, _ []corev1.PersistentVolumeClaim) bool {
 		for _, p := range c.Status.Provisioning {
-			name = p.Instance
+			if p.Step != protocol.StepInitialising {
+				name = p.Instance
+			}
 		}
 		return name != ""
 	})

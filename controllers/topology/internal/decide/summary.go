@@ -152,7 +152,8 @@ func shortfalls(p *plan.Plan) (why []string, scalingOnly bool) {
 		_, seen := p.Status.GTIDExecutedByInstance[name]
 		if text := shortfall(p, name, i, !seen); text != "" {
 			why = append(why, text+p.Standing(name).Replica().FailoverNote)
-			scalingOnly = scalingOnly && (!seen || name == p.Status.LeavingInstance || firstStart(p, i) || n == len(p.Status.InstanceNames)-1 && neverReady(p, i))
+			joins := lifecycle.IsSuccessor(p, name) || n == len(p.Status.InstanceNames)-1 && neverReady(p, i)
+			scalingOnly = scalingOnly && (!seen || name == p.Status.LeavingInstance || firstStart(p, i) || joins)
 		}
 	}
 	if missing := lifecycle.Wanted(p) - len(p.Status.InstanceNames); missing > 0 {

@@ -43,6 +43,12 @@ func Wanted(p *plan.Plan) int {
 	return int(p.Cluster.Spec.Instances)
 }
 
+// IsSuccessor reports whether a replica was added for an instance that is still a member, so that nothing lacks it yet.
+func IsSuccessor(p *plan.Plan, name string) bool {
+	s := storageStep(p)
+	return s != nil && s.Successor == name && p.IsMember(s.Instance) && name != p.Status.CurrentPrimary
+}
+
 // retiring is the member that scaleDown must remove for a move; empty for none.
 func retiring(p *plan.Plan) string {
 	if s := storageStep(p); s != nil && p.IsMember(s.Retiring) && s.Retiring != p.Status.CurrentPrimary {

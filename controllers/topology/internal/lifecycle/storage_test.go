@@ -138,3 +138,9 @@ func TestAGroupGainsAMemberBeforeItLosesOne(t *testing.T) {
 		t.Errorf("volumes %+v, step %+v", w.Inst(1).Volumes, w.Cluster.Status.Storage.Step)
 	}
 }
+
+func TestASuccessorThatRestartsDoesNotDegradeTheCluster(t *testing.T) {
+	w := withSuccessor("c1-2").Holds(4, "1:1-50", "")
+	w.Settle()
+	Want(t, w.LosePod(4).Decide(), HasPhase(api.PhaseProvisioning, api.ReasonProvisioning))
+}
