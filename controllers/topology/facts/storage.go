@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
@@ -19,6 +20,9 @@ const (
 	mebibyte = 1 << 20
 	// journalBytes is what a file system may take of its volume.
 	journalBytes = 64 * mebibyte
+	// settleTime separates a successor's new endpoints from the switchover. kube-proxy syncs at most once a second, so the
+	// change of -rw would wait for that.
+	settleTime = 4 * time.Second
 )
 
 // volumeKind is the data volumes or the binary log volumes of all instances.
@@ -57,7 +61,7 @@ func (f *Facts) storage(s *snapshot.Snapshot, classes *storageClasses) *snapshot
 	if f.Cluster.Status.CurrentPrimary == "" {
 		return nil
 	}
-	out, kinds, edited := &snapshot.Storage{Crowded: f.crowded(s, classes)}, f.volumeKinds(), false
+	out, kinds, edited := &snapshot.Storage{Crowded: f.crowded(s, classes), Settling: f.settling()}, f.volumeKinds(), false
 	var next [2]api.AcceptedStorage
 	for n, k := range kinds {
 		next[n] = f.accept(k, classes)
@@ -169,6 +173,15 @@ func (f *Facts) cloneBytes(k volumeKind, r *protocol.Report, capacity float64) (
 		used = logs.UsedBytes
 	}
 	return used - min(used, logs.Bytes), true
+}
+
+func (f *Facts) settling() bool {
+	s := f.Cluster.Status.Storage
+	if s == nil || s.Step == nil || f.pods[s.Step.Successor] == nil {
+		return false
+	}
+	c := podCondition(f.pods[s.Step.Successor], corev1.PodReady)
+	return c != nil && f.Now.Sub(c.LastTransitionTime.Time).Abs() < settleTime
 }
 
 func (f *Facts) crowded(s *snapshot.Snapshot, classes *storageClasses) []string {

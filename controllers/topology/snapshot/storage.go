@@ -12,4 +12,6 @@ type Storage struct {
 	TooSmall string `json:"tooSmall,omitempty"`
 	// Crowded are the instances of the step that have no node, if only the required anti-affinity is known to be in the way.
 	Crowded []string `json:"crowded,omitempty"`
+	// Settling is set while the successor has only just become Ready.
+	Settling bool `json:"settling,omitempty"`
 }

@@ -86,8 +86,18 @@ func retirementWait(p *plan.Plan, goes, stays string) plan.Move {
 			"with kubectl cnmsql reinit %[1]s INSTANCE", p.Cluster.Name, stays, goes)
 	case slices.ContainsFunc(others, func(name string) bool { return archiveNeeds(p, p.Instance(goes), p.Instance(name)) }):
 		return moving("%s has binary logs that are not archived yet", goes)
-	case primary && p.Cluster.UpdateStrategy() == api.UpdateSupervised:
+	case primary:
+		return switchoverWait(p)
+	}
+	return awaitWindow(p)
+}
+
+func switchoverWait(p *plan.Plan) plan.Move {
+	switch {
+	case p.Cluster.UpdateStrategy() == api.UpdateSupervised:
 		return plan.Move{Reason: api.ReasonWaitingForUser, Message: "switch over with kubectl cnmsql promote " + p.Cluster.Name + " INSTANCE"}
+	case p.Snapshot.Storage.Settling:
+		return moving("a switchover is next")
 	}
 	return awaitWindow(p)
 }

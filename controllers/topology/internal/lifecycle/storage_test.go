@@ -115,6 +115,9 @@ func TestAMoveSwitchesOverUnlessItMustWait(t *testing.T) {
 	WantTarget(t, withSuccessor("c1-1").WindowIn(time.Hour).Decide(), "")
 	WantTarget(t, onOldClass(withSuccessor("c1-1"), "c1-4").Decide(), "")
 	w := withSuccessor("c1-1")
+	w.Storage.Settling = true
+	WantTarget(t, w.Decide(), "")
+	w = withSuccessor("c1-1")
 	w.Cluster.Spec.PrimaryUpdateStrategy = api.UpdateSupervised
 	WantTarget(t, w.Decide(), "")
 }
