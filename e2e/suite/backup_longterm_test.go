@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -32,6 +33,7 @@ func TestALongTermBackupOutlastsTheRecoveryWindow(t *testing.T) {
 			fmt.Sprintf("CREATE TABLE IF NOT EXISTS app.history (id BIGINT PRIMARY KEY); INSERT INTO app.history VALUES (%d)", n)))
 		plugin(t, e, key, "backup", key.Name, "--name", name, "--wait")
 		must(t, e.Client.Get(ctx, named(key, name), b))
+		t.Cleanup(func() { _ = e.Client.Delete(context.Background(), b) })
 		return b
 	}
 	old := []*api.Backup{backUp(1), backUp(2), backUp(3)}
