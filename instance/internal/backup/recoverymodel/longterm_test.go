@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	notAlone   code = "L1: a long-term backup does not restore alone"
-	wrongTiers code = "L2: the long-term backups are not those of the policy"
+	notAlone   code = "P10: a long-term backup does not restore alone"
+	wrongTiers code = "P11: the long-term backups are not those of the policy"
 )
 
 const yearsAction = "years"
