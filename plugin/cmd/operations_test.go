@@ -129,6 +129,10 @@ func TestResizeWaitsForTheCapacityOfEveryVolume(t *testing.T) {
 		c.Status.ReachedStorage = &api.ReachedStorage{Size: new(resource.MustParse("2Gi"))}
 	})
 	w.expect("resize 1Gi", ExitFailed, "cannot shrink")
+	w.update("c1", func(c *api.Cluster) {
+		c.Spec.Storage.Size, c.Status.Storage = resource.MustParse("50Mi"), &api.StorageStatus{Data: api.AcceptedStorage{Bytes: 2 << 30}}
+	})
+	w.expect("resize 1Gi", ExitFailed, "current size 2Gi")
 	w.expect("resize 2Gi --wait", 0, "2 of 2 volumes have 2Gi")
 	w.update("c1", func(c *api.Cluster) {
 		c.Status.Conditions = []metav1.Condition{{Type: api.ConditionVolumesReady, Reason: api.ReasonResizeRefused, Message: "no expansion"}}

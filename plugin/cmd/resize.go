@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,14 +63,20 @@ func (z *resize) submit(ctx context.Context, o Options, args []string) (err erro
 func (z *resize) apply(c *api.Cluster) error {
 	storage := &c.Spec.Storage
 	least, binlog := c.Status.ReachedStorage.Sizes()
+	stored := cmp.Or(c.Status.Storage, &api.StorageStatus{})
+	accepted := stored.Data
 	if z.binlog {
-		least = binlog
+		least, accepted = binlog, stored.Binlog
 		if storage = c.Spec.BinlogStorage; storage == nil {
 			return fmt.Errorf("%s has no spec.binlogStorage: its binary logs are on the data volume, so omit --binlog", c.Name)
 		}
 	}
 	if least == nil || least.Cmp(storage.Size) > 0 {
 		least = &storage.Size
+	}
+	// The spec may have a lower size than the volumes, while a move is blocked or running.
+	if has := max(accepted.Bytes, accepted.FormerBytes); least.CmpInt64(has) < 0 {
+		least = resource.NewQuantity(has, resource.BinarySI)
 	}
 	if z.size.Cmp(*least) < 0 {
 		return fmt.Errorf("%s is less than the current size %s, and volumes cannot shrink in place: "+

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -105,11 +106,6 @@ func storageChange(before, after *api.Cluster) field.ErrorList {
 	}
 	// The class may have been deleted, or mistyped in a Cluster that adopted its volumes.
 	unbound := slices.ContainsFunc(before.Status.Conditions, func(c metav1.Condition) bool { return c.Reason == api.ReasonVolumeNotBound })
-	return volumeChanges(before, after, unbound)
-}
-
-// volumeChanges lists the edits that need new volumes.
-func volumeChanges(before, after *api.Cluster, unbound bool) field.ErrorList {
 	data, binlog := before.Status.ReachedStorage.Sizes()
 	errs := volumeChange(spec.Child("storage"), &before.Spec.Storage, &after.Spec.Storage, data, unbound)
 	if before.Spec.BinlogStorage != nil && after.Spec.BinlogStorage != nil {
@@ -137,14 +133,21 @@ func volumeChange(path *field.Path, before, after *api.StorageConfiguration, rea
 	return errs
 }
 
-// storageMove warns of an edit that replaces the instances.
+// storageMove warns of an edit that replaces the instances. The earlier spec may be one that the operator has refused.
 func storageMove(before, after *api.Cluster) (warnings []string) {
-	if before.Status.Storage == nil {
-		return nil
+	warn := func(name string, accepted api.AcceptedStorage, was, is *api.StorageConfiguration) {
+		if was == nil || is == nil || was.Size.Equal(is.Size) && equality.Semantic.DeepEqual(was.Class(), is.Class()) {
+			return
+		}
+		has := api.StorageConfiguration{StorageClass: accepted.StorageClass, Size: *resource.NewQuantity(accepted.Bytes, resource.BinarySI)}
+		for _, change := range volumeChange(spec.Child(name), &has, is, nil, false) {
+			warnings = append(warnings, change.Field+": instances whose volumes differ are replaced one at a time under new names, with one switchover, "+
+				"and their old PVCs are deleted. The condition UpToDate reports the progress, a missing class or a size that is too small")
+		}
 	}
-	for _, change := range volumeChanges(before, after, false) {
-		warnings = append(warnings, change.Field+": instances whose volumes differ are replaced one at a time under new names, with one switchover, "+
-			"and their old PVCs are deleted. The condition UpToDate reports the progress, a missing class or a size that is too small")
+	if s := before.Status.Storage; s != nil {
+		warn("storage", s.Data, &before.Spec.Storage, &after.Spec.Storage)
+		warn("binlogStorage", s.Binlog, before.Spec.BinlogStorage, after.Spec.BinlogStorage)
 	}
 	return warnings
 }

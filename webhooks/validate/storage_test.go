@@ -34,4 +34,11 @@ func TestAMoveToOtherVolumesIsAdmittedWithAWarning(t *testing.T) {
 	if errs, warnings := storageChange(before, after), storageMove(before, after); len(errs) > 0 || len(warnings) != 2 || storageMove(before, before) != nil {
 		t.Errorf("errors %v, warnings %q", errs, warnings)
 	}
+	if warnings := storageMove(after, before); warnings != nil {
+		t.Errorf("the revert of an edit that was not accepted: %q", warnings)
+	}
+	before.Spec.Storage.Size = resource.MustParse("1500Mi")
+	if warnings := storageMove(after, before); len(warnings) != 1 {
+		t.Errorf("a raised size that is still below the accepted one: %q", warnings)
+	}
 }
