@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/grants"
 	"cnmsql.co/operator/webhooks/validate/accountspec"
@@ -30,7 +32,10 @@ func findDeclaredPassword(ctx context.Context, r *request, c *api.Cluster, accou
 	err = fmt.Errorf("there is no account %q: specify root, app, control, replication, one of kubectl cnmsql user list %s, "+
 		"or an account of a Database or DatabaseUser", account, c.Name)
 	for _, p := range all[grants.AccountName(name, host)] {
+		applied := meta.FindStatusCondition(p.status.Conditions, api.ConditionApplied)
 		switch {
+		case p.generated && applied != nil && applied.Reason == api.ReasonSecretMissing:
+			err = fmt.Errorf("%s has no Secret to rotate: %s", p, applied.Message)
 		case !p.generated:
 			err = fmt.Errorf("%s sets passwordSecret: change the key %s of the Secret %s where you manage it", p, p.secret.Key, p.secret.Name)
 		case p.version() == "":

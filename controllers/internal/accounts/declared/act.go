@@ -152,6 +152,9 @@ func (p *pass) request(ctx context.Context, st *step) (*result, error) {
 }
 
 func (p *pass) release(ctx context.Context, st *step) error {
+	if err := p.deleteDropped(ctx, st); err != nil {
+		return err
+	}
 	if err := p.setFinalizer(ctx, st, false); err != nil {
 		return err
 	}

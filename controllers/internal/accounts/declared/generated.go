@@ -40,6 +40,38 @@ func (p *pass) generate(ctx context.Context, st *step) error {
 	return nil
 }
 
+// droppedSecret is the name of a generated Secret, and the index of its account in the declaration.
+type droppedSecret struct {
+	name    string
+	account int
+}
+
+// deleteDropped deletes the generated Secrets of the accounts that a deleted object has dropped, so that a later account of
+// the same name does not get their password. A Secret that another declaration uses stays.
+func (p *pass) deleteDropped(ctx context.Context, st *step) error {
+	if !st.dropOnDelete || !st.result.applied() {
+		return nil
+	}
+	c := p.snapshot.cluster
+	for _, d := range st.dropped {
+		uses := func(s *subject) bool {
+			return slices.ContainsFunc(s.passwords, func(p password) bool { return p.Name == d.name })
+		}
+		if st.stored.versions[st.account(d.account)] == "" || slices.ContainsFunc(p.snapshot.subjects, uses) {
+			continue
+		}
+		secret := &corev1.Secret{}
+		err := p.live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: d.name}, secret)
+		if err == nil && generatedFor(c, st.declaration.Accounts[d.account].Name, secret) {
+			err = p.client.Delete(ctx, secret, client.Preconditions{UID: &secret.UID})
+		}
+		if client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("deleting Secret %s: %w", d.name, err)
+		}
+	}
+	return nil
+}
+
 // generatePassword returns 32 characters that need no quoting. They include the classes that password validation
 // plugins ask for.
 func generatePassword() string { return rand.Text() + "-Pw-1x" }

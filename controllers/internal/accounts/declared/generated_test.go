@@ -195,3 +195,19 @@ func TestNoAccountTakesASecretOfItsCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyADroppedAccountGetsANewPasswordWhenItIsDeclaredAgain(t *testing.T) {
+	for _, policy := range []api.DropPolicy{"", api.DropPolicyDelete} {
+		w := newWorld(t)
+		u := w.generatedUser("bob", "")
+		w.edit(u, func() { u.Spec.ReclaimPolicy = policy })
+		w.settle()
+		before := w.passwordOf("c1-bob")
+		w.delete(u)
+		w.settle()
+		w.generatedUser("bob", "")
+		if changed := w.passwordOf("c1-bob") != before; changed != (policy == api.DropPolicyDelete) {
+			t.Errorf("with the policy %q, the password changed: %t", policy, changed)
+		}
+	}
+}

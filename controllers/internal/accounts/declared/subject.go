@@ -27,8 +27,10 @@ type subject struct {
 	// object is nil for a role.
 	object client.Object
 	// declaration has no passwords. passwords selects one for each of its accounts, and is zero for an absent account.
-	declaration         protocol.Declaration
-	passwords           []password
+	declaration protocol.Declaration
+	passwords   []password
+	// dropped are the generated Secrets of the accounts that it declares absent.
+	dropped             []droppedSecret
 	invalid             field.ErrorList
 	drift, dropOnDelete bool
 	stored              stored
@@ -64,6 +66,9 @@ func (s *subject) account(n int) string {
 func (s *subject) addPassword(ref api.SecretKeySelector, generated bool) {
 	p := password{ref, generated}
 	if s.declaration.Accounts[len(s.passwords)].Absent {
+		if generated {
+			s.dropped = append(s.dropped, droppedSecret{ref.Name, len(s.passwords)})
+		}
 		p = password{}
 	}
 	s.passwords = append(s.passwords, p)
