@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -22,4 +23,17 @@ func TestACorrectedRequestEndsOnePause(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestAnAbandonedRecoveryNoLongerBlocksTheCluster(t *testing.T) {
+	var last protocol.Provision
+	m := &provisioner{cause: protocol.CauseBackupNotFound, lastError: "no backup", p: Plan{
+		Layout:   Layout{State: t.TempDir(), Data: t.TempDir()},
+		Progress: func(p *protocol.Provision) { last = *p },
+		Accounts: func(context.Context) (Accounts, error) { return Accounts{}, nil },
+		Command:  func(context.Context) (mysqld.Command, error) { return mysqld.Command{}, errors.New("no server") },
+	}}
+	if err := m.createData(t.Context()); last.Step != protocol.StepInitialising || last.Cause != "" || last.LastError != "" {
+		t.Errorf("reported %+v (%v)", last, err)
+	}
 }

@@ -246,6 +246,9 @@ func (m *provisioner) createData(ctx context.Context) error {
 		return err
 	}
 	if m.recovering = m.p.Recovery.expected(); !m.recovering {
+		if m.cause != "" && !m.p.Importing.expected() { // The user has given up the recovery or import that failed.
+			m.forgetFailure()
+		}
 		if err := m.emptyServer(ctx, accounts); err != nil {
 			return err
 		}

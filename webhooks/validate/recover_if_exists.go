@@ -44,3 +44,11 @@ func replaceRecovery(was *api.RecoveryConfiguration, is *api.InitDBConfiguration
 	}
 	return field.ErrorList{field.Forbidden(spec.Child("bootstrap", "initdb", "secret"), "give initdb the owner and secret that bootstrap.recovery had")}
 }
+
+func abandonedArchive(before, after *api.Cluster) []string {
+	if before.Established() || !before.RecoversIfExists() || after.MayRecover() {
+		return nil
+	}
+	return []string{"spec.bootstrap.recoverIfExists: is no longer enabled, so the Cluster starts without the data of its archive. " +
+		"Set another path in spec.backup, or a later recovery finds two unrelated archives"}
+}

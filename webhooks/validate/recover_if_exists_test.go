@@ -60,3 +60,12 @@ func TestRecoverIfExistsIsAddedToARunningCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestDisablingRecoverIfExistsWarnsUntilThereIsData(t *testing.T) {
+	before, after := withRecoverIfExists(func(*api.ClusterSpec) {}), withRecoverIfExists(func(s *api.ClusterSpec) { s.Bootstrap = nil })
+	for primary, want := range map[string]int{"": 1, "c-1": 0} {
+		if before.Status.CurrentPrimary = primary; len(NewAdvice(before, after)) != want {
+			t.Errorf("with the primary %q: %q", primary, NewAdvice(before, after))
+		}
+	}
+}

@@ -35,11 +35,14 @@ func resolveSuccessor(ctx context.Context, s store.Store, codec *store.Codec, q 
 	if err == nil && c.Index == nil {
 		err = protocol.Failf(protocol.CauseObjectMissing, "it has no index of binary logs, so its end is not known")
 	}
-	if lost(err) || protocol.CauseOf(err) == protocol.CauseBackupNotFound {
-		err = protocol.Failf(protocol.CauseOf(err), "%s cannot be recovered to its end: %v. Restore its objects, choose a point with "+
-			"bootstrap.recovery instead of recoverIfExists, or give up its data by moving it out of the store", r.key(""), err)
-	}
-	if err != nil {
+	switch cause := protocol.CauseOf(err); {
+	case cause == protocol.CauseBackupNotFound && len(c.Bases) == 0:
+		return nil, format.Plan{}, protocol.Failf(cause, "%v. If one was deleted, put it back. Otherwise give up this archive: move %s out of "+
+			"the store to continue with the one before it, if any, or set another path in spec.backup to start empty", err, r.key(""))
+	case cause == protocol.CauseBackupNotFound, lost(err):
+		return nil, format.Plan{}, protocol.Failf(cause, "%s cannot be recovered to its end: %v. Restore its objects, or choose a point with "+
+			"bootstrap.recovery instead of recoverIfExists", r.key(""), err)
+	case err != nil:
 		return nil, format.Plan{}, err
 	}
 	plan.Predecessor = activity
