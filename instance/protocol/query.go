@@ -58,6 +58,8 @@ type CatalogAnswer struct {
 	Missing   gtid.Set       `json:"missing,omitzero"`
 	// Logical are the logical backups, oldest first. An older instance does not list them.
 	Logical []StoredBackup `json:"logical,omitempty"`
+	// Others have only the long-term backups of the other archives under the Cluster's name.
+	Others []CatalogAnswer `json:"others,omitempty"`
 }
 
 // StoredBackup is a base backup in the store.

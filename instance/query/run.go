@@ -70,7 +70,9 @@ func answer(ctx context.Context, dir string, stdin io.Reader) (a protocol.Answer
 		a.Find, err = search.Find(ctx, own, *q.Find)
 		return a, err
 	case q.Catalog != nil:
-		a.Catalog, err = search.Describe(ctx, own.Repository, own.Content)
+		if a.Catalog, err = search.Describe(ctx, own.Repository, own.Content); err == nil {
+			a.Catalog.Others, err = search.OtherLongTerm(ctx, d)
+		}
 		return a, err
 	case named:
 		plan, err = own.Plan(ctx, own.Opening(own.Content, imageServer(ctx)), q.Plan.BackupID, q.Plan.Target)

@@ -15,21 +15,7 @@ type Catalog protocol.CatalogAnswer
 func (c Catalog) Text(on Screen) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Archive %s\n\n", c.ArchiveID)
-	t := table{head: []string{"ID", "NAME", "CONSISTENT AT", "SERVER", "SIZE", "STATE"}, spare: []string{"SERVER", "NAME", "SIZE"}, prose: 12}
-	for _, s := range c.Backups {
-		at, state := "-", "usable"+typeRemark(s.BaseID, "")+snapshotRemark(s.Snapshot)
-		if !s.ConsistentAt.IsZero() {
-			at = Stamp(s.ConsistentAt)
-		}
-		if s.Expired {
-			state += "; no binary logs"
-		}
-		if s.Unusable != nil {
-			state = join("unusable", s.Unusable.Message)
-		}
-		t.row(s.ID, cmp.Or(s.Name, "-"), at, cmp.Or(s.ServerVersion, "-"), Bytes(s.Size), state)
-	}
-	t.withKept(c.kept())
+	t := c.table()
 	if len(t.rows) == 0 {
 		b.WriteString("The store has no base backup.\n")
 	} else {
@@ -48,7 +34,30 @@ func (c Catalog) Text(on Screen) string {
 	if !c.Missing.IsEmpty() {
 		fmt.Fprintf(&b, "\nMissing from the archive: %s\n", c.Missing)
 	}
+	for _, other := range c.Others {
+		fmt.Fprintf(&b, "\nLong-term backups in another archive (recover with --archive-id %s)\n\n", other.ArchiveID)
+		Catalog(other).table().write(&b, on.Width)
+	}
 	return on.Fit(b.String())
+}
+
+func (c Catalog) table() *table {
+	t := table{head: []string{"ID", "NAME", "CONSISTENT AT", "SERVER", "SIZE", "STATE"}, spare: []string{"SERVER", "NAME", "SIZE"}, prose: 12}
+	for _, s := range c.Backups {
+		at, state := "-", "usable"+typeRemark(s.BaseID, "")+snapshotRemark(s.Snapshot)
+		if !s.ConsistentAt.IsZero() {
+			at = Stamp(s.ConsistentAt)
+		}
+		if s.Expired {
+			state += "; no binary logs"
+		}
+		if s.Unusable != nil {
+			state = join("unusable", s.Unusable.Message)
+		}
+		t.row(s.ID, cmp.Or(s.Name, "-"), at, cmp.Or(s.ServerVersion, "-"), Bytes(s.Size), state)
+	}
+	t.withKept(c.kept())
+	return &t
 }
 
 func writeLogical(b *strings.Builder, backups []protocol.StoredBackup, on Screen) {

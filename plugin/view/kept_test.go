@@ -26,3 +26,8 @@ func TestBothListsShowWhyEachBackupIsKept(t *testing.T) {
 		NewWithT(t).Expect(text).NotTo(MatchRegexp(`b4 .* recovery window`))
 	}
 }
+
+func TestTheStoreListShowsTheLongTermBackupsOfOtherArchives(t *testing.T) {
+	c := Catalog{Others: []protocol.CatalogAnswer{{ArchiveID: "first", Backups: []protocol.StoredBackup{{ID: "b1", KeptAs: []protocol.Tier{"yearly"}}}}}}
+	NewWithT(t).Expect(c.Text(Screen{})).To(MatchRegexp(`(?s)--archive-id first.*b1 .* yearly `))
+}
