@@ -127,7 +127,7 @@ func Unfollowed(before, after *api.Cluster) []string {
 	if !before.Established() {
 		return nil
 	}
-	return append(repeatedRecovery(before, after), removedExtensions(before, after)...)
+	return slices.Concat(repeatedRecovery(before, after), removedExtensions(before, after), releasedLongTerm(before, after))
 }
 
 // passwords maps the password Secrets that the operator generates to their accounts.
