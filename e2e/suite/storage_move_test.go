@@ -28,7 +28,12 @@ func TestVolumesMoveToAnotherClass(t *testing.T) {
 		c := newCluster("move-one", 2)
 		c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 0, nil
 		c.Spec.BinlogStorage = new(growthStorage(framework.CSIStorageClass, "1Gi", ""))
+		c.Spec.Backup = framework.Archiving(newBucket(t, namespace, "move").Store())
 		volumesMove(t, e, c, 1)
+		db, err := e.Database(t.Context(), client.ObjectKeyFromObject(c))
+		must(t, err)
+		must(t, e.AwaitArchived(t.Context(), db, readyWithin))
+		becomesTrue(t, e, client.ObjectKeyFromObject(c), api.ConditionRecoverable)
 	})
 	t.Run("three", func(t *testing.T) {
 		// On three nodes, the profile leaves none for a fourth instance.
