@@ -51,6 +51,7 @@ func TestOnlyACheckedEditListsVolumesForAMove(t *testing.T) {
 		listed, requested, refusal string
 	}{
 		{"PVCs that differed before the upgrade", edits{func(f *Facts) { class(new("fast"))(f); size("6Gi")(f) }, seen}, "", "6Gi", ""},
+		{"the edits that move those", edits{class(new("fast")), class(new("slow")), class(new("fast"))}, "c1-1", "10Gi", ""},
 		{"another class", edits{seen, class(new("fast")), seen}, "c1-1", "10Gi", ""},
 		{"the default class by name", edits{seen, class(new("slow"))}, "", "10Gi", ""},
 		{"a reverted class", edits{seen, class(new("fast")), class(nil)}, "", "10Gi", ""},
@@ -78,5 +79,13 @@ func TestOnlyACheckedEditListsVolumesForAMove(t *testing.T) {
 		if listed != tc.listed || requested != tc.requested || (refusal == "") != (tc.refusal == "") || !strings.Contains(refusal, tc.refusal) {
 			t.Errorf("%s: listed %q, a new PVC requests %s, refusal %q", tc.name, listed, requested, refusal)
 		}
+	}
+}
+
+func TestOnlyANamedClassCanDiffer(t *testing.T) {
+	f := storedOnSlow()
+	f.Cluster.Spec.Storage.StorageClass = new("fast")
+	if v := f.Snapshot().Instances[0].Volumes; v[0].OtherClass == "" || v[1].OtherClass != "" {
+		t.Errorf("%+v", v)
 	}
 }

@@ -82,6 +82,9 @@ func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVol
 	if has := claim.Spec.Resources.Requests[corev1.ResourceStorage]; has.Cmp(what.Size) < 0 && claim.Status.Capacity.Storage().Cmp(what.Size) < 0 {
 		v.Small = fmt.Sprintf("requests %s but %s.size is %s", has.String(), field, what.Size.String())
 	}
+	if has, wanted := claim.Spec.StorageClassName, what.Class(); has != nil && wanted != nil && *has != *wanted && !waits(claim) {
+		v.OtherClass = fmt.Sprintf("has the class %q but %s is %q", *has, classField(c, claim), *wanted)
+	}
 	if claim.Status.Phase == corev1.ClaimLost {
 		v.Trouble = "its volume is lost"
 	}

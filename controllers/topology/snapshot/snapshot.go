@@ -161,6 +161,8 @@ type Volume struct {
 	Trouble string `json:"trouble,omitempty"`
 	// Small describes how it is smaller than the spec requests; empty when it is not.
 	Small string `json:"small,omitempty"`
+	// OtherClass describes how its class differs from one that the spec names; empty when it does not.
+	OtherClass string `json:"otherClass,omitempty"`
 	// Expanding is set while it should stay unused, because it is being expanded offline.
 	Expanding bool `json:"expanding,omitempty"`
 	// StopsPod is set if the instance's present Pod must stop for that expansion.

@@ -65,6 +65,9 @@ func ReportUpToDate(p *plan.Plan) {
 		reason = api.ReasonConfigurationNotApplied
 		why = append(why, "not expanded yet: "+strings.Join(small, ", ")+"; see the condition "+api.ConditionVolumesReady)
 	}
+	if text := unmovedClaims(p); text != "" {
+		reason, why = api.ReasonConfigurationNotApplied, append(why, text)
+	}
 	outdated := strings.Join(p.Names(func(i *snapshot.Instance) bool { return i.Pod != nil && i.Pod.Outdated || stale(i) }), ", ")
 	refused := configurationRefused(p)
 	switch {

@@ -179,3 +179,19 @@ func reportMove(p *plan.Plan) bool {
 	p.SetCondition(api.ConditionUpToDate, false, m.Reason, m.Message)
 	return true
 }
+
+// unmovedClaims describes PVCs whose class differs without an edit, as after an adoption.
+func unmovedClaims(p *plan.Plan) string {
+	var all []string
+	for _, name := range p.Status.InstanceNames {
+		for _, v := range p.InstanceOrEmpty(name).Volumes {
+			if v.OtherClass != "" {
+				all = append(all, "PVC "+v.Name+" "+v.OtherClass)
+			}
+		}
+	}
+	if len(all) == 0 {
+		return ""
+	}
+	return strings.Join(all, ", ") + "; only an edit starts a move: set that field to the PVC's class, and back once status.storage shows it"
+}

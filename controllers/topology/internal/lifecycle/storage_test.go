@@ -147,3 +147,11 @@ func TestASuccessorThatRestartsDoesNotDegradeTheCluster(t *testing.T) {
 	w.Settle()
 	Want(t, w.LosePod(4).Decide(), HasPhase(api.PhaseProvisioning, api.ReasonProvisioning))
 }
+
+func TestAPVCThatMerelyDiffersIsReportedAndStays(t *testing.T) {
+	w := onOldClass(Healthy())
+	w.Inst(2).Volumes[0].OtherClass = "has another class"
+	if d := w.Decide(); Condition(d, api.ConditionUpToDate).Reason != api.ReasonConfigurationNotApplied || d.Status.Storage.Step != nil {
+		t.Errorf("%+v, step %+v", Condition(d, api.ConditionUpToDate), d.Status.Storage.Step)
+	}
+}
