@@ -113,7 +113,7 @@ func (a *Archiver) putIndex(ctx context.Context, until time.Time) error {
 	defer cancel()
 	t := a.term
 	x := *t.index()
-	x.Heartbeat = a.view.heartbeat()
+	x.Heartbeat, x.Stopped = a.view.heartbeat(), a.view.Final
 	x.Final = a.view.Final && a.view.Server != nil && !until.IsZero()
 	if until.After(x.Until) {
 		x.Until = until

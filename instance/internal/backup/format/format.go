@@ -245,6 +245,8 @@ type Index struct {
 	Origins *protocol.Origins `json:"origins,omitempty"`
 	// Final is set if the primary has shut down with everything archived, so that no chunk follows.
 	Final bool `json:"final,omitempty"`
+	// Stopped is set if the primary has shut down, whether or not everything is known to be archived.
+	Stopped bool `json:"stopped,omitempty"`
 	// Heartbeat is the longest time between two writes of this writer, if that is less than IndexEvery.
 	Heartbeat time.Duration `json:"heartbeat,omitempty"`
 

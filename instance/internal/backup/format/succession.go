@@ -73,7 +73,7 @@ func (c Catalog) Activity(indexed time.Time, s protocol.Successor) Activity {
 	switch a.Overlaps = a.LastWrite.After(s.CreatedAt.Add(creationSkew)); {
 	case a.Overlaps: // A duplicate may wait for weeks, and must not take the first restart for the end.
 		a.StoppedBy = a.LastWrite.Add(IndexEvery + heartbeatGrace)
-	case !c.index().Final:
+	case !c.index().Final && !c.index().Stopped:
 		a.StoppedBy = a.LastWrite.Add(cmp.Or(c.index().Heartbeat, IndexEvery) + heartbeatGrace)
 	}
 	return a

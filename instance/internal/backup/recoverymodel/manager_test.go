@@ -34,6 +34,8 @@ type manager struct {
 	report     protocol.Archive
 	// final is set when the instance shuts down.
 	final bool
+	// unread is set if the server did not answer its last reading.
+	unread bool
 }
 
 func (c *cluster) restartArchiver() {
@@ -85,6 +87,9 @@ func (m *manager) View(ctx context.Context) (archiver.View, error) {
 	c := m.server.cluster
 	v := archiver.View{Generation: m.generation, Server: new(m.server.read(ctx)), RPO: rpo, Revision: strconv.Itoa(c.revision), CheckOnly: !c.archiving}
 	v.Final, v.Heartbeat = m.final, c.recoversIfExists
+	if m.unread {
+		v.Server = nil
+	}
 	for _, peer := range c.servers {
 		if peer != m.server {
 			v.Peers = append(v.Peers, peer.String())

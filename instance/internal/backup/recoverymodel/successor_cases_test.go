@@ -139,6 +139,7 @@ func TestASuccessorWaitsForTheWriter(t *testing.T) {
 		want    protocol.Cause
 	}{
 		"a shutdown needs no wait":                 {shutDown, 0, ""},
+		"nor does one without a last reading":      {func(c *cluster) { c.manager.unread = true; shutDown(c) }, 0, ""},
 		"a failover is no loss":                    {func(*cluster) {}, 80 * s, inUse},
 		"a crash is waited for":                    {func(*cluster) {}, 91 * s, ""},
 		"an idle writer is noticed":                {func(c *cluster) { time.Sleep(31 * s); c.settle() }, 91 * s, inUse},

@@ -35,9 +35,6 @@ const (
 	// while the server shuts down.
 	finalReadTimeout   = 500 * time.Millisecond
 	finalUploadTimeout = 5 * time.Second
-	// successorReadTimeout replaces finalReadTimeout with recoverIfExists. Without that reading the index records no
-	// shutdown, and a successor waits as after a crash.
-	successorReadTimeout = 5 * time.Second
 )
 
 // archiverSettings is what the archiver reads from descriptor 3.
@@ -216,16 +213,9 @@ func (p *Process) BeginFinalUpload() {
 	if child == nil {
 		return
 	}
-	timeout := finalReadTimeout
-	if c := p.Cluster(); c != nil && c.RecoversIfExists() {
-		timeout = successorReadTimeout
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), finalReadTimeout)
 	defer cancel()
-	if err := p.finish(ctx); err != nil {
-		p.Log.Info("the archive will record no shutdown, because the server was not read", "error", err.Error())
-	}
-	p.finishedAt.Store(new(time.Now())) // The reading takes nothing from the time for the upload.
+	p.finish(ctx)
 	if err := child.Signal(syscall.SIGUSR1); err != nil {
 		p.Log.Error(err, "requesting the final upload")
 	}

@@ -222,19 +222,17 @@ func (a *Source) Status() *protocol.Archive {
 
 // finish fixes the archiver's last view, before the server stops. The server is read-only by now. Its last
 // transactions are included unless a successor will archive them: that one alone knows which of them survive.
-func (a *Source) finish(ctx context.Context) (err error) {
+func (a *Source) finish(ctx context.Context) {
 	c := a.Cluster()
 	v := a.viewOf(c)
 	if v.Final = true; v.Generation != 0 && c.Status.PrimaryTransition == nil {
-		var s archiver.Server
-		if s, _, err = a.readServer(ctx, c); err == nil {
+		if s, _, err := a.readServer(ctx, c); err == nil {
 			v.Server = &s
 		}
 	}
 	a.mu.Lock()
 	a.final = &v
 	a.mu.Unlock()
-	return err
 }
 
 // ambiguous reports whether the server's GTIDs may stand for other transactions than the Cluster's. A MariaDB primary
