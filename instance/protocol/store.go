@@ -76,6 +76,8 @@ type Destination struct {
 	Parent    string `json:"parent,omitempty"`
 	// ParentEnd is the GTID set or position of Parent that the Cluster was recovered to.
 	ParentEnd string `json:"parentEnd,omitempty"`
+	// Adopted is the archive of the Cluster whose volumes it took over, if any.
+	Adopted string `json:"adopted,omitempty"`
 	// Snapshots are the Cluster's VolumeSnapshots that exist. A base backup in any other cannot be restored.
 	Snapshots SnapshotNames `json:"snapshots,omitempty"`
 	// OldArchiver is set if a manager lacks CapabilityAuthentication. A new archive then cannot require it.

@@ -35,6 +35,8 @@ type Info struct {
 	CreatedAt time.Time `json:"createdAt,omitzero"`
 	// ParentEnd is the GTID set or position that it was recovered to. Older archives lack it.
 	ParentEnd string `json:"parentEnd,omitempty"`
+	// Adopted is the archive of the Cluster whose volumes it took over, if any.
+	Adopted string `json:"adopted,omitempty"`
 }
 
 // The Method of a data directory that was copied by the clone plugin, and of one that mariadb-backup copied and prepared.

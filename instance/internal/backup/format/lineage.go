@@ -111,10 +111,11 @@ func (c Catalog) commits() string {
 
 // Ambiguous asks the user to choose among archives.
 func Ambiguous(all []Catalog, fact string) error {
-	return protocol.Failf(protocol.CauseAmbiguousArchive, "%s: set bootstrap.recovery.archiveID to one of %s", fact, describe(all))
+	return protocol.Failf(protocol.CauseAmbiguousArchive, "%s: set bootstrap.recovery.archiveID to one of %s", fact, Describe(all))
 }
 
-func describe(all []Catalog) string {
+// Describe lists archives for a user who must choose.
+func Describe(all []Catalog) string {
 	choices := make([]string, len(all))
 	for i, c := range all {
 		newest := "no backup"

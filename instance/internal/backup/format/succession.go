@@ -22,13 +22,17 @@ const (
 //
 // It is stricter than Lineage, because no user reviews the choice: an archive without a backup is never passed over.
 func Succession(all []Catalog, namespace, from string) ([]Catalog, error) {
+	all = slices.Clone(all)
+	for n, c := range all {
+		all[n].Info.Parent = cmp.Or(c.Info.Adopted, c.Info.Parent)
+	}
 	ancestors := ancestry(all)
 	descends := func(c Catalog, id string) bool { return slices.Contains(ancestors(c), id) }
 	elsewhere := func(c Catalog) bool { return c.Info.Namespace != "" && c.Info.Namespace != namespace }
 	excluded := func(c Catalog) bool { return from != "" && c.Info.ID != from && (elsewhere(c) || !descends(c, from)) }
 	refuse := func(fact string) ([]Catalog, error) {
 		return nil, protocol.Failf(protocol.CauseAmbiguousArchive,
-			"%s: set bootstrap.recoverIfExists.archiveID to the archive to continue, or move the others out of the store; it has %s", fact, describe(all))
+			"%s: set bootstrap.recoverIfExists.archiveID to the archive to continue, or move the others out of the store; it has %s", fact, Describe(all))
 	}
 	line := slices.DeleteFunc(slices.Clone(all), excluded)
 	slices.SortStableFunc(line, func(a, b Catalog) int { return len(ancestors(b)) - len(ancestors(a)) })
@@ -39,7 +43,7 @@ func Succession(all []Catalog, namespace, from string) ([]Catalog, error) {
 		switch child := line[n]; {
 		case !descends(child, parent.Info.ID):
 			return refuse("several unrelated Clusters of this name wrote to the store")
-		case parent.lastActive().After(child.firstActive()):
+		case parent.lastActive().After(child.began()):
 			return refuse("a Cluster of this name kept running after another was recovered from it")
 		}
 	}
@@ -50,11 +54,19 @@ func Succession(all []Catalog, namespace, from string) ([]Catalog, error) {
 		case !excluded(c), elsewhere(c):
 		case c.Info.Namespace == "" && !descends(newest, c.Info.ID):
 			return refuse("archive " + c.Info.ID + " has no readable " + InfoKey + ", and may be the newest")
-		case newest.Info.ID != from && c.lastActive().After(newest.firstActive()):
+		case newest.Info.ID != from && c.lastActive().After(newest.began()):
 			return refuse("archive " + c.Info.ID + " was written after archiveID was last used")
 		}
 	}
 	return line, nil
+}
+
+// began is firstActive, except that adopted volumes bring the commits of the Cluster before.
+func (c Catalog) began() time.Time {
+	if c.Info.Adopted != "" {
+		return c.Info.CreatedAt
+	}
+	return c.firstActive()
 }
 
 // Activity is the last sign of an archive's Cluster.

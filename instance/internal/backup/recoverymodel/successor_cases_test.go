@@ -167,3 +167,27 @@ func TestTheSlowerOfTwoSuccessorsStartsOver(t *testing.T) {
 		}
 	})
 }
+
+func TestASuccessorFollowsAnAdoptionOfVolumes(t *testing.T) {
+	withArchive(t, newHost(t), func(w *world, c *cluster) {
+		c.info.ID, c.info.Adopted = "adopter", c.info.ID
+		c.mountSecret()
+		restart(w, c)
+		c.settle()
+		begin(w, c)
+		time.Sleep(longestWait)
+		w.expect(query{w.successorRequest(), []*state{w.tip()}, true})
+	})
+}
+
+func TestALossBeforeTheFirstBackupNamesTheWayBack(t *testing.T) {
+	withArchive(t, newHost(t), func(w *world, c *cluster) {
+		child := w.another("shop", c)
+		child.loseAll("base/")
+		if _, err := w.succeed(w.successorRequest(), func() {}); err == nil || !strings.Contains(err.Error(), c.info.ID) {
+			t.Errorf("got %v, want a refusal that names %s", err, c.info.ID)
+		}
+		child.loseAll("")
+		w.expect(query{w.successorRequest(), []*state{w.tip()}, true})
+	})
+}

@@ -37,8 +37,7 @@ func resolveSuccessor(ctx context.Context, s store.Store, codec *store.Codec, q 
 	}
 	switch cause := protocol.CauseOf(err); {
 	case cause == protocol.CauseBackupNotFound && len(c.Bases) == 0:
-		return nil, format.Plan{}, protocol.Failf(cause, "%v. If one was deleted, put it back. Otherwise give up this archive: move %s out of "+
-			"the store to continue with the one before it, if any, or set another path in spec.backup to start empty", err, r.key(""))
+		return nil, format.Plan{}, protocol.Failf(cause, "%v. If one was deleted, put it back. Otherwise %s", err, r.withoutNewest(line))
 	case cause == protocol.CauseBackupNotFound, lost(err):
 		return nil, format.Plan{}, protocol.Failf(cause, "%s cannot be recovered to its end: %v. Restore its objects, or choose a point with "+
 			"bootstrap.recovery instead of recoverIfExists", r.key(""), err)
@@ -48,6 +47,15 @@ func resolveSuccessor(ctx context.Context, s store.Store, codec *store.Codec, q 
 	plan.Predecessor = activity
 	plan.Unauthenticated, err = r.judgeChoice(ctx, line)
 	return r, plan, err
+}
+
+// withoutNewest explains how to give up this archive, which is the first of a line.
+func (r *Repository) withoutNewest(line []format.Catalog) string {
+	if len(line) == 1 {
+		return "set another path in spec.backup to start empty"
+	}
+	return fmt.Sprintf("move %s out of the store, which gives up only the commits since its Cluster started. "+
+		"The recovery then goes on with archive %s", r.key(""), format.Describe(line[1:2]))
 }
 
 // ConfirmSuccessor succeeds once the Cluster of a plan counts as stopped, and nothing was written since the plan.
