@@ -190,6 +190,11 @@ func TestCRDAcceptsValidChanges(t *testing.T) {
 		{"written-out defaults removed", []string{established, defaults}, []string{established}},
 		{"another class and a smaller volume before the first primary", []string{binlog}, []string{`{spec: {storage: {storageClass: fast, size: 512Mi}, binlogStorage: {storageClass: fast, size: 512Mi}}}`}},
 		{"a class that moves to its own field", []string{established, `{spec: {storage: {pvcTemplate: {storageClassName: fast}}}}`}, []string{established, `{spec: {storage: {storageClass: fast}}}`}},
+		{
+			"initdb in place of a completed recovery",
+			[]string{established, `{spec: {bootstrap: {recovery: {source: old}}}}`},
+			[]string{established, `{spec: {bootstrap: {initdb: {database: other, owner: me}, recoverIfExists: {enabled: true}}}}`},
+		},
 		{"another database before the first primary", nil, []string{`{spec: {bootstrap: {initdb: {database: other}}}}`}},
 		{"the first status", nil, []string{`{status: {phase: Provisioning}}`}},
 		{"the first primary", []string{`{status: {phase: Provisioning}}`}, []string{established}},

@@ -115,7 +115,7 @@ func readDestination(dir string) (d protocol.Destination, err error) {
 	text, err := os.ReadFile(filepath.Join(dir, protocol.ArchiveFile))
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(bytes.TrimSpace(text)) == 0 {
 		return d, protocol.Failf(protocol.CauseStoreMisconfigured,
-			"this instance has no backup store; set spec.backup, or wait a minute if you just did")
+			"this instance has no backup store; set spec.backup, or wait until a recovery has completed, or a minute if you just set it")
 	}
 	if err != nil {
 		return d, fmt.Errorf("reading the store's settings: %w", err)

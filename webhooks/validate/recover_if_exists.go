@@ -38,15 +38,23 @@ func recoveryFromVolume(c *api.Cluster) string {
 }
 
 // replaceRecovery lets a recovered Cluster return to a manifest with recoverIfExists, if it keeps its application account.
-func replaceRecovery(was *api.RecoveryConfiguration, is *api.InitDBConfiguration) field.ErrorList {
-	if equality.Semantic.DeepEqual(was.Secret, is.Secret) && (was.Secret == nil || was.Owner == is.Owner) {
+func replaceRecovery(was *api.RecoveryConfiguration, after *api.Cluster) field.ErrorList {
+	is := after.Spec.Bootstrap.InitDB
+	generated := is.Secret == nil && was.Secret != nil && was.Secret.Name == after.AppSecretName()
+	if generated || equality.Semantic.DeepEqual(was.Secret, is.Secret) && (was.Secret == nil || was.Owner == is.Owner) {
 		return nil
 	}
 	return field.ErrorList{field.Forbidden(spec.Child("bootstrap", "initdb", "secret"), "give initdb the owner and secret that bootstrap.recovery had")}
 }
 
 func abandonedArchive(before, after *api.Cluster) []string {
-	if before.Established() || !before.RecoversIfExists() || after.MayRecover() {
+	switch r := after.Recovery(); {
+	case before.Established(), !before.RecoversIfExists():
+		return nil
+	case r != nil && r.Secret == nil:
+		return []string{"spec.bootstrap.recovery.secret: is not set, so the application account keeps its password from the backup. " +
+			"To log in with the Secret " + before.AppSecretName() + ", name it there"}
+	case after.MayRecover():
 		return nil
 	}
 	return []string{"spec.bootstrap.recoverIfExists: is no longer enabled, so the Cluster starts without the data of its archive. " +

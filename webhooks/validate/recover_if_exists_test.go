@@ -15,6 +15,7 @@ func withRecoverIfExists(change func(*api.ClusterSpec)) *api.Cluster {
 		Bootstrap: &api.BootstrapConfiguration{RecoverIfExists: &api.RecoverIfExists{Enabled: true}},
 		Backup:    &api.BackupConfiguration{Store: api.Store{VolumeStore: &api.VolumeStore{ClaimName: "backups"}}},
 	}}
+	c.Name = "c"
 	change(&c.Spec)
 	c.Default()
 	return c
@@ -49,9 +50,10 @@ func TestRecoverIfExistsIsAddedToARunningCluster(t *testing.T) {
 		recovery *api.RecoveryConfiguration
 		errors   int
 	}{
-		"after initdb":           {nil, 0},
-		"in place of a recovery": {&api.RecoveryConfiguration{Source: "c"}, 0},
-		"without its Secret":     {&api.RecoveryConfiguration{Source: "c", Secret: &corev1.LocalObjectReference{Name: "owner"}}, 1},
+		"after initdb":              {nil, 0},
+		"in place of a recovery":    {&api.RecoveryConfiguration{Source: "c"}, 0},
+		"with the generated Secret": {&api.RecoveryConfiguration{Source: "c", Secret: &corev1.LocalObjectReference{Name: "c-app"}}, 0},
+		"without its Secret":        {&api.RecoveryConfiguration{Source: "c", Secret: &corev1.LocalObjectReference{Name: "owner"}}, 1},
 	} {
 		before := withRecoverIfExists(func(s *api.ClusterSpec) { s.Bootstrap = &api.BootstrapConfiguration{Recovery: tc.recovery} })
 		before.Status.Recovery = &api.RecoveryStatus{}
@@ -67,5 +69,15 @@ func TestDisablingRecoverIfExistsWarnsUntilThereIsData(t *testing.T) {
 		if before.Status.CurrentPrimary = primary; len(NewAdvice(before, after)) != want {
 			t.Errorf("with the primary %q: %q", primary, NewAdvice(before, after))
 		}
+	}
+}
+
+func TestAnExplicitRecoveryWarnsOfTheUnusedSecret(t *testing.T) {
+	before := withRecoverIfExists(func(*api.ClusterSpec) {})
+	after := withRecoverIfExists(func(s *api.ClusterSpec) {
+		s.Bootstrap = &api.BootstrapConfiguration{Recovery: &api.RecoveryConfiguration{}}
+	})
+	if before.Status.CurrentPrimary = ""; len(abandonedArchive(before, after)) != 1 {
+		t.Error("no warning")
 	}
 }

@@ -84,7 +84,7 @@ func recoveryChange(before, after *api.Cluster) field.ErrorList {
 	case was == nil:
 		return field.ErrorList{field.Forbidden(recoveryPath, "recovery never overwrites an existing Cluster: create a new Cluster with it")}
 	case is == nil && after.RecoversIfExists() && before.Status.Recovery != nil:
-		return replaceRecovery(was, after.Spec.Bootstrap.InitDB)
+		return replaceRecovery(was, after)
 	case is == nil:
 		return field.ErrorList{field.Forbidden(recoveryPath,
 			"records that this Cluster has no generated application account: keep it. It is not run again, and its source may be removed")}

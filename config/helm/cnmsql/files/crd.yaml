@@ -7739,37 +7739,38 @@ spec:
           rule: '(self.spec.?bootstrap.?initdb.?database.hasValue() ? self.spec.bootstrap.initdb.database
             : ''app'') == (oldSelf.spec.?bootstrap.?initdb.?database.hasValue() ?
             oldSelf.spec.bootstrap.initdb.database : ''app'') || (!has(oldSelf.status)
-            || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))'
+            || !has(oldSelf.status.establishedAt) && !has(oldSelf.status.currentPrimary))
+            || oldSelf.spec.?bootstrap.?recovery.hasValue()'
         - fieldPath: .spec.bootstrap
           message: 'is immutable once the Cluster is initialized: revert the change'
           rule: '(self.spec.?bootstrap.?initdb.?owner.hasValue() ? self.spec.bootstrap.initdb.owner
             : "") == (oldSelf.spec.?bootstrap.?initdb.?owner.hasValue() ? oldSelf.spec.bootstrap.initdb.owner
             : "") || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
-            !has(oldSelf.status.currentPrimary))'
+            !has(oldSelf.status.currentPrimary)) || oldSelf.spec.?bootstrap.?recovery.hasValue()'
         - fieldPath: .spec.bootstrap
           message: 'is immutable once the Cluster is initialized: revert the change'
           rule: '(self.spec.?bootstrap.?initdb.?secret.?name.hasValue() ? self.spec.bootstrap.initdb.secret.name
             : "") == (oldSelf.spec.?bootstrap.?initdb.?secret.?name.hasValue() ? oldSelf.spec.bootstrap.initdb.secret.name
             : "") || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
-            !has(oldSelf.status.currentPrimary))'
+            !has(oldSelf.status.currentPrimary)) || oldSelf.spec.?bootstrap.?recovery.hasValue()'
         - fieldPath: .spec.bootstrap
           message: 'is immutable once the Cluster is initialized: revert the change'
           rule: '(self.spec.?bootstrap.?initdb.?postInitSQL.hasValue() ? self.spec.bootstrap.initdb.postInitSQL
             : []) == (oldSelf.spec.?bootstrap.?initdb.?postInitSQL.hasValue() ? oldSelf.spec.bootstrap.initdb.postInitSQL
             : []) || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
-            !has(oldSelf.status.currentPrimary))'
+            !has(oldSelf.status.currentPrimary)) || oldSelf.spec.?bootstrap.?recovery.hasValue()'
         - fieldPath: .spec.bootstrap
           message: 'is immutable once the Cluster is initialized: revert the change'
           rule: '(self.spec.?bootstrap.?initdb.?characterSet.hasValue() ? self.spec.bootstrap.initdb.characterSet
             : "") == (oldSelf.spec.?bootstrap.?initdb.?characterSet.hasValue() ? oldSelf.spec.bootstrap.initdb.characterSet
             : "") || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
-            !has(oldSelf.status.currentPrimary))'
+            !has(oldSelf.status.currentPrimary)) || oldSelf.spec.?bootstrap.?recovery.hasValue()'
         - fieldPath: .spec.bootstrap
           message: 'is immutable once the Cluster is initialized: revert the change'
           rule: '(self.spec.?bootstrap.?initdb.?collation.hasValue() ? self.spec.bootstrap.initdb.collation
             : "") == (oldSelf.spec.?bootstrap.?initdb.?collation.hasValue() ? oldSelf.spec.bootstrap.initdb.collation
             : "") || (!has(oldSelf.status) || !has(oldSelf.status.establishedAt) &&
-            !has(oldSelf.status.currentPrimary))'
+            !has(oldSelf.status.currentPrimary)) || oldSelf.spec.?bootstrap.?recovery.hasValue()'
         - fieldPath: .status.currentPrimaryGeneration
           message: currentPrimaryGeneration must increase by 1, and only with a promotion
           rule: 'self.?status.?currentPrimaryGeneration.orValue(0) == oldSelf.?status.?currentPrimaryGeneration.orValue(0)
