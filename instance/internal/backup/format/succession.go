@@ -20,7 +20,7 @@ const (
 // Succession orders the archives that a new Cluster continues, newest first. all are those with any object, and must
 // include from unless that is empty. from limits the choice to one archive and its descendants.
 //
-// It is stricter than Lineage, because no user reviews the choice: an archive without a backup is never passed over.
+// It is stricter than Lineage, because no user reviews the choice: an ancestor never stands in for the newest archive.
 func Succession(all []Catalog, namespace, from string) ([]Catalog, error) {
 	all = slices.Clone(all)
 	for n, c := range all {
@@ -34,7 +34,7 @@ func Succession(all []Catalog, namespace, from string) ([]Catalog, error) {
 		return nil, protocol.Failf(protocol.CauseAmbiguousArchive,
 			"%s: set bootstrap.recoverIfExists.archiveID to the archive to continue, or move the others out of the store; it has %s", fact, Describe(all))
 	}
-	line := slices.DeleteFunc(slices.Clone(all), excluded)
+	line := slices.DeleteFunc(slices.Clone(all), func(c Catalog) bool { return excluded(c) || c.Info.ID != from && c.givenUp(all) })
 	slices.SortStableFunc(line, func(a, b Catalog) int { return len(ancestors(b)) - len(ancestors(a)) })
 	if from == "" && slices.ContainsFunc(line, elsewhere) {
 		return refuse("a Cluster of this name in another namespace wrote to the store")
@@ -42,7 +42,7 @@ func Succession(all []Catalog, namespace, from string) ([]Catalog, error) {
 	for n, parent := range line[1:] {
 		switch child := line[n]; {
 		case !descends(child, parent.Info.ID):
-			return refuse("several unrelated Clusters of this name wrote to the store")
+			return refuse("neither of the archives " + child.Info.ID + " and " + parent.Info.ID + " continues the other")
 		case parent.lastActive().After(child.began()):
 			return refuse("a Cluster of this name kept running after another was recovered from it")
 		}
@@ -59,6 +59,17 @@ func Succession(all []Catalog, namespace, from string) ([]Catalog, error) {
 		}
 	}
 	return line, nil
+}
+
+// givenUp reports whether the archive has no backup, and the user has since recovered its parent again.
+func (c Catalog) givenUp(all []Catalog) bool {
+	if c.Index == nil || c.Info.Parent == "" || len(c.Bases)+len(c.Unreadable) > 0 {
+		return false
+	}
+	return slices.ContainsFunc(all, func(other Catalog) bool {
+		return len(other.Bases) > 0 && other.Info.Parent == c.Info.Parent && other.Info.Namespace == c.Info.Namespace &&
+			other.began().After(later(c.lastActive(), c.Info.CreatedAt))
+	})
 }
 
 // began is firstActive, except that adopted volumes bring the commits of the Cluster before.

@@ -187,6 +187,11 @@ func TestALossBeforeTheFirstBackupNamesTheWayBack(t *testing.T) {
 		if _, err := w.succeed(w.successorRequest(), func() {}); err == nil || !strings.Contains(err.Error(), c.info.ID) {
 			t.Errorf("got %v, want a refusal that names %s", err, c.info.ID)
 		}
+		explicit := w.another("shop", c)
+		if id, err := w.succeed(w.successorRequest(), func() { time.Sleep(longestWait) }); id != explicit.info.ID || err != nil {
+			t.Errorf("after an explicit recovery of the parent: got %q (%v)", id, err)
+		}
+		explicit.loseAll("")
 		child.loseAll("")
 		w.expect(query{w.successorRequest(), []*state{w.tip()}, true})
 	})
