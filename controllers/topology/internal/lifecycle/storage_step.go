@@ -38,11 +38,12 @@ func continueStep(p *plan.Plan, s *api.StorageStep) plan.Move {
 	return moving("%s is being removed", goes)
 }
 
-// roles returns the instance that gives up its volumes, and the other. After a revert, the successor goes.
+// roles returns the instance that gives up its volumes, and the other. After a revert or a scale-down, the successor goes.
 func roles(p *plan.Plan, s *api.StorageStep) (goes, stays string) {
 	old, unwanted := HasOldVolume(p, s.Instance), HasOldVolume(p, s.Successor)
 	sparesSwitchover := old == unwanted && s.Successor == p.Status.CurrentPrimary && (old || !namedInSpec(p, s.Instance))
-	if old && !unwanted || sparesSwitchover {
+	surplus := len(p.Status.InstanceNames) > Wanted(p) && s.Successor != p.Status.CurrentPrimary
+	if old && !unwanted && !surplus || sparesSwitchover {
 		return s.Instance, s.Successor
 	}
 	return s.Successor, s.Instance
@@ -64,11 +65,11 @@ func retirementWait(p *plan.Plan, goes, stays string) plan.Move {
 	if why := cmp.Or(p.Snapshot.Storage.Refused, sourceProblem(p)); why != "" {
 		return moving("%s", why)
 	}
-	if p.PrimaryUnlabeled() {
-		return moving("a primary change is in progress")
-	}
 	if neverHadData(p, goes) && goes == storageStep(p).Successor {
 		return plan.Move{}
+	}
+	if p.PrimaryUnlabeled() {
+		return moving("a primary change is in progress")
 	}
 	primary := goes == p.Status.CurrentPrimary
 	crowded := needsNode(p, stays)
@@ -154,7 +155,9 @@ func recloneForMove(p *plan.Plan, name string) plan.Move {
 func finishStep(p *plan.Plan, s *api.StorageStep) plan.Move {
 	stays, gone := s.Successor, p.InstanceOrEmpty(s.Retiring)
 	if s.Retiring == s.Successor {
-		stays = s.Instance
+		if stays = s.Instance; !p.IsMember(stays) {
+			stays = p.Status.CurrentPrimary
+		}
 	}
 	volumes := slices.DeleteFunc(slices.Clone(gone.Volumes), func(v snapshot.Volume) bool { return v.Terminating || !slices.Contains(s.ClaimUIDs, v.UID) })
 	switch why := cmp.Or(sourceProblem(p), notCaughtUp(p, stays)); {

@@ -155,3 +155,15 @@ func TestAPVCThatMerelyDiffersIsReportedAndStays(t *testing.T) {
 		t.Errorf("%+v, step %+v", Condition(d, api.ConditionUpToDate), d.Status.Storage.Step)
 	}
 }
+
+func TestAScaleDownDeletesOnlyTheVolumeOfTheSuccessor(t *testing.T) {
+	w := withoutNode()
+	w.Cluster.Spec.Instances = 1
+	w.Apply(w.Decide()).Apply(w.Decide())
+	for range 6 {
+		w.Apply(w.Decide()).FinishDeletions(2).FinishDeletions(3).FinishDeletions(4)
+	}
+	if len(w.Inst(4).Volumes) > 0 || len(w.Inst(2).Volumes) == 0 || w.Inst(2).Pod != nil {
+		t.Errorf("c1-2 %+v, c1-4 %+v", w.Inst(2), w.Inst(4))
+	}
+}
