@@ -123,6 +123,7 @@ func bootstrapChange(before, after *api.Cluster) field.ErrorList {
 
 // Unfollowed warns about changes that have no effect because they apply only when the first instance is initialized,
 // and explains how to make them. They are not refused, so that the spec can reflect what the user did by hand.
+// It also warns of a change that gives up long-term backups.
 func Unfollowed(before, after *api.Cluster) []string {
 	if !before.Established() {
 		return nil
