@@ -18,7 +18,7 @@ type BackupConfiguration struct {
 	// are deleted, but never the last usable backup. Default: keep everything.
 	// +optional
 	RetentionPolicy Period `json:"retentionPolicy,omitempty"`
-	// LongTermRetention keeps backups beyond the recovery window. Removing it releases none; a count of 0 does.
+	// LongTermRetention keeps backups beyond the recovery window. Removing it or a count releases none; 0 does.
 	// +optional
 	LongTermRetention *LongTermRetention `json:"longTermRetention,omitempty"`
 	// ReclaimPolicy Delete removes this Cluster's backups and archive from the store when the Cluster is deleted.
@@ -49,21 +49,21 @@ type BackupConfiguration struct {
 
 // LongTermRetention keeps the first backup of each of the last weeks, months and years that have one, in UTC.
 type LongTermRetention struct {
-	// Weekly is how many weekly backups are kept. Default: 0.
+	// Weekly is how many weekly backups are kept.
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=110
 	// +optional
-	Weekly int32 `json:"weekly,omitempty"`
-	// Monthly is how many monthly backups are kept. Default: 0.
+	Weekly *int32 `json:"weekly,omitempty"`
+	// Monthly is how many monthly backups are kept.
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=120
 	// +optional
-	Monthly int32 `json:"monthly,omitempty"`
-	// Yearly is how many yearly backups are kept. Default: 0.
+	Monthly *int32 `json:"monthly,omitempty"`
+	// Yearly is how many yearly backups are kept.
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=50
 	// +optional
-	Yearly int32 `json:"yearly,omitempty"`
+	Yearly *int32 `json:"yearly,omitempty"`
 }
 
 // Period is a number of days, weeks or months of 30 days: 30d, 8w, 6m.

@@ -83,7 +83,7 @@ type VerifyJob struct {
 type PruneJob struct {
 	// Retention is the recovery window; 0 keeps every backup.
 	Retention time.Duration `json:"retention,omitempty"`
-	// LongTerm is how many backups each tier keeps. If it is empty, those that are kept already stay.
+	// LongTerm is how many backups each tier keeps. In a tier that it lacks, those that are kept already stay.
 	LongTerm map[Tier]int `json:"longTerm,omitempty"`
 	// Active are the IDs of unfinished Backups, whose parts are not orphans.
 	Active []string `json:"active,omitempty"`

@@ -172,17 +172,17 @@ func longTermWithoutWindow(c *api.Cluster) string {
 
 // releasedLongTerm warns of each count that falls.
 func releasedLongTerm(before, after *api.Cluster) (warnings []string) {
-	counts := func(c *api.Cluster) []int32 {
+	counts := func(c *api.Cluster) []*int32 {
 		if b := c.Spec.Backup; b != nil && b.LongTermRetention != nil {
-			return []int32{b.LongTermRetention.Weekly, b.LongTermRetention.Monthly, b.LongTermRetention.Yearly}
+			return []*int32{b.LongTermRetention.Weekly, b.LongTermRetention.Monthly, b.LongTermRetention.Yearly}
 		}
 		return nil
 	}
 	was, is := counts(before), counts(after)
 	for i, tier := range []string{"weekly", "monthly", "yearly"} {
-		if was != nil && is != nil && is[i] < was[i] {
-			warnings = append(warnings, fmt.Sprintf("spec.backup.longTermRetention.%s: falls from %d to %d (an omitted count is 0), "+
-				"so the next retention run gives up the older backups for good. To keep them, set it back now", tier, was[i], is[i]))
+		if was != nil && is != nil && was[i] != nil && is[i] != nil && *is[i] < *was[i] {
+			warnings = append(warnings, fmt.Sprintf("spec.backup.longTermRetention.%s: falls from %d to %d, "+
+				"so the next retention run gives up the older backups for good. To keep them, set it back now", tier, *was[i], *is[i]))
 		}
 	}
 	return warnings

@@ -162,7 +162,7 @@ func TestBackupSettingsWithoutEffectOrProtectionGiveAWarning(t *testing.T) {
 func TestEachLongTermCountThatFallsGivesAWarning(t *testing.T) {
 	before := withSpec(t, valid(), "backup: {$S3, longTermRetention: {weekly: 4, yearly: 7}}")
 	before.Status.CurrentPrimary = "c1-1"
-	for policy, want := range map[string]int{"null": 0, "{weekly: 5, yearly: 7}": 0, "{weekly: 4}": 1, "{weekly: 1}": 2, "{}": 2} {
+	for policy, want := range map[string]int{"null": 0, "{weekly: 5, yearly: 7}": 0, "{weekly: 4}": 0, "{weekly: 1}": 1, "{weekly: 1, yearly: 0}": 2} {
 		if got := validate.Unfollowed(before, withSpec(t, valid(), "backup: {$S3, longTermRetention: "+policy+"}")); len(got) != want {
 			t.Errorf("%s: got %q", policy, got)
 		}

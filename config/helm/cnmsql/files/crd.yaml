@@ -1150,25 +1150,22 @@ spec:
                     type: object
                   longTermRetention:
                     description: LongTermRetention keeps backups beyond the recovery
-                      window. Removing it releases none; a count of 0 does.
+                      window. Removing it or a count releases none; 0 does.
                     properties:
                       monthly:
-                        description: 'Monthly is how many monthly backups are kept.
-                          Default: 0.'
+                        description: Monthly is how many monthly backups are kept.
                         format: int32
                         maximum: 120
                         minimum: 0
                         type: integer
                       weekly:
-                        description: 'Weekly is how many weekly backups are kept.
-                          Default: 0.'
+                        description: Weekly is how many weekly backups are kept.
                         format: int32
                         maximum: 110
                         minimum: 0
                         type: integer
                       yearly:
-                        description: 'Yearly is how many yearly backups are kept.
-                          Default: 0.'
+                        description: Yearly is how many yearly backups are kept.
                         format: int32
                         maximum: 50
                         minimum: 0

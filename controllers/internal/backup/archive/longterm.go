@@ -17,7 +17,13 @@ func longTermPolicy(c *api.Cluster) map[protocol.Tier]int {
 	if l == nil {
 		return nil
 	}
-	return map[protocol.Tier]int{protocol.TierWeekly: int(l.Weekly), protocol.TierMonthly: int(l.Monthly), protocol.TierYearly: int(l.Yearly)}
+	policy := map[protocol.Tier]int{}
+	for tier, count := range map[protocol.Tier]*int32{protocol.TierWeekly: l.Weekly, protocol.TierMonthly: l.Monthly, protocol.TierYearly: l.Yearly} {
+		if count != nil {
+			policy[tier] = int(*count)
+		}
+	}
+	return policy
 }
 
 // tooOldForLongTerm names an instance that could not open the archive once it has a long-term backup; empty if there is none.

@@ -10,7 +10,7 @@ import (
 )
 
 func withLongTerm(c *api.Cluster) {
-	c.Spec.Backup.RetentionPolicy, c.Spec.Backup.LongTermRetention = "7d", &api.LongTermRetention{Monthly: 2}
+	c.Spec.Backup.RetentionPolicy, c.Spec.Backup.LongTermRetention = "7d", &api.LongTermRetention{Weekly: new(int32(0)), Monthly: new(int32(2))}
 }
 
 func longTermRetention(w *world) {
@@ -29,7 +29,7 @@ func longTermRetention(w *world) {
 	w.report("c1-1", func(r *protocol.Report) { r.Capabilities = []protocol.Capability{protocol.CapabilityBaseFormats} })
 	w.settle()
 	_, task := w.job("prune")
-	w.Expect(task.Prune.LongTerm).To(Equal(map[protocol.Tier]int{"weekly": 0, "monthly": 2, "yearly": 0}))
+	w.Expect(task.Prune.LongTerm).To(Equal(map[protocol.Tier]int{"weekly": 0, "monthly": 2}))
 	w.finish("prune", protocol.JobResult{Prune: &protocol.PruneResult{
 		KeptFrom: b.Status.ConsistentAt.Time, LongTerm: &protocol.LongTermBackups{protocol.TierMonthly: "monthly"},
 	}})

@@ -79,17 +79,21 @@ func (l LongTerm) Next(after string) string {
 }
 
 // ChooseLongTerm applies a policy. held are the readable manifests of c.LongTerm. It counts the periods that have a backup
-// and ignores the clock, so nothing is released while backups fail. An empty policy releases nothing.
+// and ignores the clock, so nothing is released while backups fail. A tier that the policy lacks stays as it is.
 func (c Catalog) ChooseLongTerm(policy map[protocol.Tier]int, held []Manifest) LongTerm {
 	next, candidates := LongTerm{}, held
-	if len(policy) == 0 {
-		for _, m := range held {
-			next.Hold(m.ID, c.LongTerm[m.ID]...)
-		}
-	} else {
+	if len(policy) > 0 {
 		candidates = c.longTermCandidates(held)
+	} else {
+		for _, m := range held {
+			next.Hold(m.ID)
+		}
 	}
 	for _, tier := range protocol.Tiers() {
+		if _, counted := policy[tier]; !counted {
+			next.carryOver(c.LongTerm, tier, held)
+			continue
+		}
 		chosen := map[int][]Manifest{}
 		for _, m := range candidates {
 			if p := period(tier, m.ConsistentAt); m.Fault == nil || slices.Contains(c.LongTerm[m.ID], tier) {
@@ -103,12 +107,21 @@ func (c Catalog) ChooseLongTerm(policy map[protocol.Tier]int, held []Manifest) L
 			}
 		}
 	}
-	for _, m := range candidates {
+	for _, m := range slices.Concat(candidates, held) {
 		if m.Base != nil && next.Holds(m.ID) {
 			next.Hold(m.Base.ID)
 		}
 	}
 	return next
+}
+
+// carryOver gives a tier to those of the backups that had it before.
+func (l LongTerm) carryOver(before LongTerm, tier protocol.Tier, backups []Manifest) {
+	for _, m := range backups {
+		if slices.Contains(before[m.ID], tier) {
+			l.Hold(m.ID, tier)
+		}
+	}
 }
 
 // longTermCandidates leaves out dead branches, and snapshots, which do not survive their Kubernetes cluster. The oldest is first.

@@ -27,6 +27,8 @@ func passYears(w *world, c *cluster) {
 		w.longTerm = map[protocol.Tier]int{"weekly": w.random.IntN(3), "monthly": w.random.IntN(4), "yearly": w.random.IntN(5)}
 	} else if w.chance(10) {
 		w.longTerm = nil
+	} else if w.chance(20) {
+		delete(w.longTerm, pick(w, protocol.Tiers()...))
 	}
 	w.logf("longTermRetention is %v", w.longTerm)
 	for range 2 + w.random.IntN(3) {
@@ -89,13 +91,14 @@ func (c *cluster) checkTiers(report *protocol.LongTermBackups) {
 		return
 	}
 	for _, tier := range protocol.Tiers() {
-		kept, count := c.keptAs(tier), w.longTerm[tier]
+		kept := c.keptAs(tier)
+		count, counted := w.longTerm[tier]
 		periods := periodsOf(tier, kept)
-		if w.longTerm != nil && len(periods) > count || w.keys < 2 && len(kept) > len(periods) {
+		if counted && len(periods) > count || w.keys < 2 && len(kept) > len(periods) {
 			w.violate(wrongTiers, "%d %s backups are kept for %v", len(kept), tier, periods)
 		}
 		for _, b := range before.keptAs(tier) {
-			displaced := w.longTerm != nil && len(periods) == count && (count == 0 || periods[0] > periodOf(tier, b))
+			displaced := counted && len(periods) == count && (count == 0 || periods[0] > periodOf(tier, b))
 			if !displaced && !slices.Contains(kept, b) && !b.abandoned {
 				w.violate(wrongTiers, "%s backup %s is released, and those of %v are kept", tier, b.manifest.ID, periods)
 			}
