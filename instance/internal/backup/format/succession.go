@@ -37,7 +37,8 @@ func Succession(all []Catalog, namespace, from string) ([]Catalog, error) {
 	line := slices.DeleteFunc(slices.Clone(all), func(c Catalog) bool { return excluded(c) || c.Info.ID != from && c.givenUp(all) })
 	slices.SortStableFunc(line, func(a, b Catalog) int { return len(ancestors(b)) - len(ancestors(a)) })
 	if from == "" && slices.ContainsFunc(line, elsewhere) {
-		return refuse("a Cluster of this name in another namespace wrote to the store")
+		return nil, protocol.Failf(protocol.CauseAmbiguousArchive, "a Cluster of this name in another namespace wrote to the store: give this one "+
+			"another name or store path or, to replace a lost Cluster, set bootstrap.recoverIfExists.archiveID to one of %s", Describe(all))
 	}
 	for n, parent := range line[1:] {
 		switch child := line[n]; {
