@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"sync/atomic"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/events"
@@ -9,7 +10,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
@@ -30,8 +30,8 @@ type Reconciler struct {
 	Live   client.Reader
 	Events events.EventRecorder
 
-	// spares are by the name of the Service.
-	spares memo.Map[map[string]spare]
+	// A pointer keeps the type comparable, as it was released.
+	memory atomic.Pointer[sparePins]
 }
 
 // SetupWithManager registers the reconciler.
@@ -51,7 +51,7 @@ func watchedStatus(s *api.ClusterStatus) any { return []any{scope.Members(s), s.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 	c, err := scope.Cluster(ctx, r.Client, req.NamespacedName)
 	if c == nil {
-		r.spares.Delete(req.NamespacedName)
+		r.spares().Delete(req.NamespacedName)
 		return ctrl.Result{}, err
 	}
 	return r.act(ctx, c, wanted(c))
