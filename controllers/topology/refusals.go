@@ -16,6 +16,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
 // refusalShown is how long a refusal must last before the status shows it. Shorter ones resolve themselves: a new
@@ -115,6 +116,8 @@ func refused(a core.Action, err error, now time.Time) (refusal, bool) {
 // request describes an action's request for the user.
 func request(a core.Action) string {
 	switch a.Kind {
+	case plan.PinServices:
+		return "route writes to " + a.Instance
 	case core.CreateVolumes:
 		return "create its PVCs"
 	case core.CreatePod:

@@ -25,7 +25,7 @@ func changePrimary(f Facts, i Intent, t *Transition) (d Decision) {
 	case t.To == f.Instance:
 		d = promote(f, i, t)
 	case i.CurrentPrimary == f.Instance:
-		d = stepDown(f, i, t)
+		d = stepDown(f, t)
 	default:
 		d = standBy(f, fmt.Sprintf("the primary is changing from %q to %s", t.From, t.successor()))
 	}

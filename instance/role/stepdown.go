@@ -3,7 +3,7 @@ package role
 import "fmt"
 
 // stepDown gives the primary role to the transition's target: read-only first, then the handoff.
-func stepDown(f Facts, i Intent, t *Transition) Decision {
+func stepDown(f Facts, t *Transition) Decision {
 	if !f.MySQL.Closed() {
 		d := do(Replica, Demote, "stepping down for "+t.successor())
 		d.Step.Attempt = t.Attempt
