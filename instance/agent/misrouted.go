@@ -11,6 +11,8 @@ import (
 // hasMisroutedClients checks for clients that write to a former primary. It checks only once per pace.RestPause,
 // because they reconnect at once while their route is stale.
 func (l *Loop) hasMisroutedClients(ctx context.Context, f *role.Facts, i role.Intent, now time.Duration) bool {
+	// Any earlier check counts too, because MariaDB's timeline soon drops a former primary.
+	f.OncePrimary = l.wasPrimary || l.misroutedDue > 0
 	if now < l.misroutedDue || !role.MayMislead(*f, i) {
 		return false
 	}

@@ -46,6 +46,8 @@ type Facts struct {
 	// LatelyPrimary is true if this instance was the primary so recently that the primary's clients may still be routed
 	// here.
 	LatelyPrimary bool
+	// OncePrimary is true if this manager has seen the instance as the primary, or found that it had been.
+	OncePrimary bool
 	// Misled is true if clients whose writes were refused are still connected. It is only used if MayMislead.
 	Misled bool
 	// HandoverOverdue is true if a fenced primary has timed out waiting for a replica to hold all its transactions.

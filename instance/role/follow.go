@@ -116,7 +116,7 @@ func MayMislead(f Facts, i Intent) bool {
 		return false
 	}
 	follows := m.Replication != nil && m.Replication.IORunning && protocol.HostInstance(m.Replication.SourceHost) == i.CurrentPrimary
-	return follows && (i.Rewound || !i.Timeline.BySource(m.Executed, m.ServerUUID).IsEmpty())
+	return follows && (f.OncePrimary || i.Rewound || !i.Timeline.BySource(m.Executed, m.ServerUUID).IsEmpty())
 }
 
 // notLoaded returns the cause and the remedy for a semi-sync side whose plugin is not loaded.
