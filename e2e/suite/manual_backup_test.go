@@ -35,6 +35,9 @@ func backupPage() manualPage {
 			{starts: "kubectl cnmsql backup list demo", prints: "demo-auto-"},
 			{starts: "# nightly.yaml"},
 			{starts: "kubectl apply -f nightly.yaml", prints: "nightly created"},
+			{starts: "spec:", notRun: "a fragment; see TestALongTermBackupOutlastsTheRecoveryWindow"},
+			{starts: "kubectl cnmsql backup list demo --store"},
+			{starts: "kubectl cnmsql recover demo demo-2025", notRun: "it needs that fragment"},
 
 			{starts: "kubectl cnmsql recover demo demo-new", before: dropOrders, prints: "# Restore backup"},
 			{starts: "kubectl cnmsql recover demo demo-new", prints: "demo-new is ready", after: expectOrders("demo-new", "first", "second")},
@@ -56,6 +59,7 @@ func backupPage() manualPage {
 			{starts: "kubectl apply -f recovery.yaml", prints: "demo created"},
 			{starts: "kubectl wait mysql demo --for=condition=Ready", prints: "condition met", after: expectOrders("demo", "first", "second", "third")},
 			{starts: "kubectl get mysql demo -o jsonpath", prints: "Z"},
+			{starts: "spec:", notRun: "a fragment; see TestTheSameManifestsSurviveDisasters"},
 
 			{starts: "kubectl exec svc/demo-ro", after: expectDump("app.sql")},
 			{starts: "tail -n 1 app.sql", prints: "-- Dump completed on"},
