@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -97,7 +98,22 @@ func (c Catalog) route(r Reader, backupID string, t protocol.Target) (p planner,
 	if err := p.checkSkipped(plan); err != nil {
 		return p, plan, err
 	}
-	return p, plan, p.checkDisowned(plan)
+	return p, plan, cmp.Or(p.checkDisowned(plan), p.checkApart(plan))
+}
+
+// checkApart refuses the latest point if a later backup has more, and an archiver could not match it with the binary log.
+// That can be a doubt only, as after SET timestamp. It ends once the archiver has uploaded the log up to that time.
+func (p planner) checkApart(plan Plan) error {
+	if p.target.Kind != protocol.TargetLatest {
+		return nil
+	}
+	for _, m := range p.catalog.Bases {
+		unmatched := slices.Contains(p.catalog.index().Apart, m.ID) && !plan.End.Contains(m.GTIDs)
+		if unmatched && m.ConsistentAt.After(later(p.until, plan.Base.ConsistentAt)) {
+			return p.refuse(protocol.CauseTargetInGap, "backup %s has later data than the archived binary log, and restores only by its backupID", m.ID)
+		}
+	}
+	return nil
 }
 
 // checkDisowned refuses the latest point if a backup from a dead branch has later transactions that were not disowned.

@@ -81,3 +81,11 @@ func TestRandomHistoriesRecoverWhatWasCommitted(t *testing.T) {
 		seed = h.seed + 1
 	}
 }
+
+// In this history, a commit dated a year ahead makes the archiver doubt a backup, and the store fails before any upload.
+func TestTheLatestPointIsNotEarlierThanADoubtedBackup(t *testing.T) {
+	const seed = 28147
+	if h, v := search(t, newHost(t), seed, seed+1); v != nil {
+		t.Errorf("%s: %s: %s", h, v.code, v.message)
+	}
+}
