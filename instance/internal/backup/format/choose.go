@@ -43,9 +43,15 @@ func (c Catalog) choose(backupID string, t protocol.Target) (Catalog, error) {
 func (c Catalog) holding(all []Catalog, backupID string, t protocol.Target) (Catalog, error) {
 	named := func(m Manifest) bool { return m.ID == backupID }
 	for _, one := range all {
-		if slices.ContainsFunc(one.members(), named) {
-			return one, nil
+		if !slices.ContainsFunc(one.members(), named) {
+			continue
 		}
+		// The data of a lagging replica's backup can be older than its history.
+		if from := one.index().From; t.Kind == protocol.TargetTime && t.Time.Before(from) {
+			return c, c.history().refuse(protocol.CauseTargetBeforeBackup,
+				"targetTime %s is before the history of backup %s, which starts at %s: remove backupID", stamp(t.Time), backupID, stamp(from))
+		}
+		return one, nil
 	}
 	i := slices.IndexFunc(c.Bases, named)
 	switch {

@@ -82,10 +82,14 @@ func TestRandomHistoriesRecoverWhatWasCommitted(t *testing.T) {
 	}
 }
 
-// In this history, a commit dated a year ahead makes the archiver doubt a backup, and the store fails before any upload.
-func TestTheLatestPointIsNotEarlierThanADoubtedBackup(t *testing.T) {
-	const seed = 28147
-	if h, v := search(t, newHost(t), seed, seed+1); v != nil {
-		t.Errorf("%s: %s: %s", h, v.code, v.message)
+func TestRareHistoriesGiveNoOtherData(t *testing.T) {
+	host := newHost(t)
+	for seed, what := range map[uint64]string{
+		28147: "a commit dated a year ahead makes the archiver doubt a backup, and the store fails before any upload",
+		82084: "a backupID from after a rollback of the volume, with a targetTime before it",
+	} {
+		if _, v := search(t, host, seed, seed+1); v != nil {
+			t.Errorf("%s: %s: %s", what, v.code, v.message)
+		}
 	}
 }
