@@ -59,10 +59,10 @@ func (b *bench) operated(ctx context.Context, name string, f framework.Flavor, c
 	return b.sideOf(ctx, name, key)
 }
 
-// install installs the checkout's operator, or that of -release.
+// install installs the checkout's operator, and replaces it with that of -release.
 func (b *bench) install(ctx context.Context) error {
-	if b.release == "" {
-		return b.e.Install(ctx, b.archive)
+	if err := b.e.Install(ctx, b.archive); err != nil || b.release == "" {
+		return err
 	}
 	return replaceOperator(ctx, b.e, b.release)
 }
