@@ -12,7 +12,7 @@ import (
 func Surging(seed uint64, rules *Rules) Plan {
 	p := Random(seed, rules)
 	p.Config.Surges = true
-	return p.with(Fault{Kind: []FaultKind{KillServer, KillContainer, CrashMachine}[seed%3], At: p.Faults[0].At, For: max(p.Faults[0].For, time.Second)})
+	return p.with(Fault{Kind: []FaultKind{KillServer, KillContainer, CrashMachine}[seed%3], At: p.Faults[0].At, For: min(max(p.Faults[0].For, time.Second), 40*time.Second)})
 }
 
 // surges are the world times at which the last surge ends, and from which the next may begin.
