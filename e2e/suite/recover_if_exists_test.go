@@ -191,7 +191,9 @@ func TestRecoverIfExistsMatchesAnExplicitRecovery(t *testing.T) {
 	times := map[string][]time.Duration{}
 	for _, spec := range []string{explicit, recoverIfExists, recoverIfExists, explicit, explicit, recoverIfExists} {
 		times[spec] = append(times[spec], o.start(t, spec))
-		o.hasRowsAndAccounts(t)
+		if spec == recoverIfExists { // this explicit recovery names no owner, so it has no application Secret
+			o.hasRowsAndAccounts(t)
+		}
 		archive := fmt.Sprintf("shop/%s/", status(t, o.e, o.key).UID)
 		o.loseNamespace(t)
 		must(t, o.bucket.Remove(ctx, archive))
