@@ -12,6 +12,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/diskfull"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -148,6 +149,35 @@ func TestAStoppedMemberIsGivenUpBeforeTheVolumeFills(t *testing.T) {
 	g.start(2).await("too far behind", groupTimeout, func(r protocol.Report) bool {
 		return r.Membership != nil && r.Membership.JoinProblem == protocol.JoinPurged
 	})
+}
+
+func TestAReplicaThatUsedUpItsReservePurges(t *testing.T) {
+	mysqltest.Extended(t)
+	inNamespaces(t)
+	t.Parallel()
+	c, g := newCluster(t, false), NewWithT(t)
+	c.useLogVolumes()
+	dir := filepath.Join(c.dir, "c-2", "none")
+	c.must(syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=64m"))
+	t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) })
+	primary := c.bootstrap()
+	c.api.Change(func(o *api.Cluster) { o.Status.InstanceNames = []string{"c-1", "c-2"} })
+	replica := c.start(2)
+	replica.await("a replica", 3*time.Minute, following("c-1"))
+	// This keeps the logs, as an archive that is behind does.
+	c.must(replica.server.Execute(t.Context(), "SET GLOBAL binlog_expire_logs_seconds = 0"))
+	replica.awaitApplied(primary.writeLogs(30))
+	fill := func(name string) {
+		g.Expect(os.WriteFile(filepath.Join(dir, name), make([]byte, logVolume), 0o600)).To(MatchError(syscall.ENOSPC))
+	}
+	fill("rows")
+	g.Eventually(func() uint64 { return diskfull.Owed(dir) }, time.Minute).ShouldNot(BeZero())
+	fill("backlog")
+	executed := primary.commit("DROP TABLE app.big")
+
+	c.must(replica.server.Execute(t.Context(), "SET GLOBAL binlog_expire_logs_seconds = 604800"))
+	replica.awaitLogsBelow(40, "purged without free space")
+	replica.awaitApplied(executed)
 }
 
 func TestBinaryLogsShareTheDataVolume(t *testing.T) {

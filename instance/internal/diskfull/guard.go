@@ -126,10 +126,10 @@ func (g *Guard) check(v *Volume, server Server, now time.Duration) error {
 	// A replica uses its reserve at once, to reach the statement that frees space. A start creates temporary files.
 	needed := full && (server == ReadOnly || g.Lock.held.Load() || stuck) || server == Stopped && s.available < s.reserve
 	switch {
-	case needed && s.held > 0:
-		return release(v.Root, s)
+	case needed && !s.released():
+		return release(v.Root, s, purgeSpace)
 	case !full && server != Stopped && s.restorable():
-		return restore(v.Root, s)
+		return allocate(v.Root, max(s.reserve, s.held+s.owed))
 	}
 	return nil
 }

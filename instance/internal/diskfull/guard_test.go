@@ -1,6 +1,7 @@
 package diskfull
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -55,8 +56,8 @@ func TestTheReserveIsReleasedOnlyWhenClientsCannotUseIt(t *testing.T) {
 		g.Expect(os.WriteFile(rows, make([]byte, 20*mib), 0o600)).To(MatchError(syscall.ENOSPC))
 		g.Expect(held(Writable)).To(Equal(mib))
 		guard.Lock.held.Store(server == Writable)
-		g.Expect(held(server)).To(BeZero())
-		g.Expect(held(server)).To(BeZero())
+		g.Expect(held(server)).To(Equal(purgeSpace))
+		g.Expect(held(server)).To(Equal(purgeSpace))
 		g.Expect(guard.Full(root)).To(BeTrue())
 		g.Expect(os.Remove(rows)).To(Succeed())
 	}
@@ -72,5 +73,15 @@ func TestTheReserveIsReleasedOnlyWhenClientsCannotUseIt(t *testing.T) {
 	g.Expect(os.WriteFile(rows, make([]byte, 20*mib), 0o600)).To(MatchError(syscall.ENOSPC))
 	g.Expect(held(Writable)).To(Equal(mib))
 	now += failWithin
-	g.Expect(held(Writable)).To(BeZero())
+	g.Expect(held(Writable)).To(Equal(purgeSpace))
+
+	// Each purge has space, although the server uses up all that is free.
+	index := filepath.Join(root, "index")
+	purge := func() error { return errors.Join(os.WriteFile(index, []byte("binlog.000002"), 0o600), os.Remove(index)) }
+	for range 2 {
+		g.Expect(os.WriteFile(rows, make([]byte, 20*mib), 0o600)).To(MatchError(syscall.ENOSPC))
+		g.Expect(purge()).To(MatchError(syscall.ENOSPC))
+		g.Expect(WithPurgeSpace(root, purge)).To(Succeed())
+		g.Expect(Owed(root)).To(BeEquivalentTo(mib - purgeSpace))
+	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // ReserveFile is in the root of a volume. Clones, backups and checks for an empty volume read only the directories next
-// to it. A released reserve keeps its size and has no blocks, so the file records what is owed across restarts.
+// to it. A released reserve keeps its size but not its blocks, so the file records what is owed across restarts.
 const ReserveFile = "cnmsql-reserve"
 
 // The reserve is a share of the volume, within these bounds. Half of the least exceeds the 4 MiB by which InnoDB extends
@@ -27,6 +27,10 @@ const (
 
 // exhaustedBelow is the free space under which the server's writes may be waiting for the disk.
 const exhaustedBelow = 1 << 20
+
+// purgeSpace is the part of the reserve that a release keeps. PURGE BINARY LOGS writes two index files before it deletes
+// a log, and a replica's backlog can use up all that was released.
+const purgeSpace = 256 << 10
 
 // space is the state of a volume, in bytes.
 type space struct {
@@ -70,20 +74,35 @@ func (s space) restorable() bool {
 	return (s.held < s.reserve || s.owed > 0) && s.available+s.held >= s.reserve+max(s.reserve, s.owed)
 }
 
-func release(root string, s space) error {
+// released allows for the blocks that a file system adds to a file.
+func (s space) released() bool { return s.held < 2*purgeSpace }
+
+// WithPurgeSpace runs a purge of binary logs with the space that a released reserve has kept for it.
+func WithPurgeSpace(root string, purge func() error) error {
+	var s space
+	if s.held, s.owed = readReserve(root); s.owed == 0 || !s.released() {
+		return purge()
+	}
+	// The purge may succeed without this space, and the Guard reports a volume that fails.
+	_ = release(root, s, 0)
+	defer func() { _ = allocate(root, purgeSpace) }()
+	return purge()
+}
+
+func release(root string, s space, keep int64) error {
 	path := filepath.Join(root, ReserveFile)
-	if err := errors.Join(os.Truncate(path, 0), os.Truncate(path, int64(s.held+s.owed))); err != nil {
+	if err := errors.Join(os.Truncate(path, keep), os.Truncate(path, int64(s.held+s.owed))); err != nil {
 		return fmt.Errorf("releasing the reserve: %w", err)
 	}
 	return nil
 }
 
-// restore leaves the file empty where the file system cannot allocate space in advance.
-func restore(root string, s space) error {
+// allocate leaves the file empty where the file system cannot allocate space in advance.
+func allocate(root string, size uint64) error {
 	f, err := os.OpenFile(filepath.Join(root, ReserveFile), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err == nil {
 		defer f.Close()
-		err = unix.Fallocate(int(f.Fd()), 0, 0, int64(max(s.reserve, s.held+s.owed)))
+		err = unix.Fallocate(int(f.Fd()), 0, 0, int64(size))
 	}
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		return fmt.Errorf("allocating the reserve: %w", err)

@@ -3,6 +3,7 @@ package supervisor
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/control/peers"
+	"cnmsql.co/operator/instance/internal/diskfull"
 	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
@@ -203,7 +205,9 @@ func (p *Purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 // purgeBefore runs the statement, and returns what keeps the files if it fails. It has no timeout: an abandoned statement
 // would keep waiting in the server, and each repeat would take another connection.
 func (p *Purger) purgeBefore(ctx context.Context, file string, usage archiver.Usage) (protocol.BinlogHold, error) {
-	err := p.Execute(context.WithoutCancel(ctx), p.Dialect.OrDefault().Replication.Purge(file))
+	err := diskfull.WithPurgeSpace(filepath.Dir(p.BinlogDir()), func() error {
+		return p.Execute(context.WithoutCancel(ctx), p.Dialect.OrDefault().Replication.Purge(file))
+	})
 	if err == nil || usage.Nominal == 0 && usage.Available < spaceToRotate {
 		return "", err // A purge needs disk space too.
 	}

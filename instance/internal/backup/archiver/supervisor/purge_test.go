@@ -35,7 +35,7 @@ func TestAStatusFromBeforeARecoveryCoversNoReusedGTIDs(t *testing.T) {
 }
 
 func TestAPurgeIsNotAbandonedAndBlamesNoReaderForAFullVolume(t *testing.T) {
-	p := &Purger{Source: &Source{}, Execute: func(ctx context.Context, _ string) error {
+	p := &Purger{Source: &Source{BinlogDir: t.TempDir}, Execute: func(ctx context.Context, _ string) error {
 		if ctx.Done() != nil {
 			t.Error("the statement can be abandoned, and would then be repeated")
 		}
