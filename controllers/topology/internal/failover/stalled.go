@@ -72,7 +72,7 @@ func PrimaryStalled(p *plan.Plan) bool {
 // a healthy replica, but its commits would block again.
 func pauseFailback(p *plan.Plan, successor string) {
 	if old := p.Primary(); old != nil && p.Snapshot.Lease.Holder == "" && health.Isolated(p.View) && p.Instance(successor).Report.Partition == nil {
-		p.Status.Failback = &api.FailbackStatus{Instance: old.Name, Reason: "too few acknowledging replicas reached it", Attempts: 1, EndedAt: metav1.NewTime(p.Snapshot.Now)}
+		p.Status.Failback = &api.FailbackStatus{Instance: old.Name, Reason: "too few ackers reached it", Attempts: 1, EndedAt: metav1.NewTime(p.Snapshot.Now)}
 	}
 }
 
