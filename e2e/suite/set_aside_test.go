@@ -1,10 +1,12 @@
 package suite
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"testing"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -13,8 +15,8 @@ import (
 )
 
 // atOnce is how many tests with their own Clusters run at a time. They mostly wait and start servers, and two cores
-// handle this many without delays.
-const atOnce = 3
+// handle the default without delays.
+var atOnce = 3
 
 // TestMain lets go test start all parallel tests at once. They limit their concurrency themselves. Afterwards it
 // checks the logs of the whole run.
@@ -25,6 +27,11 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(2)
 	}
+	if atOnce, err = strconv.Atoi(cmp.Or(os.Getenv("CNMSQL_AT_ONCE"), strconv.Itoa(atOnce))); err != nil || atOnce < 1 {
+		fmt.Fprintln(os.Stderr, "CNMSQL_AT_ONCE must be a positive number")
+		os.Exit(2)
+	}
+	parallelTests = make(chan struct{}, atOnce)
 	if err := flag.Set("test.parallel", "100"); err != nil {
 		panic(err)
 	}

@@ -47,7 +47,7 @@ func (r tier) require(t *testing.T) {
 }
 
 // parallelTests limits the top-level tests that run at once.
-var parallelTests = make(chan struct{}, atOnce)
+var parallelTests chan struct{}
 
 // parallel is require for a top-level test that affects only its own Clusters. It runs beside others of its kind, after
 // the tests that affect the shared Cluster, the operator, the nodes or the API server.
