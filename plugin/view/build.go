@@ -65,6 +65,7 @@ func New(in Input) Status {
 	s.Lease = lease(c, pods, in.PodsProblem == "")
 	for _, name := range names(c, pods) {
 		i := instance(c, name, pods[name], in.PodsProblem == "")
+		i.Trouble = append(trouble(c, name, in.Readings.OutOfSpace(name)), i.Trouble...)
 		i.NeverPromote, i.Live = c.Spec.NeverPromotes(name), in.Readings.Live(c.Name, name)
 		if behind, lag, known := in.Readings.Position(c, name); known && i.Behind != nil {
 			i.Behind, i.LagMillis, i.Stale, i.current = &behind, lag, false, true
@@ -233,7 +234,7 @@ func semiSync(c *api.Cluster) *SemiSync {
 
 func instance(c *api.Cluster, name string, pod *corev1.Pod, podsKnown bool) Instance {
 	st := &c.Status
-	i := Instance{Name: name, Role: unknown, Pod: unknown, Executed: st.GTIDExecutedByInstance[name], Trouble: trouble(c, name)}
+	i := Instance{Name: name, Role: unknown, Pod: unknown, Executed: st.GTIDExecutedByInstance[name]}
 	if s := st.SemiSync; s != nil && c.SemiSyncEnabled() {
 		i.Acknowledges = slices.Contains(s.Ackers, name)
 	}
@@ -333,7 +334,7 @@ func behind(st *api.ClusterStatus, name string) *uint64 {
 }
 
 // trouble lists an instance's problems according to the Cluster's status.
-func trouble(c *api.Cluster, name string) []string {
+func trouble(c *api.Cluster, name string, outOfSpace bool) []string {
 	st := &c.Status
 	out := []string{}
 	for _, p := range st.Provisioning {
@@ -367,8 +368,12 @@ func trouble(c *api.Cluster, name string) []string {
 		out = append(out, fmt.Sprintf("fenced: removed from all Services, mysqld %s; unfence it with kubectl cnmsql fence off %s %s", server, c.Name, name))
 	}
 	if slices.Contains(st.ReplicationBrokenInstances, name) {
-		out = append(out, fmt.Sprintf("replication is broken, so it serves no reads; if you cannot fix it, re-clone it with kubectl cnmsql reinit %s %s", c.Name, name))
-		if warning := core.AckWarning(c, name); warning != "" {
+		remedy := fmt.Sprintf("if you cannot fix it, re-clone it with kubectl cnmsql reinit %s %s", c.Name, name)
+		if outOfSpace {
+			remedy = "give it disk space first"
+		}
+		out = append(out, "replication is broken, so it serves no reads; "+remedy)
+		if warning := core.AckWarning(c, name); warning != "" && !outOfSpace {
 			out = append(out, warning)
 		}
 		if text := st.ReplicationErrorByInstance[name]; text != "" {

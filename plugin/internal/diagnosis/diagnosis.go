@@ -79,6 +79,12 @@ func (r Readings) Live(cluster, instance string) *Live {
 	return l
 }
 
+// OutOfSpace reports whether a volume of the instance is known to be full.
+func (r Readings) OutOfSpace(instance string) bool {
+	report := r.Reports[instance]
+	return report != nil && slices.ContainsFunc(report.Volumes, func(v protocol.Volume) bool { return v.Full })
+}
+
 func spaceRemedy(cluster string, v protocol.Volume, r *protocol.Report) string {
 	switch holdsLogs := v.Name == protocol.VolumeBinlog || len(r.Volumes) == 1; {
 	case holdsLogs && r.Binlogs != nil && r.Binlogs.RequestedBytes > 0:
@@ -101,6 +107,8 @@ type replica struct {
 	channel protocol.Replication
 	group   protocol.Group
 	sample  *activity.Sample
+	// storageProblem is why it cannot write to its volumes.
+	storageProblem string
 	// lag is 0 if it is not measured.
 	lag, delay time.Duration
 	// unreceived is known only if compared is true.
@@ -111,7 +119,7 @@ type replica struct {
 // replica returns false for an instance that is not expected to replicate, or whose server does not answer.
 func (r Readings) replica(c *api.Cluster, name string) (replica, bool) {
 	st, report := &c.Status, r.Reports[name]
-	e := replica{cluster: c, sample: r.Samples[name], lag: lagOf(c, name, report)}
+	e := replica{cluster: c, sample: r.Samples[name], lag: lagOf(c, name, report), storageProblem: report.NoRoom()}
 	e.client = strings.TrimSpace(fmt.Sprintf("kubectl cnmsql mysql %s %s -n %s %s", c.Name, name, c.Namespace, r.ContextFlags))
 	switch {
 	case c.Hibernated(), report != nil && report.MySQL == nil, slices.Contains(slices.Concat(st.DivergedInstances, st.FencedInstances), name):

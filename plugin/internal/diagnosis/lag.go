@@ -13,17 +13,18 @@ type Cause string
 
 // The causes.
 const (
-	ApplierFailed    Cause = "ApplierFailed"
-	Paused           Cause = "Paused"
-	ApplierStopped   Cause = "ApplierStopped"
-	Disconnected     Cause = "Disconnected"
-	Delayed          Cause = "Delayed"
-	Locked           Cause = "Locked"
-	DDL              Cause = "DDL"
-	LargeTransaction Cause = "LargeTransaction"
-	SlowReceiver     Cause = "SlowReceiver"
-	Overloaded       Cause = "Overloaded"
-	Unknown          Cause = "Unknown"
+	VolumeNotWritable Cause = api.ReasonVolumeNotWritable
+	ApplierFailed     Cause = "ApplierFailed"
+	Paused            Cause = "Paused"
+	ApplierStopped    Cause = "ApplierStopped"
+	Disconnected      Cause = "Disconnected"
+	Delayed           Cause = "Delayed"
+	Locked            Cause = "Locked"
+	DDL               Cause = "DDL"
+	LargeTransaction  Cause = "LargeTransaction"
+	SlowReceiver      Cause = "SlowReceiver"
+	Overloaded        Cause = "Overloaded"
+	Unknown           Cause = "Unknown"
 )
 
 // Lag is why a replica lags.
@@ -45,7 +46,7 @@ type rule func(replica) *Lag
 
 // The first rule that applies names the cause. The reportRules need no sessions.
 var (
-	reportRules  = []rule{applierFailed, channelHeld}
+	reportRules  = []rule{cannotWrite, applierFailed, channelHeld}
 	sessionRules = []rule{locked, runsDDL, largeTransaction, backlog}
 )
 
@@ -65,6 +66,13 @@ func (e replica) first(rules []rule) *Lag {
 		}
 	}
 	return nil
+}
+
+func cannotWrite(e replica) *Lag {
+	if e.storageProblem == "" || !e.lags() {
+		return nil
+	}
+	return because(VolumeNotWritable, "%s", e.storageProblem)
 }
 
 func applierFailed(e replica) *Lag {
@@ -99,7 +107,7 @@ func backlog(e replica) *Lag {
 	case !e.lags():
 		return nil
 	case e.channel.Queueing && e.channel.HeartbeatAgeMillis >= LagsFrom.Milliseconds():
-		return because(SlowReceiver, "it has been receiving one transaction for %ds: that is large, or the network is slow", e.channel.HeartbeatAgeMillis/1000)
+		return because(SlowReceiver, "it has been receiving one transaction for %ds: that is large, or the network or its disk is slow", e.channel.HeartbeatAgeMillis/1000)
 	case e.unreceived > e.unapplied:
 		return because(SlowReceiver, "its receiver is behind (transactions not received: %d, not applied: %d): a large transaction, a slow network or a slow disk",
 			e.unreceived, e.unapplied)

@@ -70,6 +70,7 @@ func TestWhyAReplicaLags(t *testing.T) {
 		"hung":                   {func(s *scene) { s.Reports["r"].MySQL = nil }, "", false, nil},
 		"diverged":               {func(s *scene) { s.cluster.Status.DivergedInstances = []string{"r"} }, "", false, nil},
 		"applier error":          {func(s *scene) { s.channel.SQLRunning, s.channel.SQLErrno = false, 1062 }, ApplierFailed, false, nil},
+		"full volume":            {func(s *scene) { s.Reports["r"].Volumes = []protocol.Volume{{Full: true}} }, VolumeNotWritable, false, nil},
 		"applier stopped":        {func(s *scene) { s.channel.SQLRunning = false }, ApplierStopped, false, nil},
 		"snapshot":               {func(s *scene) { s.channel.Paused = true }, Paused, false, nil},
 		"disconnected":           {func(s *scene) { s.channel.Connected, s.channel.Received = false, s.upTo(10) }, Disconnected, false, nil},

@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/internal/replicacluster"
 	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // summarize sets the phase, the counts and the conditions.
@@ -198,7 +199,7 @@ func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) stri
 	case p.Diverged(name):
 		return fmt.Sprintf("%s has diverged from the primary (%s); kubectl cnmsql errant shows these transactions, and "+
 			"kubectl cnmsql reinit %s %s discards its data and re-clones it", name, p.Divergence(name).GTIDSet, p.Cluster.Name, name)
-	case slices.Contains(p.Status.ReplicationBrokenInstances, name):
+	case slices.Contains(p.Status.ReplicationBrokenInstances, name) && !outOfSpace(i):
 		return plan.Join(name+" "+p.Standing(name).Problem(), i.StorageProblem())
 	case i.StorageProblem() != "":
 		return name + " cannot write: " + i.StorageProblem()
@@ -298,4 +299,9 @@ func specValid(p *plan.Plan) {
 // laggingMembers are the replicas that maxReadyLag keeps from being Ready.
 func laggingMembers(p *plan.Plan) []string {
 	return p.Names(func(i *snapshot.Instance) bool { return p.IsMember(i.Name) && p.Standing(i.Name).Replica().Lagging })
+}
+
+// outOfSpace reports whether a volume of the instance is full. That stops replication, and a re-clone would not help.
+func outOfSpace(i *snapshot.Instance) bool {
+	return i != nil && i.Report != nil && slices.ContainsFunc(i.Report.Volumes, func(v protocol.Volume) bool { return v.Full })
 }

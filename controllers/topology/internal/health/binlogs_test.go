@@ -137,3 +137,15 @@ func TestBrokenReplicaIsReportedOnceAcrossRetries(t *testing.T) {
 		t.Errorf("broken again: reported %d times", reported(d))
 	}
 }
+
+func TestAFullReplicaIsNotToldToReclone(t *testing.T) {
+	w := Healthy()
+	report := w.Inst(2).Report
+	report.Volumes = []protocol.Volume{{Name: protocol.VolumeData, Full: true}}
+	report.MySQL.Replication.SQLRunning, report.MySQL.Replication.SQLErrno = false, 1114
+	d := w.Decide()
+	Want(t, d, HasMessage("c1-2 cannot write: its data volume is full"))
+	if strings.Contains(d.Status.PhaseReason, "reinit") {
+		t.Errorf("advises a re-clone: %s", d.Status.PhaseReason)
+	}
+}
