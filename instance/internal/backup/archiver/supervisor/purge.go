@@ -175,8 +175,9 @@ func (p *Purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 	// Recorded first: a statement that fails may have deleted some of the files.
 	p.recordUncovered(d.Uncovered, facts.Covered)
 	if held, err := p.purgeBefore(ctx, d.Before, usage); err != nil {
+		err = fmt.Errorf("purging the binary logs before %s: %w", d.Before, err)
 		d = archiver.Purged{KeptBy: held}
-		return false, fmt.Errorf("purging the binary logs before %s: %w", d.Before, err)
+		return false, err
 	}
 	// The statement succeeds even if the server keeps a file that a replica is reading.
 	left, err := log.Files()
