@@ -24,9 +24,7 @@ func blockCommit(g *WithT, primary, replica *member, id int) {
 	t := primary.c.t
 	t.Helper()
 	layout, client := primary.paths().Layout(), primary.client()
-	primary.c.api.Change(func(o *api.Cluster) {
-		o.Status.Promotions, o.Status.PrimaryTransition = o.Status.RecentPromotions(), nil
-	})
+	primary.c.endTransition()
 	g.Eventually(filepath.Join(layout.State, "acks.json"), rewindTimeout).Should(BeAnExistingFile())
 	replica.stop()
 	go func() {
@@ -36,6 +34,13 @@ func blockCommit(g *WithT, primary, replica *member, id int) {
 		logs, _ := filepath.Glob(filepath.Join(layout.Binlog, "binlog.0*"))
 		return os.ReadFile(logs[len(logs)-1])
 	}, rewindTimeout).Should(ContainSubstring("never confirmed"))
+}
+
+// endTransition does what the operator does once -rw routes to the successor. Only then a former primary admits clients.
+func (c *cluster) endTransition() {
+	c.api.Change(func(o *api.Cluster) {
+		o.Status.Promotions, o.Status.PrimaryTransition = o.Status.RecentPromotions(), nil
+	})
 }
 
 func (c *cluster) failOverWithoutLoss(from, to string) {
@@ -57,6 +62,7 @@ func expectRejoin(g *WithT, former, successor *member, id int) protocol.Report {
 	g.Expect(os.ReadFile(r.Rewind.File)).To(ContainSubstring("never confirmed"))
 	executed := successor.commit(fmt.Sprintf("INSERT INTO app.t VALUES (%d, 'confirmed')", id))
 	former.await("caught up", rewindTimeout, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.Executed.Equal(executed) })
+	former.c.endTransition()
 	client := former.client()
 	g.Eventually(func() (rows int, err error) {
 		err = client.QueryRowContext(t.Context(), "SELECT COUNT(*) FROM t WHERE v = 'confirmed'").Scan(&rows)
