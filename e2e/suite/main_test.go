@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -26,7 +27,7 @@ const (
 )
 
 // namespace holds the suite's objects. It is recreated for each run.
-const namespace = "e2e"
+var namespace = cmp.Or(os.Getenv("CNMSQL_NAMESPACE"), "e2e")
 
 // readyWithin is how long a Cluster may take to become Ready.
 const readyWithin = 6 * time.Minute

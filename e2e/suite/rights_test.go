@@ -24,6 +24,9 @@ func checkNothingWasForbidden(e *framework.Environment) error {
 	read, begin := map[string]int{}, map[string]time.Time{}
 	err := e.Lab.ReadKeptPodLogs(func(pod, line string) {
 		in, rest, _ := strings.Cut(pod, "_")
+		if in != namespace && in != framework.OperatorNamespace {
+			return // another run kept this log, and checks it
+		}
 		read[in]++
 		stamp, _, _ := strings.Cut(line, " ")
 		at, err := time.Parse(time.RFC3339Nano, stamp)
