@@ -23,7 +23,7 @@ var mutants = []mutant{
 		"t.adopt(t.catalog.With(found.Findings))", "", brokenPromise,
 	},
 	{
-		"a GTID is taken for an identity", "../../origin/origin.go",
+		"a GTID is taken for an identity", "../../divergence/gtidorigin/origin.go",
 		"if a == nil || b == nil {", "if true {", wrongData,
 	},
 	{
@@ -78,9 +78,6 @@ func TestRandomHistoriesCatchEachMutant(t *testing.T) {
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
 			source := must(os.ReadFile(m.file))
-			if n := bytes.Count(source, []byte(m.old)); n != 1 {
-				t.Fatalf("%s has %q %d times, want once: update the mutant", m.file, m.old, n)
-			}
 			dir := t.TempDir()
 			mutated, overlay := filepath.Join(dir, "mutated.go"), filepath.Join(dir, "overlay.json")
 			check(os.WriteFile(mutated, bytes.Replace(source, []byte(m.old), []byte(m.new), 1), 0o600))
@@ -91,5 +88,14 @@ func TestRandomHistoriesCatchEachMutant(t *testing.T) {
 				t.Errorf("no history violates %q:\n%s", m.want, out)
 			}
 		})
+	}
+}
+
+func TestEachMutantMatchesTheCode(t *testing.T) {
+	for _, m := range mutants {
+		source, err := os.ReadFile(m.file)
+		if n := bytes.Count(source, []byte(m.old)); err != nil || n != 1 {
+			t.Errorf("%s has %q %d times, want once (error: %v): update the mutant", m.file, m.old, n, err)
+		}
 	}
 }
