@@ -185,6 +185,19 @@ func (i *instance) applyAll(t *testing.T) {
 		}
 		return m.Unapplied().IsEmpty()
 	})
+	i.finishCommits(t)
+}
+
+// finishCommits waits for the commits in progress, as the STOP SLAVE of a promotion does. MariaDB's position includes a
+// group commit before its rows are visible.
+func (i *instance) finishCommits(t *testing.T) {
+	t.Helper()
+	if i.SQL.Dialect().IsMariaDB() {
+		eventually(t, "the commits have finished", func() bool {
+			pause, err := mysql.PauseCommits(t.Context(), i.SQL)
+			return err == nil && pause.End(t.Context()) == nil
+		})
+	}
 }
 
 // catchUp starts replication if it is stopped, and waits until everything of the source is executed.
@@ -201,6 +214,7 @@ func (i *instance) catchUp(t *testing.T, source *instance) {
 		}
 		return m.Replication.Connected && m.Executed.Contains(want)
 	})
+	i.finishCommits(t)
 }
 
 func (i *instance) source(t *testing.T, of *instance) mysql.Source {
