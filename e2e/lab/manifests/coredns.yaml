@@ -61,9 +61,10 @@ spec:
         imagePullPolicy: Never
         args: ["-conf", "/etc/coredns/Corefile"]
         volumeMounts: [{name: config, mountPath: /etc/coredns, readOnly: true}]
-        readinessProbe: {httpGet: {path: /ready, port: 8181}, periodSeconds: 2}
-        livenessProbe: {httpGet: {path: /health, port: 8081}, periodSeconds: 10}
-        resources: {requests: {cpu: 10m, memory: 32Mi}}
+        readinessProbe: {httpGet: {path: /ready, port: 8181}, periodSeconds: 2, timeoutSeconds: 5}
+        livenessProbe: {httpGet: {path: /health, port: 8081}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 5}
+        # With a smaller share of a busy host, lookups and probes time out.
+        resources: {requests: {cpu: 100m, memory: 32Mi}}
       volumes: [{name: config, configMap: {name: coredns}}]
 ---
 apiVersion: v1
