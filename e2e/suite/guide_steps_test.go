@@ -12,6 +12,8 @@ import (
 
 func guideSubstitutions() []pageSubstitution {
 	return slices.Concat(storeSubstitutions, []pageSubstitution{
+		// The lab may have the Clusters of other tests.
+		{`cnmsql status -A`, "cnmsql status -A | grep -E '^(NAMESPACE|prod) '"},
 		// All nodes of the lab share one machine, and its default class can neither fill nor grow.
 		{`memory: 4Gi`, "memory: 1Gi"},
 		{`size: 20Gi`, "size: 20Gi, storageClass: " + framework.CSIStorageClass},
