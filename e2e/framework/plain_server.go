@@ -9,6 +9,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -120,6 +121,8 @@ func (s *PlainServer) podSpec(serverID int) corev1.PodSpec {
 		Containers: []corev1.Container{{
 			Name: "mysql", Image: s.Flavor.Image, Command: []string{"sh", "-c", s.script(serverID)},
 			VolumeMounts: []corev1.VolumeMount{{Name: "data", MountPath: PlainServerDir}, {Name: "tls", MountPath: "/tls"}},
+			// A BestEffort Pod starves on a busy host.
+			Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m")}},
 			StartupProbe: &corev1.Probe{
 				PeriodSeconds: 1, FailureThreshold: 180,
 				ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: []string{"sh", "-c", s.Client() + " -e 'DO 1'"}}},

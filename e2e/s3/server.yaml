@@ -60,6 +60,7 @@ spec:
       containers:
       - name: s3
         image: lab.local/s3:1
+        resources: {requests: {cpu: 10m}} # a BestEffort Pod starves on a busy host
         imagePullPolicy: Never
         args: ARGUMENTS
         env:

@@ -1,7 +1,7 @@
 # cert-manager v1.21.2 (Apache License 2.0), from the chart in its own module, with
 # this changed for a lab: one image for all components, which are told apart by
 # their first argument; no leader election, since each has one replica; readiness
-# asked every second; descriptions and Helm's labels left out.
+# asked every second; CPU requests; descriptions and Helm's labels left out.
 ---
 apiVersion: v1
 kind: Namespace
@@ -4787,6 +4787,7 @@ spec:
       containers:
       - name: cert-manager-cainjector
         image: lab.local/cert-manager:1
+        resources: {requests: {cpu: 10m}} # a BestEffort Pod starves on a busy host
         imagePullPolicy: Never
         args: [cainjector, --v=2, --metrics-listen-address=0]
         env:
@@ -4822,6 +4823,7 @@ spec:
       containers:
       - name: cert-manager-controller
         image: lab.local/cert-manager:1
+        resources: {requests: {cpu: 10m}} # a BestEffort Pod starves on a busy host
         imagePullPolicy: Never
         args: [controller, --v=2, --cluster-resource-namespace=$(POD_NAMESPACE)]
         ports:
@@ -4867,6 +4869,7 @@ spec:
       containers:
       - name: cert-manager-webhook
         image: lab.local/cert-manager:1
+        resources: {requests: {cpu: 10m}} # a BestEffort Pod starves on a busy host
         imagePullPolicy: Never
         args: [webhook, --v=2, --secure-port=10250, --dynamic-serving-ca-secret-namespace=$(POD_NAMESPACE), --dynamic-serving-ca-secret-name=cert-manager-webhook-ca,
           --dynamic-serving-dns-names=cert-manager-webhook, --dynamic-serving-dns-names=cert-manager-webhook.$(POD_NAMESPACE), --dynamic-serving-dns-names=cert-manager-webhook.$(POD_NAMESPACE).svc,
