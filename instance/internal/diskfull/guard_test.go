@@ -77,7 +77,9 @@ func TestTheReserveIsReleasedOnlyWhenClientsCannotUseIt(t *testing.T) {
 
 	// Each purge has space, although the server uses up all that is free.
 	index := filepath.Join(root, "index")
-	purge := func() error { return errors.Join(os.WriteFile(index, []byte("binlog.000002"), 0o600), os.Remove(index)) }
+	purge := func() error {
+		return errors.Join(os.WriteFile(index, []byte("binlog.000002"), 0o600), os.Remove(index))
+	}
 	for range 2 {
 		g.Expect(os.WriteFile(rows, make([]byte, 20*mib), 0o600)).To(MatchError(syscall.ENOSPC))
 		g.Expect(purge()).To(MatchError(syscall.ENOSPC))
