@@ -26,8 +26,9 @@ func (r *Reconciler) postpone(read *api.Cluster, d *core.Decision) transition.Ur
 	if u.AwaitsPrimary {
 		r.failovers.Set(key, true)
 	}
-	postponed := u.MayWait && r.failovers.Postpone(key)
-	d.FirstOnly = d.FirstOnly || postponed
+	if u.MayWait && r.failovers.Postpone(key) {
+		transition.YieldToOthers(d)
+	}
 	if !u.Completes {
 		return u
 	}

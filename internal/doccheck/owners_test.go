@@ -13,7 +13,15 @@ import (
 	"testing"
 )
 
-const ruleTree = "controllers/topology/internal/"
+const (
+	reconcilerPackage = "controllers/topology"
+	ruleTree          = reconcilerPackage + "/internal/"
+)
+
+// transitionFields are written only by package transition, like the fields of the transition itself.
+var transitionFields = []string{
+	"ClusterStatus.PrimaryTransition", "ClusterStatus.TargetPrimary", "ClusterStatus.TargetPrimaryTimestamp", "Decision.FirstOnly",
+}
 
 // lossEvidence are the fields that show whether a commit may have been lost.
 var lossEvidence = []string{
@@ -39,7 +47,8 @@ func (p typedPackage) field(n ast.Node) (name string, shared bool) {
 	return owner[strings.LastIndex(owner, ".")+1:] + "." + s.Obj().Name(), s.Indirect()
 }
 
-func (p typedPackage) writesTransition(n ast.Node) bool {
+// transitionWrites returns the fields of package transition that a statement assigns.
+func (p typedPackage) transitionWrites(n ast.Node) (fields []string) {
 	var targets []ast.Expr
 	switch n := n.(type) {
 	case *ast.AssignStmt:
@@ -47,16 +56,20 @@ func (p typedPackage) writesTransition(n ast.Node) bool {
 	case *ast.IncDecStmt:
 		targets = []ast.Expr{n.X}
 	}
-	return slices.ContainsFunc(targets, func(e ast.Expr) bool {
+	for _, e := range targets {
 		name, shared := p.field(e)
-		return name == "ClusterStatus.PrimaryTransition" || shared && (strings.HasPrefix(name, "PrimaryTransition.") || strings.HasPrefix(name, "Revocation."))
-	})
+		inTransition := strings.HasPrefix(name, "PrimaryTransition.") || strings.HasPrefix(name, "Revocation.")
+		if slices.Contains(transitionFields, name) || shared && inTransition {
+			fields = append(fields, name)
+		}
+	}
+	return fields
 }
 
-// typedRules type-checks the packages that make a topology decision.
+// typedRules type-checks the packages that make a topology decision, and the reconciler that carries it out.
 func typedRules(t *testing.T, fset *token.FileSet) map[string]typedPackage {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", module+"controllers/topology/core").Output()
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", module+reconcilerPackage).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,8 +81,8 @@ func typedRules(t *testing.T, fset *token.FileSet) map[string]typedPackage {
 	config := types.Config{Importer: importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })}
 	all := map[string]typedPackage{}
 	for path := range exports {
-		if name, is := strings.CutPrefix(path, module+ruleTree); is {
-			p := typedPackage{parseSources(t, fset, ruleTree+name), map[*ast.SelectorExpr]*types.Selection{}}
+		if name := strings.TrimPrefix(path, module); name == reconcilerPackage || strings.HasPrefix(name, ruleTree) {
+			p := typedPackage{parseSources(t, fset, name), map[*ast.SelectorExpr]*types.Selection{}}
 			if _, err := config.Check(path, fset, p.files, &types.Info{Selections: p.selections}); err != nil {
 				t.Fatal(err)
 			}
@@ -80,21 +93,22 @@ func typedRules(t *testing.T, fset *token.FileSet) map[string]typedPackage {
 }
 
 func TestSafetyFieldsHaveOneOwner(t *testing.T) {
-	const transitionWrite = "a write of the transition"
-	fset, unseen := token.NewFileSet(), append([]string{transitionWrite}, lossEvidence...)
+	fset, unseen := token.NewFileSet(), slices.Concat(transitionFields, lossEvidence)
 	for name, p := range typedRules(t, fset) {
 		belongs := func(n ast.Node, what, owner string) {
 			unseen = slices.DeleteFunc(unseen, func(s string) bool { return s == what })
-			if name != owner {
+			if name != ruleTree+owner {
 				t.Errorf("%s: %s belongs in package %s", fset.Position(n.Pos()), what, owner)
 			}
 		}
 		for _, file := range p.files {
 			for n := range ast.Preorder(file) {
-				if field, _ := p.field(n); slices.Contains(lossEvidence, field) {
+				// The reconciler gathers and measures the evidence.
+				if field, _ := p.field(n); slices.Contains(lossEvidence, field) && name != reconcilerPackage {
 					belongs(n, field, "durability")
-				} else if p.writesTransition(n) {
-					belongs(n, transitionWrite, "transition")
+				}
+				for _, field := range p.transitionWrites(n) {
+					belongs(n, field, "transition")
 				}
 			}
 		}

@@ -32,7 +32,7 @@ func (o *operator) postpone(read *stored, d *core.Decision) {
 	}
 	if w.t < o.surges.ends {
 		o.say("postpones its status write")
-		d.FirstOnly = true
+		transition.YieldToOthers(d)
 		w.postponed++
 	}
 }

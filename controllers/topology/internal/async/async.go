@@ -27,21 +27,15 @@ func Judge(p *plan.Plan) plan.Judge {
 }
 
 // Finish classifies a new transition and advances status.replica. It releases the lease of a holder whose container has
-// exited, before the status is written. If the lease has not expired yet, that is all the decision does: the next one
-// starts from the free lease.
+// exited.
 func Finish(p *plan.Plan) {
 	durability.RecordMayLapse(p)
 	if divergence.TimelineRecorded(p.View) || p.Status.AutoReinit != nil {
 		transition.Classify(p)
 	}
 	replicacluster.Advance(p)
-	switch a := transition.FreeLease(p); {
-	case a == nil:
+	if !transition.FreeLease(p) {
 		transition.YieldToPromotion(p)
-	case p.Snapshot.Lease.Free():
-		p.Decision.First = append(p.Decision.First, *a)
-	default:
-		p.Decision.First, p.Decision.FirstOnly = []plan.Action{*a}, true
 	}
 }
 

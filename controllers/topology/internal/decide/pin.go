@@ -8,6 +8,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/transition"
 	"cnmsql.co/operator/instance/pace"
 )
 
@@ -52,9 +53,8 @@ func pinPrimary(p *plan.Plan) bool {
 	case !within(p, &metav1.MicroTime{Time: last.At}, pinLead):
 		return false
 	}
-	// The former primary refuses clients while the status has the transition, so that ends only after the labels have moved.
-	if stored := &p.Cluster.Status; storedPrimary(p) && stored.PrimaryTransition != nil && slices.Equal(stored.DivergedInstances, p.Status.DivergedInstances) {
-		p.Decision.FirstOnly = true
+	if storedPrimary(p) {
+		transition.YieldToLabels(p)
 	}
 	return true
 }

@@ -127,7 +127,7 @@ func switchoverRequested(p *plan.Plan) bool {
 		p.SetOutcome(api.PhaseReady, api.ReasonHealthy, "the switchover to %s is waiting for its next status report: %s", to, why)
 		p.Recheck(time.Second)
 	default:
-		p.Status.TargetPrimary = p.Status.CurrentPrimary
+		transition.DropRequest(p)
 		p.Warn(api.EventSwitchoverRefused, "%s cannot become the primary: %s", to, why)
 		return false
 	}

@@ -50,8 +50,7 @@ func CompleteTransition(p *plan.Plan) {
 		failover.DeleteUnreachable(p, t)
 	}
 	p.Status.PrimaryOpening = nil
-	if p.Status.TargetPrimary == t.From {
-		p.Status.TargetPrimary = t.To
+	if transition.DropLateCancel(p, t) {
 		p.Warn(api.EventSwitchoverRefused, "the request for %s came too late to cancel the promotion of %s; to switch back, repeat it", t.From, t.To)
 	}
 	p.Event(api.EventPromoted, "%s is the primary (%s, generation %d)", t.To, t.Kind, t.Generation)

@@ -106,7 +106,7 @@ func Hibernated(p *plan.Plan) bool {
 	if asleep {
 		phase = api.PhaseHibernated
 		if to := p.RequestedPrimary(); to != "" {
-			p.Status.TargetPrimary = p.Status.CurrentPrimary
+			transition.DropRequest(p)
 			p.Warn(api.EventSwitchoverRefused, "%s cannot become the primary: the Cluster is hibernated", to)
 		}
 	}

@@ -116,9 +116,7 @@ func retry(p *plan.Plan, t *api.PrimaryTransition, why string) {
 	p.Status.LastElection = &api.Election{
 		At: metav1.NewTime(p.Snapshot.Now), Verdict: why, Candidates: []api.Candidate{{Instance: t.To, Eligible: true, Refused: true}},
 	}
-	if p.Status.TargetPrimary == t.To {
-		p.Status.TargetPrimary = p.Status.CurrentPrimary
-	}
+	transition.DropRequestFor(p, t.To)
 	transition.StartBootstrap(p, t.Cause, "", why)
 }
 

@@ -56,10 +56,7 @@ func promote(p *plan.Plan, v View, t api.PrimaryTransition) {
 		began = since.Time
 	}
 	failover.EndHealthyPeriod(p, began)
-	// A request for a third instance stays.
-	if to := st.TargetPrimary; to == "" || to == st.CurrentPrimary || to == t.To {
-		st.TargetPrimary = v.Primary
-	}
+	transition.TargetElected(p, v.Primary, t.To)
 	st.CurrentPrimary, st.CurrentPrimaryTimestamp = v.Primary, new(p.Now())
 	st.CurrentPrimaryGeneration++
 	st.PromotionGTIDExecuted, st.CurrentPrimaryServerUUID = server.Executed.String(), server.ServerUUID

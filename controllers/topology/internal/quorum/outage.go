@@ -40,8 +40,8 @@ func GroupDown(p *plan.Plan) bool {
 	if !running {
 		return false
 	}
-	if t := p.Pending(); t != nil && p.Status.TargetPrimary == t.To {
-		p.Status.TargetPrimary = p.Status.CurrentPrimary
+	if t := p.Pending(); t != nil {
+		transition.DropRequestFor(p, t.To)
 	}
 	transition.StartBootstrap(p, outageCause(p), "", "no instance is in a group")
 	awaitAnswers(p, count(p.View))

@@ -31,8 +31,8 @@ func boundPause(p *plan.Plan, t *api.PrimaryTransition) {
 		return
 	}
 	transition.Withdraw(p)
-	if t.Cause != api.CauseAsked && p.Status.TargetPrimary == t.To {
-		p.Status.TargetPrimary = t.From
+	if t.Cause != api.CauseAsked {
+		transition.DropRequestFor(p, t.To)
 	}
 	catchup.WaitAgain(p, t)
 	p.Warn(api.EventSwitchoverWaiting, "the switchover to %s took more than %s, because %s; %s resumes until the next attempt", t.To, catchup.MaxPause, why, t.From)

@@ -152,7 +152,7 @@ func Requested(p *plan.Plan) bool {
 		p.Recheck(time.Second)
 		return true
 	default:
-		p.Status.TargetPrimary = p.Status.CurrentPrimary
+		transition.DropRequest(p)
 		p.Warn(api.EventSwitchoverRefused, "%s cannot become the primary: %s", to, why)
 		p.SetOutcome(api.PhaseReady, api.ReasonHealthy, "")
 		return true

@@ -8,6 +8,7 @@
 //
 // Each start is a new attempt, which voids the instances' answers to the one before. A revocation outlives attempts.
 //
-// The package also takes the lease from a holder that keeps it (evict.go), and says when a status write may wait for a
-// promotion (postpone.go). It is pure. TestSafetyFieldsHaveOneOwner fails if another rule writes the transition.
+// The package also keeps status.targetPrimary (target.go), takes the lease from a holder that keeps it (evict.go), and
+// says when a status write waits (postpone.go). It is pure. TestSafetyFieldsHaveOneOwner fails if another rule or the
+// reconciler writes the transition, the target or Decision.FirstOnly.
 package transition

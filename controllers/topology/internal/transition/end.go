@@ -25,5 +25,5 @@ func Withdraw(p *plan.Plan) { p.Status.PrimaryTransition = nil }
 // Abort is Withdraw, and also drops the request.
 func Abort(p *plan.Plan) {
 	Withdraw(p)
-	p.Status.TargetPrimary = p.Status.CurrentPrimary
+	DropRequest(p)
 }

@@ -26,7 +26,21 @@ func EvictHolder(p *plan.Plan, i *snapshot.Instance, why string) bool {
 	return len(p.KeptClaims(i.Name)) == 0
 }
 
-// FreeLease releases the primary lease for a manager whose container has exited, and its server with it. The next
+// FreeLease releases the primary lease for a holder that cannot, before the status is written, and reports whether it
+// does. If the lease has not expired yet, that is all the decision does: the next one starts from the free lease.
+func FreeLease(p *plan.Plan) bool {
+	switch a := leaseRelease(p); {
+	case a == nil:
+		return false
+	case p.Snapshot.Lease.Free():
+		p.Decision.First = append(p.Decision.First, *a)
+	default:
+		p.Decision.First, p.Decision.FirstOnly = []plan.Action{*a}, true
+	}
+	return true
+}
+
+// leaseRelease returns the release for a manager whose container has exited, and its server with it, or nil. The next
 // manager in the same Pod has another boot ID, and writes that to the lease before it makes the server writable.
 //
 // The exit is the kubelet's claim. A container runtime that has lost track of a container may report it as exited while
@@ -34,7 +48,7 @@ func EvictHolder(p *plan.Plan, i *snapshot.Instance, why string) bool {
 // running, it needs no help.
 //
 // It also releases a lease that its holder has surrendered. That is the holder's own release, written by the operator.
-func FreeLease(p *plan.Plan) *plan.Action {
+func leaseRelease(p *plan.Plan) *plan.Action {
 	l := p.Snapshot.Lease
 	if l.Surrendered {
 		instance, podUID, _ := strings.Cut(l.Holder, "/")

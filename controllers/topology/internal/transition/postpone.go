@@ -12,10 +12,13 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
-// A status write waits in two cases, and never if it changes which instances have diverged:
+// A status write waits in three cases, and never if it changes which instances have diverged:
 //
 //   - It would delay this Cluster's promotion. YieldToPromotion decides that as part of the rules.
-//   - It would delay the failovers of other Clusters. Urgency.MayWait allows that, and the caller knows of the others.
+//   - It would end a transition before the labels have moved. See YieldToLabels.
+//   - It would delay the failovers of other Clusters. The caller knows of the others, and calls YieldToOthers.
+//
+// FreeLease also ends a pass before its commit. The release starts the next pass at once.
 
 // The codes of the rules that follow a promotion.
 const (
@@ -39,7 +42,7 @@ const (
 func YieldToPromotion(p *plan.Plan) {
 	stored := &p.Cluster.Status
 	t := stored.PrimaryTransition
-	if t == nil || t.From == "" || !aboutToServe(p, t) || !slices.Equal(stored.DivergedInstances, p.Status.DivergedInstances) {
+	if t == nil || t.From == "" || !aboutToServe(p, t) || changesDiverged(stored, p.Status) {
 		return
 	}
 	var left time.Duration
@@ -60,6 +63,21 @@ func aboutToServe(p *plan.Plan, t *api.PrimaryTransition) bool {
 	from, to := p.InstanceOrEmpty(t.From), p.Instance(t.To)
 	return to.Running() && !to.Report.Leads() && !to.RefusesPromotion(t) && !p.Fenced(t.To) && to.Report.MySQL.Unapplied().IsEmpty() &&
 		p.Snapshot.Lease.HeldBy(t.To) && (p.Snapshot.Pin != nil || from.Pod == nil || from.Pod.Role != api.RolePrimary)
+}
+
+// YieldToLabels ends a pass before its commit if that would remove a completed transition while the labels still wait
+// for the pin. The former primary refuses clients only while the status has the transition.
+func YieldToLabels(p *plan.Plan) {
+	if stored := &p.Cluster.Status; stored.PrimaryTransition != nil && !changesDiverged(stored, p.Status) {
+		p.Decision.FirstOnly = true
+	}
+}
+
+// YieldToOthers ends a pass before its commit, for the failovers of other Clusters. Urgency.MayWait must allow that.
+func YieldToOthers(d *plan.Decision) { d.FirstOnly = true }
+
+func changesDiverged(stored, next *api.ClusterStatus) bool {
+	return !slices.Equal(stored.DivergedInstances, next.DivergedInstances)
 }
 
 // Urgency is how a decision competes with those of other Clusters.
@@ -104,6 +122,6 @@ func canWait(read *api.Cluster, d *plan.Decision) bool {
 	}
 	return (finished || stillPromoting(read, d)) &&
 		!slices.ContainsFunc(d.Actions, urgent) &&
-		slices.Equal(read.Status.DivergedInstances, d.Status.DivergedInstances) && !durability.RecordsShutdown(&d.Status) &&
+		!changesDiverged(&read.Status, &d.Status) && !durability.RecordsShutdown(&d.Status) &&
 		equality.Semantic.DeepEqual(read.Status.NeverPromote, d.Status.NeverPromote)
 }

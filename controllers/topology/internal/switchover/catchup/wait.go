@@ -7,6 +7,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/transition"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -48,7 +49,7 @@ func await(p *plan.Plan, cause api.TransitionCause, i *snapshot.Instance, obstac
 func Abort(p *plan.Plan, why string) {
 	c := p.Status.CatchUp
 	if c.Awaits(api.CauseAsked, p.Status.TargetPrimary) {
-		p.Status.TargetPrimary = p.Status.CurrentPrimary
+		transition.DropRequest(p)
 	}
 	p.Status.CatchUp, p.CatchUpTracked = nil, false
 	warnAborted(p, c, why)
