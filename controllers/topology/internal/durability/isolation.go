@@ -3,21 +3,67 @@ package durability
 import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
 )
 
-// CoversLapse reports whether a replica holds all that the primary committed without acknowledgements, and the primary
-// waits for them again. A lapse stays recorded while it has too few ackers.
+// CoversLapse reports whether a running replica holds every commit that a partitioned primary confirmed to a client
+// without the acknowledgement of an instance. Call those commits unacked. No server reports that set, so the function
+// looks for an upper bound of it that can no longer grow:
+//
+//	unacked ⊆ bound ⊆ held by the replica
+//
+//	what is known of the primary                       bound
+//	external replicas acknowledged                     none: they may confirm any later commit
+//	it lapsed, and is unreachable                      none: the lapse may continue
+//	it is in a lapse that is not recorded yet          none: the lapse continues
+//	every commit has waited                            the empty set
+//	it may have lapsed, and its commits now wait       its executed set, and that of a recorded lapse
+//	it may have lapsed, and a failover is stopping it  the set of a recorded lapse
+//	it may have lapsed, and neither is so              none
+//
+// The first row that applies counts. A primary that steps down finishes its waiting commits after it has disconnected
+// their clients, so in a failover its executed set is no longer a useful bound. A lapse stays recorded while the primary
+// has too few ackers, even if its commits wait again.
 func CoversLapse(view *plan.View, i *snapshot.Instance) bool {
-	r, held := view.InstanceOrEmpty(view.Status.CurrentPrimary).Report, i.Report.MySQL.Held()
-	switch lapse := view.Status.SemiSync.Lapse; {
-	case lapsed(view) && (r == nil || lapse.Outsiders || !held.Contains(view.ParseOrEmpty(lapse.Executed))):
-		return false
-	case !lapsed(view) && r != nil && r.MySQL.Writable() && r.MySQL.SemiSync.SourceEnabled && !r.MySQL.SemiSync.SourceActive: // the lapse is not recorded yet
-		return false
-	case !lapsed(view) && view.Status.AcksBegan() && (!mayHaveLapsed(view) || ackTimeout(view) > 0): // MayStopWaiting judges a known timeout
-		return true
+	bound, known := unackedBound(view)
+	return known && i.Report.MySQL.Held().Contains(bound)
+}
+
+// unackedBound returns the bound that CoversLapse defines. known is false if there is none.
+func unackedBound(view *plan.View) (bound gtid.Set, known bool) {
+	primary := view.InstanceOrEmpty(view.Status.CurrentPrimary).Report
+	switch {
+	case externalAckers(view):
+		return bound, false
+	case lapsed(view) && primary == nil:
+		return bound, false
+	case lapsed(view):
+		bound = view.ParseOrEmpty(view.Status.SemiSync.Lapse.Executed)
+	case commitsWithoutWaiting(primary):
+		return bound, false
+	case alwaysWaited(view):
+		return bound, true
 	}
-	return view.FailingOver() || r.AcksMissing() && held.Contains(r.MySQL.Executed)
+	switch {
+	case view.FailingOver():
+		return bound, true
+	case primary.AcksMissing():
+		return bound.Union(primary.MySQL.Executed), true
+	}
+	return bound, false
+}
+
+// commitsWithoutWaiting reports whether a report shows a writable primary whose semi-sync has fallen back to asynchronous.
+func commitsWithoutWaiting(r *protocol.Report) bool {
+	return r != nil && r.MySQL.Writable() && r.MySQL.SemiSync.SourceEnabled && !r.MySQL.SemiSync.SourceActive
+}
+
+// alwaysWaited reports whether every commit of a primary without a known lapse has waited for acknowledgements. If the
+// primary has a timeout now, the caller must rule out with MayStopWaiting that it has expired.
+func alwaysWaited(view *plan.View) bool {
+	unknownTimeout := mayHaveLapsed(view) && ackTimeout(view) == 0
+	return view.Status.AcksBegan() && !unknownTimeout
 }
 
 // MayStopWaiting reports whether the semi-sync timeout could expire before the primary has stepped down.
