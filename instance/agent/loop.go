@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"strings"
 	"sync/atomic"
@@ -75,6 +76,7 @@ type Loop struct {
 	// timeline resolved the GTID sets in peers.
 	timeline      gtid.Timeline
 	asked         time.Duration
+	slowQuery     bool // the last query of the peers outlasted its responses
 	refusal       *role.Refusal
 	refusedAt     time.Duration
 	retryAt       time.Duration // when to retry broken replication; 0 if it is not broken
@@ -202,11 +204,10 @@ func (l *Loop) decide(ctx context.Context, m *moment, ahead <-chan live) (role.D
 		d := role.Decide(m.facts, m.intent)
 		switch d.Step.Kind {
 		case role.AskPeers:
-			l.asked = l.o.Clock.Now()
-			l.peers = l.ask(ctx, m)
-			m.facts.Peers = l.answers(l.o.Clock.Now())
-			m.facts.Lease = l.leaseFacts()
-			l.o.Log.V(1).Info("queried the peers", "why", d.Why, "answers", len(l.peers.Answers))
+			if err := l.queryPeers(ctx, m); err != nil {
+				return d, err
+			}
+			l.o.Log.V(1).Info("queried the peers", "why", d.Why, "answers", len(m.facts.Peers.Answers))
 		case role.Confirm:
 			cluster, err := l.live(ctx, ahead)
 			if err != nil {
@@ -223,6 +224,23 @@ func (l *Loop) decide(ctx context.Context, m *moment, ahead <-chan live) (role.D
 		}
 	}
 	return role.Decision{}, errors.New("no decision after repeated queries to the peers or the API server")
+}
+
+// queryPeers adds the peers' responses to m. A query that outlasts pace.AnswersLast shows that this process was paused,
+// so the rest of m is old too, and a peer may only seem unreachable: the first such query returns errStale. If the next
+// is as slow, it is used, because a starved manager would otherwise never proceed. That is no less safe than a pause
+// after the decision, which every step must tolerate.
+func (l *Loop) queryPeers(ctx context.Context, m *moment) error {
+	l.asked = l.o.Clock.Now()
+	l.peers = l.ask(ctx, m)
+	took, repeated := l.o.Clock.Now()-l.asked, l.slowQuery
+	l.slowQuery = took > pace.AnswersLast
+	if l.slowQuery && !repeated {
+		l.peers = nil
+		return fmt.Errorf("%w: querying the peers took %s", errStale, took.Round(time.Millisecond))
+	}
+	m.facts.Peers, m.facts.Lease = l.lastAnswers(), l.leaseFacts()
+	return nil
 }
 
 // ask queries the peers that the next decision depends on.
@@ -243,7 +261,7 @@ func (l *Loop) idle(m *moment, d role.Decision) time.Duration {
 		if l.waitKey != "" {
 			l.o.Log.Info(d.Why)
 		}
-		l.waitKey, l.peers = "", nil
+		l.waitKey, l.peers, l.slowQuery = "", nil, false
 		return pace.RestPause
 	}
 	l.peers = nil

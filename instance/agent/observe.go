@@ -43,14 +43,16 @@ func (l *Loop) observe(ctx context.Context) moment {
 	f.Closed = l.externallyReadOnly(m.cluster, f.MySQL)
 	f.Lease = l.leaseFacts()
 	now := l.o.Clock.Now()
+	// What the server reported may have ended since, if this process was paused.
+	age := now - m.readAt
 	f.NoRoom = l.o.NoRoom != nil && l.o.NoRoom()
 	f.ServerStuck = l.unresponsive.Track(runs && !f.ServerRunning, now) >= pace.HangBound ||
-		l.stillWritable.Track(role.Unclosed(f, m.intent), now) >= pace.CloseBound(f.NoRoom)
+		l.stillWritable.Track(role.Unclosed(f, m.intent), now)-age >= pace.CloseBound(f.NoRoom)
 	f.HandoverOverdue = l.handover.Track(role.HandingOver(f, m.intent), now) >= pace.HandoffBound
 	f.LeavingOverdue = l.leaving.Track(m.intent.Leaving, now) >= pace.LeaveBound
 	f.LetGo = int64(now) < l.releaseUntil.Load()
 	f.TransitionKnown = l.attempt.known(m.intent.Transition, now)
-	f.AcksOverdue = acksOverdue(&l.acks, f.MySQL, m.intent.AckTimeoutMillis, now)
+	f.AcksOverdue = acksOverdue(&l.acks, f.MySQL, m.intent.AckTimeoutMillis, now, age)
 	f.ApplierLocked = l.applierLocked(ctx, &f, m.intent, now)
 	f.Misled = l.hasMisroutedClients(ctx, &f, m.intent, now)
 	f.StaleLogin = l.o.StaleLogin != nil && f.MySQL != nil && l.o.StaleLogin(f.MySQL.Replication)
@@ -99,13 +101,17 @@ func (l *Loop) retryDue(m *protocol.MySQL, now time.Duration) bool {
 	return now >= l.retryAt
 }
 
-// answers returns the last peer responses unless they are too old. SinceLease refers to the current acquisition of the
-// lease.
+// answers returns the last peer responses, or nil if they are too old.
 func (l *Loop) answers(now time.Duration) *role.Peers {
 	if l.peers == nil || now-l.asked > pace.AnswersLast {
 		l.peers = nil
 		return nil
 	}
+	return l.lastAnswers()
+}
+
+// lastAnswers returns the responses in l.peers. SinceLease refers to the current acquisition of the lease.
+func (l *Loop) lastAnswers() *role.Peers {
 	acquired, holding := l.o.Keeper.AcquiredAt()
 	return &role.Peers{SinceLease: holding && l.asked >= acquired, Answers: l.peers.Answers, Silent: l.peers.Silent}
 }

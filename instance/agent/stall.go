@@ -13,12 +13,13 @@ import (
 
 // acksOverdue reports whether commits have waited longer than the configured timeout. mysqld may not release them
 // itself: they can have started under another timeout, and the timeout of those queued behind them has not started.
-func acksOverdue(s *clock.Stall, m *protocol.MySQL, timeoutMillis int64, now time.Duration) bool {
+// age is how old m may be; that time does not count.
+func acksOverdue(s *clock.Stall, m *protocol.MySQL, timeoutMillis int64, now, age time.Duration) bool {
 	if m == nil || !m.SemiSync.SourceEnabled || timeoutMillis == 0 {
 		s.Reset()
 		return false
 	}
-	waited := s.Track(m.SemiSync.Waiting > 0, m.SemiSync.Done, now)
+	waited := s.Track(m.SemiSync.Waiting > 0, m.SemiSync.Done, now) - age
 	return waited >= time.Duration(timeoutMillis)*time.Millisecond+pace.AckMargin
 }
 

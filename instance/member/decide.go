@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/proxy/rolestream"
 )
@@ -113,7 +112,7 @@ func (p *pass) ask() {
 
 // answersSince returns recent reports of the peers that were requested at t or later. If there are none, it asks.
 func (p *pass) answersSince(t time.Duration) (reports []protocol.Report, ok bool) {
-	if a := p.m.peers; a != nil && a.askedAt >= t && p.f.Now-a.askedAt <= pace.AnswersLast {
+	if a := p.m.peers; a != nil && a.askedAt >= t && p.f.Now <= a.expiresAt {
 		return a.reports, true
 	}
 	p.ask()

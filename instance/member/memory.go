@@ -57,6 +57,19 @@ type outcome struct {
 type answers struct {
 	askedAt time.Duration
 	reports []protocol.Report
+	// slow reports whether the round took most of pace.AnswersLast. expiresAt is when the reports are too old.
+	slow      bool
+	expiresAt time.Duration
+}
+
+// next returns the round after a, which may be nil. Reports age from the start of their round, so one that a pause has
+// delayed is repeated. If that is slow too, its reports age from its end: a starved manager would otherwise never proceed.
+func (a *answers) next(reports []protocol.Report, askedAt, now time.Duration) *answers {
+	round := &answers{askedAt: askedAt, reports: reports, slow: now-askedAt > pace.AnswersLast/2, expiresAt: askedAt + pace.AnswersLast}
+	if round.slow && a != nil && a.slow {
+		round.expiresAt = now + pace.AnswersLast
+	}
+	return round
 }
 
 // serverMemory is about one mysqld process.
@@ -185,7 +198,7 @@ func (m *Memory) succeeded(run running, r Result, now time.Duration) {
 	case RefuseClients:
 		m.server.sessions = false
 	case AskPeers:
-		m.peers = &answers{askedAt: run.since, reports: r.Reports}
+		m.peers = m.peers.next(r.Reports, run.since, now)
 	default:
 	}
 }

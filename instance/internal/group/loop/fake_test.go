@@ -55,6 +55,8 @@ type pod struct {
 	peerGroup    *protocol.Group
 	peerExecuted gtid.Set
 	peerHistory  *protocol.GroupHistory
+	// askTakes is how long each query of the peer takes.
+	askTakes time.Duration
 	// hangs names the call that returns only when its context ends.
 	hangs      string
 	apiDown    bool
@@ -284,6 +286,7 @@ func (p *pod) Live(context.Context) (*api.Cluster, error) {
 }
 
 func (p *pod) Ask(context.Context, []string) []protocol.Report {
+	time.Sleep(p.askTakes)
 	if g := get(p, func() *protocol.Group { return p.peerGroup }); g != nil {
 		return []protocol.Report{{Instance: peer, MySQL: &protocol.MySQL{Group: g, Executed: p.peerExecuted}, Membership: &protocol.Membership{History: p.peerHistory}}}
 	}

@@ -11,6 +11,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/member"
+	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -53,6 +54,14 @@ func TestAServerJoinsWithoutTheAPIServerAndThenRests(t *testing.T) {
 		p.awaitCalls(time.Second, "read-only", "leave", join, "admit")
 		p.await(2*time.Minute, "deciding", func() bool { return p.publishes > 100 })
 		p.awaitCalls(0)
+	})
+}
+
+func TestAServerJoinsAlthoughEveryQueryOfItsPeersIsSlow(t *testing.T) {
+	run(t, func(p *pod) {
+		p.askTakes = pace.AnswersLast + time.Second
+		p.start()
+		p.awaitCalls(time.Minute, "leave", join, "admit")
 	})
 }
 
