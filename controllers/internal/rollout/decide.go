@@ -50,9 +50,9 @@ func (p *pass) run() {
 	}
 	p.releaseSuperseded()
 	if p.r.State == api.RolloutHalted {
-		if p.restore(); !p.restoring() {
-			// Another instance may have received the target before the halt.
-			p.haltOnFailure()
+		// Another instance may have received the target, or an earlier one, before the halt.
+		if p.restore(); !p.restoring() && !p.haltOnFailure() {
+			p.restoreEarlierFailure()
 		}
 		return
 	}
@@ -94,18 +94,21 @@ func (p *pass) progress() {
 
 // open starts a rollout of the present spec. Instances that an unfinished rollout has updated keep what they run.
 func (p *pass) open() {
+	unproven := slices.Clone(p.r.Unproven)
+	// An instance without a Pod may have run the former target, and may have upgraded its data.
+	stale := slices.DeleteFunc(slices.Clone(p.r.Instances), func(name string) bool {
+		i := p.instance(name)
+		return i.Pod == nil || i.Revision == p.want(name)
+	})
+	p.withdraw(func(name string) bool { return slices.Contains(stale, name) })
 	old := *p.r
 	next := api.RolloutStatus{
 		State: api.RolloutChecking, Target: p.target, TargetInputs: p.Cluster.RevisionInputs(), StartedAt: new(p.now()),
 		Stable: old.Stable, Superseded: old.Superseded, StableVersion: cmp.Or(old.StableVersion, p.Cluster.Status.ServerVersion),
+		Unproven: unproven,
 	}
-	// An instance without a Pod may have run the former target, and may have upgraded its data.
-	updated := slices.DeleteFunc(slices.Clone(old.Instances), func(name string) bool {
-		i := p.instance(name)
-		return i.Pod != nil && i.Revision != p.want(name)
-	})
-	if len(updated) > 0 && old.TargetInputs != "" {
-		next.Superseded = append(next.Superseded, api.SupersededRevision{Instances: updated, Inputs: old.TargetInputs})
+	if len(old.Instances) > 0 && old.TargetInputs != "" {
+		next.Superseded = append(next.Superseded, api.SupersededRevision{Instances: old.Instances, Inputs: old.TargetInputs})
 	}
 	*p.r = next
 }

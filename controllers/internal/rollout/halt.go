@@ -101,7 +101,7 @@ func (p *pass) halt(reason, problem string, failed *Instance) {
 		upgraded = append(upgraded, failed.Name)
 	}
 	p.r.Step, p.r.PodMissingSince = nil, nil
-	p.unlist(func(name string) bool {
+	p.withdraw(func(name string) bool {
 		i := p.instance(name)
 		return !slices.Contains(upgraded, name) && (i == failed || i.Pod != nil && i.Revision != p.target)
 	})

@@ -39,7 +39,7 @@ func (p *pass) decided() *api.Cluster {
 // pending lists the instances that still need a step.
 func (p *pass) pending() []*Instance {
 	return slices.DeleteFunc(slices.Clone(p.members), func(i *Instance) bool {
-		return (i.Pod == nil || i.Revision == p.target) && p.want(i.Name) == p.target
+		return (i.Pod == nil || i.Revision == p.target) && p.want(i.Name) == p.target && !p.superseded(i.Name)
 	})
 }
 

@@ -69,10 +69,11 @@ func (p *pass) pauseForFence(name string) {
 
 // list gives an instance the target.
 func (p *pass) list(i *Instance) {
+	unproven := p.outOfService(i) || p.down(i) && !p.failedOnEarlierTarget(i)
 	p.unlist(named(i.Name))
 	p.dropSuperseded(named(i.Name))
 	p.r.Instances = append(p.r.Instances, i.Name)
-	if p.outOfService(i) || p.down(i) {
+	if unproven {
 		p.r.Unproven = append(p.r.Unproven, i.Name)
 	}
 }
@@ -89,6 +90,7 @@ func (p *pass) newStep(i *Instance) *api.RolloutStep {
 // their repair.
 const (
 	turnDownPrimary = iota
+	turnFailed
 	turnDown
 	turnReplica
 	turnPrimary
@@ -116,6 +118,9 @@ func (p *pass) turn(i *Instance) int {
 	if p.onLostNode(i) {
 		return turnLost
 	}
+	if p.failedOnEarlierTarget(i) {
+		return turnFailed
+	}
 	if i.DataGone() && p.verdict().SeriesChange && p.primary().Revision != p.target {
 		// It can be cloned only with the primary's series.
 		return turnReplica
@@ -139,7 +144,7 @@ func (p *pass) whyNotNow(next *Instance) string {
 	return ""
 }
 
-// yieldStep abandons a step that fencing or a change of primary has overtaken, so that the order is decided again.
+// yieldStep abandons a step that fencing, a change of primary or an earlier failure has overtaken, so that the order is decided again.
 func (p *pass) yieldStep() {
 	s := p.r.Step
 	if s == nil {
@@ -150,12 +155,14 @@ func (p *pass) yieldStep() {
 	promoted := p.turn(i) == turnPrimary && untouched && slices.ContainsFunc(pending, func(other *Instance) bool { return other != i && p.turn(other) < turnLost })
 	stranded := !p.isPrimary(i) && slices.Contains(pending, p.primary()) && p.turn(p.primary()) == turnDownPrimary
 	lost := p.stuckOnLostNode(i)
-	if !promoted && !stranded && !lost && p.unfenced(i) {
+	overtaken := untouched && i.Running() && s.Method != api.UpdateByRecreate && p.turn(i) != turnFailed &&
+		slices.ContainsFunc(pending, p.failedOnEarlierTarget)
+	if !promoted && !stranded && !lost && !overtaken && p.unfenced(i) {
 		return
 	}
 	p.r.Step = nil
 	if (untouched || lost) && !slices.Contains(p.verdict().Upgraded, i.Name) {
-		p.unlist(named(i.Name))
+		p.withdraw(named(i.Name))
 	}
 }
 

@@ -148,6 +148,6 @@ func (p *pass) yieldToRepair() {
 	untouched := i.hasOldPod(p.r.Step) && i.Running() && i.Revision != p.target && !i.reloaded(p.target)
 	if untouched && slices.ContainsFunc(p.pending(), p.repairDue) {
 		p.r.Step = nil
-		p.unlist(named(i.Name))
+		p.withdraw(named(i.Name))
 	}
 }
