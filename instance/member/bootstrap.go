@@ -41,7 +41,7 @@ func (p *pass) answerBootstrap(t *api.PrimaryTransition) {
 		p.answer(protocol.BootstrapSpent, why)
 		return
 	}
-	isolated := 1+len(reports) < p.i.MinMembers
+	isolated := p.isolated(reports)
 	if t.To == "" && p.awaitsRecount(isolated, reports) {
 		p.d.Why = "waiting for the other instances to notice this one"
 		return

@@ -18,7 +18,9 @@ func Decide(m *Memory, f Facts, i Intent) Decision {
 		p.manageMembership()
 		p.manageClients()
 		p.maintainHistory()
+		p.d.Membership.MinMembers = m.server.minMembers
 	}
+	p.reportReach()
 	if t := i.Switchover; t != nil && m.handover.refusal != "" {
 		p.d.Membership.FailedHandover, p.d.Membership.HandoverError = t.Attempt, m.handover.refusal
 	}

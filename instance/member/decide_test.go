@@ -340,7 +340,7 @@ func TestJoinsBackOffToThirtySeconds(t *testing.T) {
 	after(time.Minute + 5*time.Second)(w)
 	w.exit()
 	w.run(500 * time.Millisecond)
-	if len(w.times(Join)) != 1 || w.last.Membership != (protocol.Membership{}) {
+	if len(w.times(Join)) != 1 || w.last.Membership != (protocol.Membership{MinMembers: 1}) {
 		t.Errorf("after a settled membership: steps %q, %+v", w.kinds(), w.last.Membership)
 	}
 }

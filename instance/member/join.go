@@ -39,7 +39,7 @@ func (p *pass) rejoin() {
 		// The group would refuse the join, and its majority may depend on this instance's former process.
 		p.d.Why = "waiting for the group to expel this instance before it rejoins"
 	case p.sharesHistory(history) && p.contained(members) && p.hasDonor(members) && p.recorded(history):
-		p.join(members)
+		p.join(members, p.isolated(reports))
 	}
 }
 
@@ -105,14 +105,17 @@ func unanswered(members []protocol.Report) string {
 	return ""
 }
 
-func (p *pass) join(members []protocol.Report) {
-	if n := p.m.join.count; n > 0 {
-		if name := unanswered(members); name != "" {
-			// After each join the group would expel one of the two, which may be its primary.
-			p.d.Why = "not rejoining the group while its member " + name + " is unreachable from this instance"
-			p.problem(protocol.JoinFailed, p.d.Why)
-			return
-		}
+// join starts a join when that is due. A member whose manager does not answer may still be reachable for the group, so an
+// instance tries once anyway, unless it is isolated.
+func (p *pass) join(members []protocol.Report, isolated bool) {
+	n := p.m.join.count
+	if name := unanswered(members); name != "" && (n > 0 || isolated) {
+		// After each join the group would expel one of the two, which may be its primary.
+		p.d.Why = "not rejoining the group while its member " + name + " is unreachable from this instance"
+		p.problem(protocol.JoinFailed, p.d.Why)
+		return
+	}
+	if n > 0 {
 		if pause := doubled(firstRejoin, lastRejoin, n); !p.m.server.stopped.reached(pause, p.f.Now) {
 			p.d.Why = fmt.Sprintf("rejoining the group after a pause of %s", pause)
 			return

@@ -21,6 +21,7 @@ type Memory struct {
 	handover handoverMemory
 	join     joinMemory
 	protocol protocolMemory
+	reach    reachMemory
 
 	// departing runs while the instance must leave the group, and moving during that or a switchover.
 	departing, moving stopwatch

@@ -20,6 +20,8 @@ const (
 	firstRejoin  = time.Second
 	lastRejoin   = 30 * time.Second
 	settledAfter = 30 * time.Second
+	// reachSettled is how long the same peers must answer before a server outside the group reports them.
+	reachSettled = 30 * time.Second
 	// joinTries is how often in a row START GROUP_REPLICATION may fail before mysqld is restarted, once.
 	joinTries = 10
 	// A RECOVERING server that applies nothing rejoins after recoveryFailing if it reports an error, and otherwise after

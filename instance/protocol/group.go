@@ -139,11 +139,23 @@ type Membership struct {
 	// JoinProblem is why the server has not joined a group that exists, and JoinError the details.
 	JoinProblem JoinProblem `json:"joinProblem,omitempty"`
 	JoinError   string      `json:"joinError,omitempty"`
+	// Reach is present while the server has been outside the group for a while, and the same peers have answered.
+	Reach *Reach `json:"reach,omitempty"`
+	// MinMembers is the smallest view in which this server, as the primary, admits clients; 0 if it is unknown.
+	MinMembers int `json:"minMembers,omitempty"`
 	// FailedHandover is the attempt of a switchover that the group refused, and HandoverError why.
 	FailedHandover string `json:"failedHandover,omitempty"`
 	HandoverError  string `json:"handoverError,omitempty"`
 	// History is what the volume records. It is absent if there is no record, as with an older manager.
 	History *GroupHistory `json:"history,omitempty"`
+}
+
+// Reach is which peers an instance outside the group can reach.
+type Reach struct {
+	// View is the group's view, by the Cluster's status, during which that was observed.
+	View ViewID `json:"view"`
+	// Peers are the instances whose managers answer, sorted.
+	Peers []string `json:"peers,omitempty"`
 }
 
 // BootstrapAnswer is an instance's answer to one attempt to bootstrap the group.

@@ -53,5 +53,9 @@ func removal(p *plan.Plan, name string, size int, told bool) plan.Removal {
 		p.AddWait(name + " is not removed yet: " + why)
 		return plan.Keep
 	}
+	if need := membership(p.Primary()).MinMembers; inView && !told && len(others(Agreed(p.View), name)) < need {
+		p.AddWait(fmt.Sprintf("%s is not removed yet: the primary still needs %d members, until it has read the new spec", name, need))
+		return plan.Keep
+	}
 	return plan.Leave
 }

@@ -88,6 +88,6 @@ var Rules = []primary.Rule{
 		"Switches over to the first eligible instance in failoverPolicy.preferredPrimary.",
 		api.PhaseSwitchover),
 	primary.NewRule("PrimaryHealthy", "the primary is healthy", primaryHealthy,
-		"Nothing.",
+		"Nothing, unless the group is too small and a member keeps a majority out: then it recreates that Pod.",
 		api.PhaseReady, api.PhaseDegraded, api.PhaseProvisioning, api.PhaseUpgrading, api.PhaseWaitingForUser),
 }

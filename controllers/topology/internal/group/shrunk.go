@@ -14,10 +14,15 @@ func shrunk(view *plan.View) string {
 	if !seenBy(i).Serves() || !i.Report.MySQL.Offline {
 		return ""
 	}
-	have, need := len(seenBy(i).Members), member.IntentOf(view.Cluster, i.Name).MinMembers
+	have, need := len(seenBy(i).Members), minMembers(view)
 	if have >= need {
 		return ""
 	}
 	return fmt.Sprintf("%s refuses clients until the group has %d members again, a majority of its instances; "+
 		"bring back or unfence an instance, or lower spec.instances", i.Name, need)
+}
+
+// minMembers is the smallest view in which the primary admits clients. It may go by an earlier spec.
+func minMembers(view *plan.View) int {
+	return max(member.IntentOf(view.Cluster, view.Status.CurrentPrimary).MinMembers, membership(view.Primary()).MinMembers)
 }

@@ -84,6 +84,7 @@ func primaryNotWritable(p *plan.Plan) bool {
 }
 
 func primaryHealthy(p *plan.Plan) bool {
+	makeWayForMajority(p)
 	p.SetOutcome(api.PhaseReady, api.ReasonHealthy, "%s", p.Note)
 	return true
 }

@@ -36,3 +36,6 @@ func notAwaited(p *plan.Plan, other, restarted string) bool {
 	}
 	return p.Cluster.Spec.NeverPromotes(other) || p.Standing(restarted).OutageWarning() == ""
 }
+
+// CanRecreate reports whether an instance's Pod would be created again if it were deleted now.
+func CanRecreate(p *plan.Plan, name string) bool { return cannotRecreate(p, name) == "" }

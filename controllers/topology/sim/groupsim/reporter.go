@@ -14,7 +14,8 @@ type shape struct {
 	provisioning          *protocol.Provision
 	isolated              bool
 	stopping, errant      bool
-	volumeHangs           bool
+	volumeHangs, reach    bool
+	minMembers            int
 	role, doing, attempt  string
 	generation            int64
 	answered              string
@@ -29,7 +30,7 @@ func (m *manager) updateShape() {
 	s := shape{
 		state: m.serverState(), server: m.i.server, provisioning: m.provisioning, stopping: m.stopping, errant: !d.Errant.IsEmpty(),
 		role: d.Role, doing: d.Why, majorityAt: d.Membership.MajorityAt, handedOff: d.Membership.FailedHandover, problem: d.Membership.JoinProblem,
-		history: d.Membership.History, volumeHangs: m.volumeHangs,
+		history: d.Membership.History, volumeHangs: m.volumeHangs, reach: d.Membership.Reach != nil, minMembers: d.Membership.MinMembers,
 	}
 	if s.server != nil {
 		s.changes = s.server.changes
