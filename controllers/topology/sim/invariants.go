@@ -11,7 +11,7 @@ import (
 
 // Violation is a violated invariant, and the time of the violation.
 type Violation struct {
-	// Invariant is the name: I1 to I7, A1 for the archive, B1 and B2 for the loss limits, F1 and F2 for fencing, L1 for lasting faults, N1 to N4 for neverPromote,
+	// Invariant is the name: I1 to I7, A1 for the archive, B1 and B2 for the loss limits, F1 and F2 for fencing, L1 for lasting faults, M1 for the model, N1 to N4 for neverPromote, P1 for the profile,
 	// S1 to S6 for replica clusters, R1 to R4 for rollouts, W1 and W2 for rewinds, X1 for execs, or C1 to C5 for a contract.
 	Invariant string
 	At        time.Duration
@@ -64,6 +64,9 @@ func (w *World) check() {
 		}
 	}
 	w.record()
+	if w.cfg.Profile {
+		w.checkSuccesses()
+	}
 	if writer >= 0 && w.api.cluster.c.Status.CurrentPrimary != name(writer) {
 		w.violate("I1", "%s accepts writes while %s is the current primary in generation %d", name(writer), w.api.cluster.c.Status.CurrentPrimary, w.api.cluster.c.Status.CurrentPrimaryGeneration)
 	}
@@ -275,6 +278,7 @@ func (e *execution) checkAction(a core.Action) {
 // I2, for a primary that resumes: it holds every acknowledged transaction.
 func (w *World) opened(n int) {
 	w.say(name(n), "is made writable")
+	w.led.newest, w.led.verified = w.inst[n].srv.owner.srv, content{}
 	w.openedAfterPromotion(n)
 	st := &w.api.cluster.c.Status
 	if st.CurrentPrimary == name(n) {

@@ -22,6 +22,9 @@ type ledger struct {
 	watched time.Duration
 	// succeeded is every commit that returned success, whatever was promised for it.
 	succeeded content
+	// newest is the server that was last made writable. verified is what P1 has found on it since.
+	newest   *server
+	verified content
 	// forgotten is what node crashes dropped from relay logs.
 	forgotten content
 	// lineage is what the current primary held at its promotion, and everything that it has logged since.
@@ -46,7 +49,7 @@ func (l *ledger) init(w *World) {
 	if w.cfg.Source != NoSource {
 		author = sourceBase
 	}
-	for n := range uint8(3) {
+	for n := range uint16(3) {
 		e := entry{id: txn(n), source: author, number: n + 1}
 		l.initial = append(l.initial, e)
 		l.acked.add(e.id)
@@ -65,14 +68,17 @@ func (l *ledger) start() numbers {
 	return n
 }
 
-// fresh returns a new transaction; false if none is left.
-func (s *shared) fresh() (txn, bool) {
-	if s.txns >= maxTxns-1 { // a server's sequence numbers start at 1
+// fresh returns a new transaction. If none is left, it ends the run and returns false.
+//
+// M1: no run continues without its clients.
+func (w *World) fresh() (txn, bool) {
+	if w.txns == maxTxns {
+		w.violate("M1", "the model has no transaction left: raise maxTxns")
 		return 0, false
 	}
-	s.writtenAt[s.txns] = s.t
-	s.txns++
-	return txn(s.txns - 1), true
+	w.writtenAt[w.txns] = w.t
+	w.txns++
+	return txn(w.txns - 1), true // #nosec G115 -- below maxTxns
 }
 
 // unseen returns the errant transactions that were created after this time, or too shortly before it for the operator
@@ -81,7 +87,7 @@ func (l *ledger) unseen(since time.Duration) content {
 	var c content
 	for id, at := range l.strays {
 		if at > 0 && at > since-seenWithin {
-			c.add(txn(id)) // #nosec G115 -- below 256
+			c.add(txn(id)) // #nosec G115 -- below maxTxns
 		}
 	}
 	return c
@@ -93,7 +99,7 @@ const seenWithin = 3 * time.Second
 // client tries to write to every instance, and repeats that after a random delay.
 func (w *World) client() {
 	for _, i := range w.all {
-		if i.srv.accepting() && !i.srv.offline && !w.waking(i.n) {
+		if i.srv.accepting() && !i.srv.offline && (w.cfg.Profile || !w.waking(i.n)) {
 			w.after(i.srv.p, 0, func() {
 				if i.srv.accepting() && i.srv.waiting < 3 {
 					i.srv.write()

@@ -100,13 +100,3 @@ func (w *World) forgiven(before int, held *content) content {
 	}
 	return lost
 }
-
-func (c *content) list() []txn {
-	var all []txn
-	for t := range maxTxns {
-		if c.has(txn(t)) { // #nosec G115 -- below 256
-			all = append(all, txn(t)) // #nosec G115 -- below 256
-		}
-	}
-	return all
-}

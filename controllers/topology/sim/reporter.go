@@ -129,6 +129,9 @@ func (m *manager) draft() protocol.Report {
 	r.Partition, r.ReadAt = m.partition.report, m.w.date(m.p)
 	m.reportFollowing(&r)
 	m.reportConfiguration(&r)
+	if m.w.cfg.Profile {
+		r.Capabilities = profileCapabilities
+	}
 	s.reportDamage(&r.Server)
 	return r
 }

@@ -73,6 +73,7 @@ type Result struct {
 // Run runs a plan. tell receives each line of the story, and may be nil.
 func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Result {
 	w := newWorld(p.Config, rand.New(rand.NewPCG(p.Seed, 1)), sets, tell) // #nosec G404 -- runs must be repeatable
+	p.Config = w.cfg
 	w.onlyExecs, w.lasting = p.onlyExecs(), p.lasting() != "" && p.Config.Source == NoSource
 	w.onlyPlanned = p.onlyPlanned()
 	repairs := map[int]func(){}

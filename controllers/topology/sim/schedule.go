@@ -20,20 +20,10 @@ const storyBegins = "what happens:"
 
 func (c Config) String() string {
 	text := fmt.Sprintf("%d instances, semi-sync %d", c.Instances, c.SemiSync)
-	if c.MariaDB {
-		text += ", MariaDB"
-	}
-	if c.Preferred {
-		text += ", durability preferred"
-	}
-	if c.Background {
-		text += ", background flush"
-	}
-	if c.Revoking {
-		text += ", fencing by acknowledgements"
-	}
-	if c.Unwaited {
-		text += ", not waiting yet"
+	for _, option := range c.durabilityOptions() {
+		if *option.set {
+			text += ", " + option.text
+		}
 	}
 	if c.AckTimeout > 0 {
 		text += fmt.Sprintf(", acknowledgements within %d s", c.AckTimeout)
@@ -72,6 +62,20 @@ func (c Config) String() string {
 		text += fmt.Sprintf(", primary rather c1-%d", c.Choice)
 	}
 	return text + c.topology()
+}
+
+// option is a setting without a value, and its text in a schedule.
+type option struct {
+	text string
+	set  *bool
+}
+
+// durabilityOptions returns the options that follow the number of acknowledgements, in their order.
+func (c *Config) durabilityOptions() []option {
+	return []option{
+		{"MariaDB", &c.MariaDB}, {"profile production", &c.Profile}, {"durability preferred", &c.Preferred},
+		{"background flush", &c.Background}, {"fencing by acknowledgements", &c.Revoking}, {"not waiting yet", &c.Unwaited},
+	}
 }
 
 // topology is the end of String.
@@ -161,11 +165,9 @@ func readHead(line string) (c Config, from, to uint64, err error) {
 	}
 	c.Surges = strings.Contains(config, ", surges")
 	for part := range strings.SplitSeq(config, ", ") {
-		c.Preferred = c.Preferred || part == "durability preferred"
-		c.MariaDB = c.MariaDB || part == "MariaDB"
-		c.Background = c.Background || part == "background flush"
-		c.Revoking = c.Revoking || part == "fencing by acknowledgements"
-		c.Unwaited = c.Unwaited || part == "not waiting yet"
+		for _, option := range c.durabilityOptions() {
+			*option.set = *option.set || part == option.text
+		}
 		c.Archiving = c.Archiving || part == "archiving"
 		c.Rewind = c.Rewind || part == "rewind"
 		c.Kept = c.Kept || part == "lease not renewed"

@@ -11,7 +11,7 @@ import (
 type entry struct {
 	id     txn
 	source uint8
-	number uint8
+	number uint16
 	// noData marks a transaction of flushStatus.
 	noData bool
 }

@@ -11,12 +11,13 @@ import (
 // MaxInstances is the maximum number of instances in a world.
 const MaxInstances = 5
 
-// maxTxns is how many transactions a run can distinguish.
-const maxTxns = 256
+// maxTxns is how many transactions a run can distinguish. Clients need about 50 minutes for that many, which is longer
+// than all timeouts of a run together.
+const maxTxns = 4096
 
 // txn identifies a transaction by its content, not by its GTID. A server that lost the end of its binary log reuses
 // GTIDs for other transactions.
-type txn uint8
+type txn uint16
 
 // content is a set of transactions by content.
 type content [maxTxns / 64]uint64
@@ -43,6 +44,17 @@ func (c content) plus(d content) content {
 
 func (c *content) empty() bool { return *c == content{} }
 
+// list returns the transactions in ascending order.
+func (c *content) list() []txn {
+	var all []txn
+	for n, word := range c {
+		for ; word != 0; word &= word - 1 {
+			all = append(all, txn(n*64+bits.TrailingZeros64(word))) // #nosec G115 -- below maxTxns
+		}
+	}
+	return all
+}
+
 func (c *content) count() int {
 	n := 0
 	for _, b := range c {
@@ -54,7 +66,7 @@ func (c *content) count() int {
 // numbers is a GTID set: the last sequence number of each server. A server sends its log in order, so there are no
 // gaps. After the instances come a server outside the Cluster, and the new identities of rewound servers, and
 // the servers of a replica cluster's source.
-type numbers [sourceBase + MaxInstances]uint8
+type numbers [sourceBase + MaxInstances]uint16
 
 // sourceBase is the index of the source's first server.
 const sourceBase = MaxInstances + 1 + spareUUIDs

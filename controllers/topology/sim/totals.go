@@ -38,6 +38,7 @@ func (t *Totals) Add(p Plan, r Result) {
 	if t.Faults == nil {
 		t.Faults, t.Violations = map[FaultKind]int{}, map[string]int{}
 	}
+	p.Config = p.Config.expanded()
 	t.Schedules++
 	t.lasting.add(p, r)
 	t.Events += r.Events

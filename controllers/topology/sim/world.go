@@ -19,6 +19,9 @@ type Config struct {
 	Instances int
 	// MariaDB runs MariaDB servers, which wait for one acknowledgement at most.
 	MariaDB bool
+	// Profile sets spec.profile to production. The product then chooses what Preferred, Background, Revoking, Unwaited,
+	// AckTimeout, Rewind and ReinitAfter describe, so their values are ignored. SemiSync is minSyncReplicas.
+	Profile bool
 	// Kept disables lease renewals. It is for a single instance.
 	Kept bool
 	// grows lets ScaleUp add to a single instance.
@@ -200,7 +203,7 @@ func newWorld(cfg Config, rng *rand.Rand, sets *Sets, tell func(time.Duration, s
 	if cfg.MariaDB {
 		cfg.SemiSync = min(cfg.SemiSync, 1)
 	}
-	w := &World{shared: &shared{}, cfg: cfg, rules: cfg.Rules, rng: rng, sets: sets, tell: tell}
+	w := &World{shared: &shared{}, cfg: cfg.expanded(), rules: cfg.Rules, rng: rng, sets: sets, tell: tell}
 	if w.rules == nil {
 		w.rules = Shipped()
 	}
@@ -295,7 +298,9 @@ func specOf(cfg Config) *api.Cluster {
 	c.Spec.FailoverDelay = cfg.FailoverDelay
 	c.Spec.MaxSwitchoverDelay = cfg.SwitchoverDelay
 	c.Spec.EnablePrimaryLease = new(!cfg.Kept)
-	if cfg.SemiSync > 0 {
+	if cfg.Profile {
+		cfg = cfg.leftToProfile()
+	} else if cfg.SemiSync > 0 {
 		c.Spec.MinSyncReplicas = int32(cfg.SemiSync) // #nosec G115 -- at most five
 		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true, DataDurability: api.DurabilityRequired}
 		c.Spec.MySQL.SemiSync.TimeoutMillis = int64(cfg.AckTimeout) * 1000
@@ -320,6 +325,7 @@ func specOf(cfg Config) *api.Cluster {
 	}
 	withAutoReinit(c, cfg.ReinitAfter)
 	withLimits(c, cfg)
+	withProfile(c, cfg)
 	c.Default()
 	return c
 }

@@ -74,6 +74,7 @@ type generator struct {
 }
 
 var generators = []generator{
+	{"random", sim.Random, "draw the settings too, and faults that waive the guarantees of the profile"},
 	{"lasting", sim.Lasting, "leave one fault, such as a partition, unrepaired in each schedule"},
 	{"raising", sim.Raising, "lower and raise the number of acknowledgements in each schedule"},
 	{"revoking", sim.Revoking, "silence the primary in each schedule, with fencing by acknowledgements"},
@@ -116,7 +117,7 @@ func inBackground(plan func(uint64) sim.Plan) func(uint64) sim.Plan {
 func withMutant(name string) (func(uint64) sim.Plan, *sim.Rules, string) {
 	const again = "make sim SEED=%d REPLAY=1"
 	if name == "" {
-		return func(seed uint64) sim.Plan { return sim.Random(seed, nil) }, nil, again
+		return func(seed uint64) sim.Plan { return sim.Production(seed, nil) }, nil, again
 	}
 	m, ok := sim.FindMutant(name)
 	if !ok {

@@ -1,0 +1,69 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// profileInstances is how many instances the guarantee of the profile needs.
+const profileInstances = 3
+
+// profileCapabilities are all that the model's manager has. They are never modified.
+var profileCapabilities = slices.Concat(revokes, capabilities, []protocol.Capability{protocol.CapabilityProfile})
+
+// leftToProfile returns the configuration without the settings that the profile chooses.
+func (c Config) leftToProfile() Config {
+	c.Preferred, c.Background, c.Revoking, c.Unwaited, c.Rewind = false, false, false, false, false
+	c.AckTimeout, c.ReinitAfter = 0, 0
+	return c
+}
+
+// withProfile sets spec.profile if the configuration has it, and adds the defaults that admission stores.
+func withProfile(c *api.Cluster, cfg Config) {
+	if !cfg.Profile {
+		return
+	}
+	c.Spec.Profile = api.ProfileProduction
+	if cfg.SemiSync > 1 || cfg.Instances < profileInstances {
+		c.Spec.MinSyncReplicas = int32(cfg.SemiSync) // #nosec G115 -- at most five
+	}
+	c.DefaultStored(nil)
+}
+
+// expanded returns the configuration with the settings that the product derives from the profile. The model's servers
+// start with them.
+func (c Config) expanded() Config {
+	if !c.Profile {
+		return c
+	}
+	cluster := specOf(c)
+	semiSync, policy := cluster.Spec.MySQL.SemiSync, cluster.Spec.FailoverPolicy
+	c = c.leftToProfile()
+	c.SemiSync = int(cluster.Spec.MinSyncReplicas)
+	c.Preferred = semiSync.Enabled && semiSync.DataDurability == api.DurabilityPreferred
+	c.Background = semiSync.Enabled && inBackground(cluster)
+	c.Revoking = policy.Fencing == api.FencingAcknowledgements
+	c.Rewind = !c.MariaDB && policy.Rewind != nil && *policy.Rewind
+	for _, rule := range policy.AutoReinit {
+		c.ReinitAfter = max(c.ReinitAfter, int(rule.After.Duration/time.Second))
+	}
+	return c
+}
+
+// checkSuccesses runs after every event of a Cluster with the profile.
+//
+// P1: the server that was last made writable has in its binary log every commit that a client saw succeed, on any server.
+// This check has no excuse, and reads nothing that the operator or a manager has concluded.
+func (w *World) checkSuccesses() {
+	s := w.led.newest
+	if s == nil || w.led.verified == w.led.succeeded || !s.accepting() {
+		return
+	}
+	if lost := w.led.succeeded.minus(new(contentOf(s.log))); !lost.empty() {
+		w.violate("P1", "%s is writable without transactions that clients saw succeed: %v", name(s.n), lost.list())
+	}
+	w.led.verified = w.led.succeeded
+}
