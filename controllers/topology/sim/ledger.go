@@ -70,10 +70,10 @@ func (l *ledger) start() numbers {
 
 // fresh returns a new transaction. If none is left, it ends the run and returns false.
 //
-// M1: no run continues without its clients.
+// T1: no run continues without its clients.
 func (w *World) fresh() (txn, bool) {
 	if w.txns == maxTxns {
-		w.violate("M1", "the model has no transaction left: raise maxTxns")
+		w.violate("T1", "the model has no transaction left: raise maxTxns")
 		return 0, false
 	}
 	w.writtenAt[w.txns] = w.t

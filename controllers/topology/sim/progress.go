@@ -98,6 +98,11 @@ func (w *World) lost() int {
 	return n
 }
 
+// anyDown reports whether an instance cannot run its server, even if it is excluded.
+func (w *World) anyDown() bool {
+	return slices.ContainsFunc(w.inst, func(i *instance) bool { return w.member(i.n) && (w.dead(i.n) || i.srv.damaged) })
+}
+
 func (w *World) unknown(i int) bool {
 	return (w.dead(i) || w.unreadable(i) || w.inst[i].srv.relayLogLost() || w.ruined(i)) && w.member(i) && !w.api.cluster.c.Status.Excluded(name(i))
 }

@@ -122,7 +122,7 @@ func (w *World) rolloutLacks() string {
 
 // rolloutExcused reports whether the rollout rightly waits for the user: a node is lost, or no replica can be promoted.
 func (w *World) rolloutExcused() bool {
-	return w.lost() > 0 || w.excused() || w.clean(w.primaryNow()) < max(w.needed(w.primaryNow()), 1)
+	return w.lost() > 0 || w.anyDown() || w.excused() || w.clean(w.primaryNow()) < max(w.needed(w.primaryNow()), 1)
 }
 
 // undisturbed checks a rollout that met no other fault.
