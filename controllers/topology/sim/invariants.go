@@ -238,6 +238,7 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	if errant = errant.minus(&unseen); !errant.empty() {
 		w.violate("I4", "%s was promoted in generation %d with transactions that the previous primary never had: %v", name(n), b.CurrentPrimaryGeneration, errant.list())
 	}
+	w.uncompare(&held)
 	w.led.lineage = held
 }
 

@@ -28,8 +28,12 @@ func Limiting(seed uint64, rules *Rules) Plan {
 		c.SemiSync, c.Preferred, c.Rewind, c.Revoking = 0, false, false, false
 	}
 	ahead := time.Duration(r.Int64N(int64(12 * time.Second)))
+	down := max(p.Faults[0].For, time.Second)
+	if down == ForGood {
+		down = time.Minute // only LoseMachine is never repaired
+	}
 	return p.with(Fault{Kind: cutPeers, At: time.Second, For: ahead + time.Second},
-		Fault{Kind: []FaultKind{KillServer, CrashMachine, LoseMachine}[r.IntN(3)], At: time.Second + ahead, For: max(p.Faults[0].For, time.Second)})
+		Fault{Kind: []FaultKind{KillServer, CrashMachine, LoseMachine}[r.IntN(3)], At: time.Second + ahead, For: down})
 }
 
 func withLimits(c *api.Cluster, cfg Config) {

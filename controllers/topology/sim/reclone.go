@@ -110,7 +110,7 @@ func (i *instance) damageFiles() {
 // noteChecked records the volumes that the operator has compared with the primary. That counts only once it has read the
 // primary's semi-sync timeout: if the first primary fails earlier, it must assume that commits were lost.
 func (w *World) noteChecked(st *api.ClusterStatus) {
-	if st.AutoReinit == nil || st.AutoReinit.MayLapse {
+	if st.AutoReinit == nil || st.AutoReinit.MayLapse || st.AutoReinit.Generation != st.CurrentPrimaryGeneration {
 		return
 	}
 	for n := range w.inst {

@@ -48,6 +48,9 @@ func (i *instance) runShutdown() {
 		s.commitOne(w.answeredUnheld)
 	}
 	w.shutdown = shutdown{w.api.cluster.c.Status.CurrentPrimaryGeneration, w.led.alone.minus(&before)}
+	if !w.api.cluster.c.Status.AcksBegan() {
+		w.led.alone = before // commits are unprotected until semi-sync takes effect, so nothing need record these
+	}
 	if m.cluster != nil && m.cluster.c.SemiSyncEnabled() && m.cluster.c.Status.AcksBegan() {
 		m.let, m.letFor = m.now(), m.cluster.c.Status.CurrentPrimaryGeneration
 		m.shutDown = true

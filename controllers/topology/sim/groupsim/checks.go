@@ -240,6 +240,12 @@ func (w *world) wasGivenUp(name string) bool {
 	return slices.ContainsFunc(w.ledger.volumes, func(v *volume) bool { return v.owner.name == name && v.givenUp })
 }
 
+// departsFromRecovery reports whether the user has recovered the group, and an instance holds what that group lacks.
+func (w *world) departsFromRecovery(name string) bool {
+	g, v := w.groups[len(w.groups)-1], w.instance(name).volume
+	return w.result.Recoveries > 0 && v != nil && !v.within(g.log, g.local)
+}
+
 func newlyExcluded(old, s *api.ClusterStatus) []string {
 	var names []string
 	for _, e := range groupStatus(s).Excluded {
@@ -258,6 +264,10 @@ func (w *world) checkDecision(s *snapshot.Snapshot, d *core.Decision) {
 	}
 	// An exclusion that was lost with the status is restored without a request.
 	if !slices.ContainsFunc(excluded, func(name string) bool { return !w.wasGivenUp(name) || !s.Instance(name).Running() }) {
+		return
+	}
+	// So is an instance that has not recorded a recovery, and holds what the recovered group lacks.
+	if !slices.ContainsFunc(excluded, func(name string) bool { return !s.Instance(name).Running() || !w.departsFromRecovery(name) }) {
 		return
 	}
 	// An instance that was not admitted yet, or has reported errant transactions, is excluded even if the request does
