@@ -38,11 +38,15 @@ type ClusterStatus struct {
 	LabelSelector string `json:"labelSelector,omitempty"`
 	// PrimaryKnows lists the instances that the current primary is known to be aware of, including itself. While the
 	// API server is unreachable, the primary stays writable if they confirm that none of them will take its lease. An
-	// instance that is not listed gave no confirmation, so lease expiry alone is not enough to promote it. Absent: all
-	// instances.
+	// instance that is not listed gave no confirmation, so lease expiry alone is not enough to promote it. A replica in
+	// downInstances is removed until it returns. Absent: all instances.
 	// +optional
 	// +listType=set
 	PrimaryKnows []string `json:"primaryKnows,omitempty"`
+	// PrimaryKnowsID changes whenever the primary may stop asking another replica that is down. Only a report with this
+	// ID adds an instance to primaryKnows. Absent: the primary asks every instance.
+	// +optional
+	PrimaryKnowsID int64 `json:"primaryKnowsID,omitempty"`
 	// InstanceNames are the instances that exist, by ordinal.
 	// +optional
 	InstanceNames []string `json:"instanceNames,omitempty"`

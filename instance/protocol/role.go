@@ -62,6 +62,9 @@ type Lease struct {
 	// promises not to acquire the lease; an instance that is not listed has promised nothing. It is absent unless this
 	// instance holds the lease.
 	Peers []string `json:"peers,omitempty"`
+	// PeersID is the status.primaryKnowsID that Peers is based on. It is absent with Peers, and from an earlier
+	// release's manager, which asks every instance.
+	PeersID *int64 `json:"peersID,omitempty"`
 	// Vouching is true if a holder may still accept writes on this instance's confirmation: it gave one recently, or
 	// restarted too recently to know. A holder needs all its peers, so one false proves that no primary is writable
 	// through peer confirmation.

@@ -20,6 +20,7 @@ var Fields = map[string]string{
 	"readyInstances":             `2`,
 	"labelSelector":              `app=web`,
 	"primaryKnows":               `[c1-2]`,
+	"primaryKnowsID":             `7`,
 	"instanceNames":              `[c1-2]`,
 	"leavingInstance":            `c1-1`,
 	"latestGeneratedNode":        `9`,

@@ -6974,12 +6974,18 @@ spec:
                 description: |-
                   PrimaryKnows lists the instances that the current primary is known to be aware of, including itself. While the
                   API server is unreachable, the primary stays writable if they confirm that none of them will take its lease. An
-                  instance that is not listed gave no confirmation, so lease expiry alone is not enough to promote it. Absent: all
-                  instances.
+                  instance that is not listed gave no confirmation, so lease expiry alone is not enough to promote it. A replica in
+                  downInstances is removed until it returns. Absent: all instances.
                 items:
                   type: string
                 type: array
                 x-kubernetes-list-type: set
+              primaryKnowsID:
+                description: |-
+                  PrimaryKnowsID changes whenever the primary may stop asking another replica that is down. Only a report with this
+                  ID adds an instance to primaryKnows. Absent: the primary asks every instance.
+                format: int64
+                type: integer
               primaryLease:
                 description: |-
                   PrimaryLease is the holder of the Lease <cluster>-primary. It is updated when the holder changes, about 2 s later
