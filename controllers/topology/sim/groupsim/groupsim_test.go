@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
 )
 
 func TestMain(m *testing.M) {
@@ -130,7 +132,20 @@ func TestAStoryTellsTheFaultAndWhatFollows(t *testing.T) {
 	}
 }
 
-func TestAnInterruptedBootstrapKeepsWhatItsTargetWroteAlone(t *testing.T) { mustHold(t, Random(3787)) }
+// The only instance that answers has errant transactions, and is killed while it starts the group.
+func TestAnInterruptedBootstrapKeepsWhatItsTargetWroteAlone(t *testing.T) {
+	p := Plan{Config: Config{Instances: 3, AutoRejoinTries: 3, ExitStateAction: api.ExitAbortServer, AutoReinit: true}, Faults: []Fault{
+		{Kind: Recover, For: 148964 * ms},
+		{Kind: PowerOffMost, At: 3524 * ms, A: 1, For: 112242 * ms},
+		{Kind: Recover, At: 31347 * ms, B: 1, For: 19909 * ms},
+		{Kind: CutPair, At: 36206 * ms, For: 1278 * ms},
+		{Kind: WriteErrant, At: 111008 * ms, B: 4, For: 2579 * ms},
+		{Kind: KillAll, At: 119630 * ms, For: 7886 * ms},
+	}}
+	for p.Seed = range 80 {
+		mustHold(t, p)
+	}
+}
 
 func TestAJoinThatBreaksOffNeedsNoHelp(t *testing.T) {
 	broken := 0

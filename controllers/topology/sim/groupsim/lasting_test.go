@@ -47,9 +47,25 @@ func TestARestartWhoseTargetLosesTheAPIServerIsReported(t *testing.T) {
 }
 
 func TestAGroupIsNotRestartedOnAnIsolatedInstance(t *testing.T) {
-	for _, seed := range []uint64{163, 264, 1943} {
-		if r := mustHold(t, Lasting(seed)); r.Resumed != 1 {
-			t.Errorf("seed %d: %+v", seed, r)
+	for _, faults := range [][]Fault{
+		{
+			{Kind: freezePod, At: 2356 * ms, For: 84696 * ms},
+			{Kind: KillServer, At: 7757 * ms, For: 1958 * ms},
+			{Kind: hangCommits, At: 10422 * ms, For: 1064 * ms},
+			{Kind: CutMembers, At: 18792 * ms, A: 3, Lasts: true},
+		},
+		{
+			{Kind: makeReadOnly, At: 1182 * ms, A: 3, Lasts: true},
+			{Kind: CutMembers, At: 2295 * ms, Lasts: true},
+			{Kind: hangServer, At: 2434 * ms, A: 3, For: 1968 * ms},
+			{Kind: Restart, At: 2918 * ms, For: 18396 * ms},
+		},
+	} {
+		for seed := range uint64(15) {
+			p := Plan{Config: Config{Instances: 3, AutoRejoinTries: 3}, Faults: faults, Seed: seed}
+			if r := mustHold(t, p); r.Resumed != 1 || r.Bootstraps > 2 {
+				t.Errorf("%sresumed %d times after %d bootstraps, want once after at most 2", p, r.Resumed, r.Bootstraps)
+			}
 		}
 	}
 }

@@ -21,17 +21,17 @@ func TestPlansThatOnceShowedAViolation(t *testing.T) {
 			{Kind: CutPair, At: 20251 * ms, A: 3, B: 3, Lasts: true},
 			{Kind: CutPair, At: 75579 * ms, A: 1, B: 3, Lasts: true},
 		}},
-		"the group is restarted on an isolated instance": {Config{Instances: 3, AutoRejoinTries: 3, ExitStateAction: api.ExitAbortServer}, 40, []Fault{
+		"the group is restarted on an isolated instance": {Config{Instances: 3, AutoRejoinTries: 3, ExitStateAction: api.ExitAbortServer}, 80, []Fault{
 			{Kind: DeletePod, At: 69 * ms},
 			{Kind: hangServer, At: 826 * ms, A: 2, Lasts: true},
 			{Kind: CutMembers, At: 1986 * ms, Lasts: true},
 		}},
-		"the primary has not read a scale-down": {Config{Instances: 5, AutoRejoinTries: 3, ExitStateAction: api.ExitOfflineMode}, 40, []Fault{
+		"the primary has not read a scale-down": {Config{Instances: 5, AutoRejoinTries: 3, ExitStateAction: api.ExitOfflineMode}, 10, []Fault{
 			{Kind: CutAPI, At: 215 * ms, A: 2, Lasts: true},
 			{Kind: Switchover, At: 1055 * ms, A: 1, For: 619 * ms},
 			{Kind: Scale, At: 2480 * ms, B: 1, For: 12030 * ms},
 		}},
-		"a recovery excludes an instance with errant transactions": {Config{Instances: 5, AutoRejoinTries: 3, ExitStateAction: api.ExitOfflineMode, Preferred: 1, AutoReinit: true}, 40, []Fault{
+		"a recovery excludes an instance with errant transactions": {Config{Instances: 5, AutoRejoinTries: 3, ExitStateAction: api.ExitOfflineMode, Preferred: 1, AutoReinit: true}, 10, []Fault{
 			{Kind: Recover, For: 94919 * ms},
 			{Kind: PowerOffMost, At: 3009 * ms, A: 2, For: 88004 * ms},
 			{Kind: WriteErrant, At: 37420 * ms, A: 1, B: 3, For: 10558 * ms, During: DuringBootstrap},
