@@ -189,7 +189,7 @@ func (f *Facts) crowded(s *snapshot.Snapshot, classes *storageClasses) []string 
 	if stored == nil || stored.Step == nil {
 		return nil
 	}
-	return slices.DeleteFunc([]string{stored.Step.Instance, stored.Step.Successor}, func(name string) bool {
+	return slices.DeleteFunc(slices.Clone(f.Cluster.Status.InstanceNames), func(name string) bool {
 		i := s.Instance(name)
 		if i == nil || i.Pod == nil || i.Pod.TroubleReason != api.ReasonPodUnschedulable || !requiresAntiAffinity(*f.Cluster, name) {
 			return true

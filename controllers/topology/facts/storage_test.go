@@ -108,3 +108,17 @@ func TestASuccessorSettlesForMinReadySeconds(t *testing.T) {
 		}
 	}
 }
+
+func TestAnyInstanceCanLackANodeDuringAMove(t *testing.T) {
+	c := aCluster()
+	c.Spec.Affinity.PodAntiAffinityType = api.AntiAffinityRequired
+	c.Status.CurrentPrimary, c.Status.InstanceNames = "c1-1", []string{"c1-1", "c1-2", "c1-3", "c1-4"}
+	c.Status.Storage = &api.StorageStatus{Step: &api.StorageStep{Instance: "c1-2", Successor: "c1-4"}}
+	for _, name := range c.Status.InstanceNames[1:] {
+		pod := aPod(name)
+		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable}}
+		if got := read(start, c, pod).Snapshot().Storage.Crowded; !slices.Equal(got, []string{name}) {
+			t.Errorf("the Pod of %s is unschedulable, and %q lack a node", name, got)
+		}
+	}
+}

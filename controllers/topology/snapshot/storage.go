@@ -10,7 +10,7 @@ type Storage struct {
 	// Refused is why an edit is not accepted, and TooSmall why the data no longer fits an accepted size.
 	Refused  string `json:"refused,omitempty"`
 	TooSmall string `json:"tooSmall,omitempty"`
-	// Crowded are the instances of the step that have no node, if only the required anti-affinity is known to be in the way.
+	// Crowded are the instances that have no node during a step, if only the required anti-affinity is known to be in the way.
 	Crowded []string `json:"crowded,omitempty"`
 	// Settling is set while the successor has only just become Ready.
 	Settling bool `json:"settling,omitempty"`

@@ -19,8 +19,8 @@ func continueStep(p *plan.Plan, s *api.StorageStep) plan.Move {
 		return moving("%s is being removed", name)
 	}
 	s.Retiring, s.ClaimUIDs = "", nil
-	goes, stays := roles(p, s)
-	switch m := retirementWait(p, goes, stays); {
+	goes := outgoing(p, s)
+	switch m := retirementWait(p, goes); {
 	case m.Reason != "":
 		return m
 	case goes == p.Status.CurrentPrimary:
@@ -38,15 +38,15 @@ func continueStep(p *plan.Plan, s *api.StorageStep) plan.Move {
 	return moving("%s is being removed", goes)
 }
 
-// roles returns the instance that gives up its volumes, and the other. After a revert or a scale-down, the successor goes.
-func roles(p *plan.Plan, s *api.StorageStep) (goes, stays string) {
+// outgoing returns the instance that gives up its volumes. After a revert or a scale-down, that is the successor.
+func outgoing(p *plan.Plan, s *api.StorageStep) string {
 	old, unwanted := HasOldVolume(p, s.Instance), HasOldVolume(p, s.Successor)
 	sparesSwitchover := old == unwanted && s.Successor == p.Status.CurrentPrimary && (old || !namedInSpec(p, s.Instance))
 	surplus := len(p.Status.InstanceNames) > Wanted(p) && s.Successor != p.Status.CurrentPrimary
 	if old && !unwanted && !surplus || sparesSwitchover {
-		return s.Instance, s.Successor
+		return s.Instance
 	}
-	return s.Successor, s.Instance
+	return s.Successor
 }
 
 // namedInSpec reports whether an instance must keep its name.
@@ -61,7 +61,7 @@ func neverHadData(p *plan.Plan, name string) bool {
 }
 
 // retirementWait is what keeps an instance in service; zero for nothing.
-func retirementWait(p *plan.Plan, goes, stays string) plan.Move {
+func retirementWait(p *plan.Plan, goes string) plan.Move {
 	if why := cmp.Or(p.Snapshot.Storage.Refused, sourceProblem(p)); why != "" {
 		return moving("%s", why)
 	}
@@ -72,8 +72,8 @@ func retirementWait(p *plan.Plan, goes, stays string) plan.Move {
 		return moving("a primary change is in progress")
 	}
 	primary := goes == p.Status.CurrentPrimary
-	crowded := needsNode(p, stays)
-	others := slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return name == goes || crowded && name == stays })
+	pending := awaitsNodeOf(p, goes)
+	others := slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return name == goes || name == pending })
 	switch why := notCaughtUp(p, others...); {
 	case why != "":
 		return moving("%s", why)
@@ -82,9 +82,9 @@ func retirementWait(p *plan.Plan, goes, stays string) plan.Move {
 	case !primary && !p.Judge.WithinPrimary(goes) && notCaughtUp(p, goes) != "":
 		return moving("%[2]s is kept until it replicates, because it may have transactions that the primary lacks; "+
 			"kubectl cnmsql reinit %[1]s %[2]s discards them", p.Cluster.Name, goes)
-	case crowded && !mayYieldNode(p, goes, others):
+	case pending != "" && !mayYieldNode(p, goes, others):
 		return blocked("no node fits %[2]s, and %[3]s cannot give up its own: add a node, or re-clone each replica in place "+
-			"with kubectl cnmsql reinit %[1]s INSTANCE", p.Cluster.Name, stays, goes)
+			"with kubectl cnmsql reinit %[1]s INSTANCE", p.Cluster.Name, pending, goes)
 	case slices.ContainsFunc(others, func(name string) bool { return archiveNeeds(p, p.Instance(goes), p.Instance(name)) }):
 		return moving("%s has binary logs that are not archived yet", goes)
 	case primary:
@@ -103,15 +103,28 @@ func switchoverWait(p *plan.Plan) plan.Move {
 	return awaitWindow(p)
 }
 
-// needsNode reports whether an instance waits for the node of the other. A successor that ran has had its own.
-func needsNode(p *plan.Plan, name string) bool {
-	return slices.Contains(p.Snapshot.Storage.Crowded, name) && (neverHadData(p, name) || name == storageStep(p).Instance)
+// awaitsNodeOf returns the instance that can be scheduled only once another has gone, or "". That is usually the
+// successor, but it can take the node of any instance whose Pod is recreated. A successor that ran has had its own node.
+func awaitsNodeOf(p *plan.Plan, goes string) string {
+	for _, name := range p.Snapshot.Storage.Crowded {
+		if name != goes && (name != storageStep(p).Successor || neverHadData(p, name)) {
+			return name
+		}
+	}
+	return ""
 }
 
-// mayYieldNode reports whether an instance may be removed before its successor runs. A primary and a replica must
-// remain, and enough ackers.
+// mayYieldNode reports whether an instance may be removed while another waits for its node. others are the instances
+// that keep running. They must include a primary and a replica, and as many ackers as scaleDown demands. A primary only
+// switches over, and is judged again as a replica.
 func mayYieldNode(p *plan.Plan, name string, others []string) bool {
-	return len(others) >= 2 && (name == p.Status.CurrentPrimary || !namedInSpec(p, name) && indispensable(p, name) == "")
+	if name == p.Status.CurrentPrimary {
+		return len(others) >= 2
+	}
+	ackers := slices.DeleteFunc(slices.Clone(others), func(other string) bool {
+		return other == p.Status.CurrentPrimary || p.Cluster.Spec.NeverPromotes(other)
+	})
+	return len(ackers) >= max(p.Status.Acknowledgements(), 1) && !namedInSpec(p, name) && indispensable(p, name) == ""
 }
 
 // archiveNeeds reports whether an instance has unarchived binary logs that another lacks, as a clone does.
@@ -130,8 +143,8 @@ func MovesPrimary(p *plan.Plan) bool {
 	if s == nil || p.Snapshot.Storage == nil || !p.IsMember(s.Instance) || !p.IsMember(s.Successor) {
 		return false
 	}
-	goes, stays := roles(p, s)
-	return goes == p.Status.CurrentPrimary && retirementWait(p, goes, stays).Reason == ""
+	goes := outgoing(p, s)
+	return goes == p.Status.CurrentPrimary && retirementWait(p, goes).Reason == ""
 }
 
 // HasMovedReplica reports whether a replica on new volumes could take over, which spares a second switchover.

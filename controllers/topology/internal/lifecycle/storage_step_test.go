@@ -92,6 +92,24 @@ func TestAnInstanceYieldsItsNodeOnlyIfTheClusterCanSpareIt(t *testing.T) {
 		w.Instances, w.Cluster.Status.InstanceNames, w.Cluster.Spec.Instances = w.Instances[:2], []string{"c1-1", "c1-2"}, 2
 		return w
 	}
+	// displaced has c1-4, the successor of c1-2, running, and no node for this instance.
+	displaced := func(n int) *World {
+		w := withSuccessor("c1-2")
+		w.Settle()
+		i := w.Inst(n)
+		i.Report, i.Pod.Ready, i.Pod.Running, w.Storage.Crowded = nil, false, false, []string{i.Name}
+		w.Cluster.Status.GTIDExecutedByInstance["c1-4"], w.Cluster.Status.LeavingInstance = GTIDs("1:1-100").String(), ""
+		return w
+	}
+	edited := func(w *World, edit func(*api.ClusterSpec)) *World {
+		edit(&w.Cluster.Spec)
+		return w
+	}
+	var (
+		preferred    = func(s *api.ClusterSpec) { s.MySQL.SemiSync.DataDurability = api.DurabilityPreferred }
+		raised       = func(s *api.ClusterSpec) { s.MinSyncReplicas = 2 }
+		neverPromote = func(s *api.ClusterSpec) { s.FailoverPolicy.NeverPromote = []string{"c1-3"} }
+	)
 	type outcome struct {
 		retires, promotes string
 		blocked           bool
@@ -104,6 +122,11 @@ func TestAnInstanceYieldsItsNodeOnlyIfTheClusterCanSpareIt(t *testing.T) {
 		"no replica would remain":            {crowded(pair(), "c1-2"), outcome{blocked: true}},
 		"enough ackers remain":               {acknowledging(crowded(Healthy(), "c1-2"), 1), outcome{retires: "c1-2"}},
 		"too few ackers would remain":        {acknowledging(crowded(Healthy(), "c1-2"), 2), outcome{blocked: true}},
+		"also if they are only preferred":    {edited(acknowledging(crowded(Healthy(), "c1-2"), 2), preferred), outcome{blocked: true}},
+		"also before a raise takes effect":   {edited(acknowledging(crowded(Healthy(), "c1-2"), 1), raised), outcome{blocked: true}},
+		"the other is never promoted":        {edited(crowded(Healthy(), "c1-2"), neverPromote), outcome{blocked: true}},
+		"the successor took a third's node":  {displaced(3), outcome{retires: "c1-2"}},
+		"the successor has lost its own":     {displaced(4), outcome{}},
 		"the spec names the replica":         {crowded(Healthy(), "c1-2").Prefer("c1-1", "c1-2"), outcome{blocked: true}},
 		"the spec names it, and a node fits": {withSuccessor("c1-2").Prefer("c1-1", "c1-2"), outcome{}},
 		"a primary only switches over":       {crowded(Healthy(), "c1-1").Prefer("c1-1"), outcome{promotes: "c1-2"}},
