@@ -116,8 +116,10 @@ func TestAnyInstanceCanLackANodeDuringAMove(t *testing.T) {
 	c.Status.Storage = &api.StorageStatus{Step: &api.StorageStep{Instance: "c1-2", Successor: "c1-4"}}
 	for _, name := range c.Status.InstanceNames[1:] {
 		pod := aPod(name)
-		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable}}
-		if got := read(start, c, pod).Snapshot().Storage.Crowded; !slices.Equal(got, []string{name}) {
+		pod.Status.Conditions = []corev1.PodCondition{
+			{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable, LastTransitionTime: metav1.NewTime(start)},
+		}
+		if got := read(start.Add(time.Hour), c, pod).Snapshot().Storage.Crowded; !slices.Equal(got, []string{name}) {
 			t.Errorf("the Pod of %s is unschedulable, and %q lack a node", name, got)
 		}
 	}

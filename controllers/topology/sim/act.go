@@ -220,7 +220,10 @@ func (w *World) createPod(i int, from *stored) bool {
 	if w.api.pods[i] != nil {
 		return true
 	}
-	pod := &podObject{instance: i, uid: w.api.uid(i)}
+	pod := &podObject{instance: i, uid: w.api.uid(i), unscheduled: !w.schedulesAtOnce()}
+	if pod.unscheduled {
+		w.awaitNode(i, pod.uid)
+	}
 	if w.cfg.Rollouts {
 		pod.revision, pod.built, pod.createdAt = w.revisionOf(from, i), w.revisionOf(from, i), epoch.Add(w.t)
 	}

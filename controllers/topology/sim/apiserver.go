@@ -61,6 +61,8 @@ type podObject struct {
 	ended    string
 	role     string
 	routable bool
+	// unscheduled is true while no node fits the Pod. unschedulable is set once the operator's timeout for that is over.
+	unscheduled, unschedulable bool
 	// neverPromote is the label of that name.
 	neverPromote bool
 	// generation is the primary's generation in which role and routable were last written.

@@ -30,7 +30,7 @@ func (o *operator) decide(asked *answers) core.Decision {
 	if d.Refresh {
 		return d
 	}
-	if t := d.Status.PrimaryTransition; t != nil && t.Attempt == s.NewAttempt && t.To != "" {
+	if t := d.Status.PrimaryTransition; t != nil && t.Attempt == s.NewAttempt && t.To != "" && !o.w.chosenByUser(&s, t) {
 		o.w.chosen(&s, &d.Status, d.Risk)
 	}
 	o.w.routed(&s, &d)

@@ -153,6 +153,10 @@ func (w *World) strikeByKind(f Fault) (repair func()) {
 		return w.listNeverPromote(f.A)
 	case execGood, execSlow, execHanging, execCrashing:
 		return w.offerBinary(f)
+	case changeClass, revertClass:
+		w.editClass(f)
+	case acceptLoss:
+		return w.acceptLoss(f.A)
 	case Hibernate:
 		return w.hibernate()
 	case AdmitOutsider:

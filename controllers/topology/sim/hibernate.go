@@ -10,11 +10,7 @@ const Hibernate FaultKind = "a person hibernates the Cluster"
 func (w *World) hibernate() (repair func()) {
 	ask := func(value string) {
 		w.api.annotate(map[string]*string{api.AnnotationHibernation: &value})
-		op := w.op
-		w.watchEvent(op.p, w.net.operator, func() {
-			op.sawCluster(w.api.cluster)
-			op.wake()
-		})
+		w.wakeOperator()
 	}
 	ask("on")
 	return func() { ask("off") }

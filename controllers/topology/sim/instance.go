@@ -341,7 +341,7 @@ func (i *instance) list() {
 // sawPod is the kubelet's reaction to a Pod: it stops a terminating one and starts a new one.
 func (i *instance) sawPod(pod *podObject) {
 	switch {
-	case pod == nil:
+	case pod == nil || pod.unscheduled:
 		return
 	case pod.uid == i.uid && pod.terminating && !i.stopping:
 		i.stop()

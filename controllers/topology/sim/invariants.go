@@ -12,7 +12,7 @@ import (
 // Violation is a violated invariant, and the time of the violation.
 type Violation struct {
 	// Invariant is the name: I1 to I7, A1 for the archive, B1 and B2 for the loss limits, F1 and F2 for fencing, L1 for lasting faults, T1 for the model, N1 to N4 for neverPromote, P1 for the profile,
-	// S1 to S6 for replica clusters, R1 to R4 for rollouts, W1 and W2 for rewinds, X1 for execs, or C1 to C5 for a contract.
+	// M1 for moves, M2 for accepted losses, S1 to S6 for replica clusters, R1 to R4 for rollouts, W1 and W2 for rewinds, X1 for execs, or C1 to C5 for a contract.
 	Invariant string
 	At        time.Duration
 	Text      string
@@ -190,10 +190,13 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 		w.led.givenUp, w.led.decided, w.led.risk = w.givenUp(b, a.LastElection), w.led.looked, w.led.writtenRisk
 		w.targeted(after)
 		w.checkLimits(a, t)
+		w.lossAccepted(t)
 		if t.Kind == api.TransitionFailover {
 			w.roll.failovers++
 		}
 	}
+	w.volumeCases.stops += oneIf(after.RestartsAll() && after.Hibernated() && !before.Hibernated())
+	w.addMachines(int(b.LatestGeneratedNode))
 	w.rolloutWritten(before, after)
 	if w.cfg.Source != NoSource {
 		w.replicaWritten(a, b)
@@ -235,7 +238,7 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	if b.FollowsSource() {
 		errant = errant.minus(&w.follow.imported)
 	}
-	if errant = errant.minus(&unseen); !errant.empty() {
+	if errant = errant.minus(&unseen); !errant.empty() && !w.promotedByUser(a.PrimaryTransition) {
 		w.violate("I4", "%s was promoted in generation %d with transactions that the previous primary never had: %v", name(n), b.CurrentPrimaryGeneration, errant.list())
 	}
 	w.uncompare(&held)

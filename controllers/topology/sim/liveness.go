@@ -59,7 +59,7 @@ func (w *World) stallExcuse() excuse {
 // dead reports whether no server can run on an instance's node. A hung server or a frozen Pod is not dead, because a
 // restart repairs it.
 func (w *World) dead(n int) bool {
-	return w.nodes[n].lost || w.nodes[n].paused || w.inst[n].srv.diskStalled()
+	return w.nodes[n].lost || w.nodes[n].paused || w.inst[n].srv.diskStalled() || w.unscheduled(n)
 }
 
 // works reports whether an instance can run a server and learn its role.

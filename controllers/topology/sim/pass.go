@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/facts"
 	"cnmsql.co/operator/controllers/topology/snapshot"
@@ -114,6 +115,7 @@ func (o *operator) snapshot(asked *answers) snapshot.Snapshot {
 		s.Pin = &o.pin
 	}
 	w.showNodes(&s)
+	o.showStorage(&s)
 	o.recallShutdown(&s)
 	s.Resolve(o.cluster.timeline)
 	return s
@@ -131,6 +133,9 @@ func (o *operator) instance(i int, asked *answers, now time.Duration) snapshot.I
 	}
 	in.Pod = &snapshot.Pod{UID: pod.uid, Terminating: pod.terminating, Ready: pod.ready, Running: pod.running, Role: pod.role, Routable: pod.routable, RoleGeneration: pod.generation, Cordoned: o.cordoned[i]}
 	in.Pod.NeverPromote = pod.neverPromote
+	if pod.unschedulable {
+		in.Pod.Trouble, in.Pod.TroubleReason = "no node fits its Pod", api.ReasonPodUnschedulable
+	}
 	if pod.terminating && in.Name == o.cluster.c.Status.CurrentPrimary { // the shorter grace period of a re-clone is not modelled
 		in.Pod.GraceSeconds, in.Pod.GraceEnds = int64(grace/time.Second), pod.graceEnds
 	}

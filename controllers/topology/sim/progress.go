@@ -138,7 +138,7 @@ func (w *World) intact(i int) bool {
 // removable reports whether there are more instances than the spec asks for, and enough of the others are healthy. No
 // instance needs to leave while one is partitioned, because the unreadable one may hold the most.
 func (w *World) removable(primary int) bool {
-	if c := w.api.cluster.c; len(c.Status.InstanceNames) <= int(c.Spec.Instances) {
+	if c := w.api.cluster.c; len(c.Status.InstanceNames) <= int(c.Spec.Instances)+w.standIns() {
 		return false
 	}
 	for n := range w.inst {

@@ -18,13 +18,15 @@ import (
 // Config.ReinitAfter nothing repairs it.
 const DamageFiles FaultKind = "an instance's files are damaged"
 
-// claim is an instance's PVC. Only Config.ReinitAfter gives it an identity.
+// claim is an instance's PVC. Only Config.ReinitAfter and Config.Moves give it an identity.
 type claim struct {
 	// number counts the deletions.
 	number            int
 	terminating, gone bool
 	// compared is true once the status has listed it as checked.
 	compared bool
+	// class is its storage class; see editClass.
+	class string
 }
 
 // recloneVolume is the part of a volume that re-clones add.
@@ -51,7 +53,7 @@ func withAutoReinit(c *api.Cluster, seconds int) {
 // showClaim adds an instance's PVC to its snapshot.
 func (w *World) showClaim(n int, in *snapshot.Instance) {
 	switch c := w.pvcs[n]; {
-	case w.cfg.ReinitAfter == 0:
+	case w.cfg.ReinitAfter == 0 && !w.cfg.Moves:
 	case c.gone:
 		in.Volumes, in.MissingVolumes = nil, []string{in.Name}
 	default:
@@ -65,7 +67,13 @@ func (o *operator) createClaim(n int, then func(error)) {
 		then(nil)
 		return
 	}
-	o.call(func() bool { o.w.pvcs[n].gone = false; return true }, then)
+	class := classOf(o.acting.c)
+	o.call(func() bool {
+		if c := &o.w.pvcs[n]; c.gone {
+			c.gone, c.class = false, class
+		}
+		return true
+	}, then)
 }
 
 // deleteClaim deletes the PVC with this UID. Kubernetes keeps it for as long as the instance has a Pod.
@@ -75,7 +83,11 @@ func (w *World) deleteClaim(n int, uid string) {
 		return
 	}
 	c.terminating = true
-	w.reclones++
+	if w.cfg.Moves && !w.member(n) {
+		w.volumeCases.retired++
+	} else {
+		w.reclones++
+	}
 	var release func()
 	release = func() {
 		if w.api.pods[n] != nil {
@@ -128,12 +140,13 @@ func (s *server) reportDamage(r *protocol.Server) {
 
 // checkDiscard checks the deletion of a PVC before it is sent.
 //
-// I6: only an automatic re-clone deletes one, because no fault requests a re-clone. It never deletes the primary's, nor
-// one with a commit that a client saw succeed and the primary lacks, even if an election reported that loss. The exception
-// is a SHUTDOWN that the operator never learned of, if the errant transactions were saved.
+// I6: only a move or an automatic re-clone deletes one, because no fault requests a re-clone. Neither deletes the
+// primary's, nor one with a commit that a client saw succeed and the primary lacks, even if an election reported
+// that loss or the user accepted it. The exception is a SHUTDOWN that the operator never learned of, if the
+// errant transactions were saved.
 func (e *execution) checkDiscard(a core.Action) {
 	w, n, primary := e.o.w, ordinal(a.Instance), ordinal(e.decision.Status.CurrentPrimary)
-	if a.Kind != core.DeleteVolume || w.cfg.ReinitAfter == 0 {
+	if a.Kind != core.DeleteVolume || w.cfg.ReinitAfter == 0 && w.moves.edits == 0 {
 		w.violate("I6", "the operator deletes the PVC %s without a request: %s", a.Volume, a.Why)
 		return
 	}
@@ -143,6 +156,9 @@ func (e *execution) checkDiscard(a core.Action) {
 	if n == primary {
 		w.violate("I6", "the operator deletes the PVC of the primary %s: %s", a.Instance, a.Why)
 		return
+	}
+	if !slices.Contains(e.decision.Status.InstanceNames, a.Instance) {
+		w.checkRetirement(&e.decision.Status, n)
 	}
 	held, kept := w.inst[n].srv.contents(), w.inst[primary].srv.contents()
 	only := held.minus(&kept)

@@ -134,7 +134,7 @@ func (w *World) rolloutExcused() bool {
 func (w *World) undisturbed(kind FaultKind) {
 	st := &w.api.cluster.c.Status
 	broken, allowed := kind == BreakPod || kind == BreakParameters, int64(1)
-	if broken || kind == ChangeDynamic || w.cfg.RestartPrimary {
+	if broken || kind == ChangeDynamic || w.cfg.RestartPrimary || w.cfg.RestartAll {
 		allowed = 0
 	}
 	// A Pod's age is measured across two clocks, so a wrong one can make a good start look overdue.

@@ -63,6 +63,9 @@ func (a *apiServer) initRollouts(c *api.Cluster) {
 	if a.w.cfg.RestartPrimary {
 		c.Spec.PrimaryUpdateMethod = api.UpdateByRestart
 	}
+	if a.w.cfg.RestartAll {
+		c.Spec.PrimaryUpdateMethod = api.UpdateByRecreate
+	}
 	variant{}.applyTo(&c.Spec)
 	revision := c.Revision()
 	c.Status.Rollout = &api.RolloutStatus{State: api.RolloutComplete, Target: revision, Stable: c.RevisionInputs(), ObservedGeneration: c.Generation}

@@ -19,6 +19,9 @@ type Plan struct {
 
 // instances returns how many instances may exist at a time.
 func (p Plan) instances() int {
+	if p.Config.Moves {
+		return MaxInstances
+	}
 	n := p.Config.Instances
 	for _, f := range p.Faults {
 		if f.Kind == ScaleUp {
@@ -68,6 +71,7 @@ type Result struct {
 	excuse excuse
 	// postponed counts the status writes that waited for a surge.
 	postponed int
+	volumes   volumeCases
 }
 
 // Run runs a plan. tell receives each line of the story, and may be nil.
@@ -113,6 +117,9 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 	if recovered && p.Config.Rollouts {
 		w.finishRollout(p)
 	}
+	if recovered && p.Config.Moves {
+		w.finishMove()
+	}
 	if recovered && p.Config.Rewind {
 		w.finishRewind(p)
 	}
@@ -120,7 +127,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 		w.finishRepairs(p)
 	}
 	r := Result{
-		Rewinds: w.rewinds, Execs: w.execs, pause: pause, excuse: why, postponed: w.postponed,
+		Rewinds: w.rewinds, Execs: w.execs, pause: pause, excuse: why, postponed: w.postponed, volumes: w.volumeCases,
 		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo, Flush: w.flush,
 		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered, Reclones: w.reclones,
 	}
@@ -150,6 +157,11 @@ func (w *World) recover(end time.Duration) bool {
 	if w.violation == nil && !w.excused() && w.mayAwaitBoot() {
 		limit += bootWait
 		if w.recoverBetween(end+progressTimeout, end+limit) {
+			return true
+		}
+	}
+	if w.violation == nil && !w.excused() && w.mayAwaitStop() {
+		if limit += stopWait; w.recoverBetween(w.t, end+limit) {
 			return true
 		}
 	}

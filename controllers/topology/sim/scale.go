@@ -24,7 +24,7 @@ func (w *World) scaleDown() (repair func()) {
 	}
 	scale(-1)
 	return func() {
-		if c := w.api.cluster.c; len(c.Status.InstanceNames) > int(c.Spec.Instances) {
+		if c := w.api.cluster.c; len(c.Status.InstanceNames) > int(c.Spec.Instances)+w.standIns() {
 			scale(1)
 		}
 	}
@@ -34,19 +34,25 @@ func (w *World) scaleDown() (repair func()) {
 func (w *World) scaleUp() {
 	c := *w.api.cluster.c
 	c.Spec.Instances++
-	named := int(c.Status.LatestGeneratedNode) + int(c.Spec.Instances) - len(c.Status.InstanceNames)
+	named := int(c.Status.LatestGeneratedNode) + int(c.Spec.Instances) + w.standIns() - len(c.Status.InstanceNames)
 	if w.cfg.Instances == 1 && !w.cfg.grows || named > MaxInstances {
 		return
 	}
-	for n := len(w.inst); n < named; n++ {
+	w.addMachines(named)
+	w.api.store(&c)
+}
+
+// addMachines gives each of the first instances a machine and an empty volume, unless it has them.
+func (w *World) addMachines(instances int) {
+	for n := len(w.inst); n < instances; n++ {
 		w.newNode(n)
+		w.pvcs[n].gone = w.cfg.Moves
 		i := newPod(w, n, &volume{blank: true}, &proc{name: "kubelet", node: n})
 		i.kubelet.start()
 		former := w.all[len(w.inst):]
 		w.inst = append(w.inst, i)
 		w.all = slices.Concat(w.inst, former)
 	}
-	w.api.store(&c)
 }
 
 // clone copies what the primary has committed, then starts the server.

@@ -81,6 +81,15 @@ func (c *Config) durabilityOptions() []option {
 // topology is the end of String.
 func (c Config) topology() string {
 	text := ""
+	if c.RestartAll {
+		text += ", all restarted together"
+	}
+	if c.Moves {
+		text += ", moves"
+	}
+	if c.NoSpareNode {
+		text += ", no spare node"
+	}
 	if c.NeverPromote > 0 {
 		text += fmt.Sprintf(", never promote c1-%d", c.NeverPromote)
 	}
@@ -164,6 +173,8 @@ func readHead(line string) (c Config, from, to uint64, err error) {
 		to = from
 	}
 	c.Surges = strings.Contains(config, ", surges")
+	c.RestartAll = strings.Contains(config, ", all restarted together")
+	c.Moves, c.NoSpareNode = strings.Contains(config, ", moves"), strings.Contains(config, ", no spare node")
 	for part := range strings.SplitSeq(config, ", ") {
 		for _, option := range c.durabilityOptions() {
 			*option.set = *option.set || part == option.text
@@ -212,7 +223,7 @@ func readFault(line string, instances int) (f Fault, err error) {
 			return f, fmt.Errorf("reading for how long: %w", err)
 		}
 	}
-	if _, lasting := lastingOf(f.Kind); !lasting && !slices.Contains(slices.Concat(Kinds, RolloutKinds, ReplicaKinds, execKinds, []FaultKind{ListNeverPromote, TearDisk, DamageRelayLog, ChangeFlush, LosePower, DamageFiles, runShutdown}), f.Kind) {
+	if _, lasting := lastingOf(f.Kind); !lasting && !slices.Contains(slices.Concat(Kinds, RolloutKinds, ReplicaKinds, execKinds, volumeKinds, []FaultKind{ListNeverPromote, TearDisk, DamageRelayLog, ChangeFlush, LosePower, DamageFiles, runShutdown}), f.Kind) {
 		return f, fmt.Errorf("there is no fault %q", what)
 	}
 	if min(f.A, f.B) < 0 || max(f.A, f.B) >= instances || two != f.Kind.ofTwo() {

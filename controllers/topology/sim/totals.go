@@ -18,6 +18,7 @@ type Totals struct {
 	Rewinds  int
 	Reclones int
 	Execs    int
+	volumes  volumeCases
 	// Background are the schedules that start with the background flush. Forgot, Elected and TargetForgot count those that
 	// reached each of the FlushCases, and LetGo those with a loss that an election reported.
 	Background, Forgot, Elected, TargetForgot, LetGo int
@@ -48,6 +49,7 @@ func (t *Totals) Add(p Plan, r Result) {
 	t.Rewinds += r.Rewinds
 	t.Reclones += r.Reclones
 	t.Execs += r.Execs
+	t.volumes.add(r.volumes)
 	t.Replica.add(r.Replica)
 	for _, f := range p.Faults {
 		t.Faults[f.Kind]++
@@ -89,7 +91,7 @@ func (t *Totals) String() string {
 		violations += n
 	}
 	fmt.Fprintf(&b, "schedules %d, faults injected %d, violations %d\n", t.Schedules, faults, violations)
-	for _, k := range slices.Concat(Kinds, RolloutKinds, ReplicaKinds, execKinds, []FaultKind{ListNeverPromote, ChangeFlush, LosePower, DamageFiles}) {
+	for _, k := range slices.Concat(Kinds, RolloutKinds, ReplicaKinds, execKinds, volumeKinds, []FaultKind{ListNeverPromote, ChangeFlush, LosePower, DamageFiles}) {
 		fmt.Fprintf(&b, "  %8d  %s\n", t.Faults[k], k)
 	}
 	fmt.Fprintf(&b, "promotions %d, decisions of the operator %d, of instances %d, events %d\n", t.Promotions, t.Passes, t.Turns, t.Events)
@@ -102,6 +104,7 @@ func (t *Totals) String() string {
 		fmt.Fprintf(&b, "  %8d  fell back to the lease: %s\n", t.Revocations.Fallbacks[cause], cause)
 	}
 	fmt.Fprintf(&b, "automatic re-clones %d, execs %d\n%s\n", t.Reclones, t.Execs, &t.Replica)
+	b.WriteString(t.volumes.String())
 	b.WriteString(t.lasting.String())
 	fmt.Fprintf(&b, "longest from the last repair to a writable primary: %s (seed %d); schedules that left no eligible instance: %d", t.Slowest.Round(time.Millisecond), t.Seed, t.Excused)
 	var names []string

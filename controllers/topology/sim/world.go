@@ -58,6 +58,10 @@ type Config struct {
 	Brake, Choice int
 	// Rollouts runs the rollout reconciler, with the strategy unsupervised. RestartPrimary is primaryUpdateMethod restart.
 	Rollouts, RestartPrimary bool
+	// RestartAll is primaryUpdateMethod recreate.
+	RestartAll bool
+	// Moves lets the user change the storage class. With NoSpareNode, only spec.instances Pods can be scheduled.
+	Moves, NoSpareNode bool
 	// ReinitAfter enables failoverPolicy.autoReinit for diverged and damaged replicas, with this delay in seconds.
 	ReinitAfter int
 	// Source makes the Cluster a replica cluster of this kind of source.
@@ -108,14 +112,17 @@ type World struct {
 	nodes [MaxInstances + 1]node
 	// inst has the current Pod of each instance. all has those, followed by the former Pods whose processes still run;
 	// see former.go.
-	inst, all []*instance
-	api       apiServer
-	op        *operator
-	net       network
-	led       ledger
-	archive   archive
-	roll      rollouts
-	pvcs      [MaxInstances]claim
+	inst, all   []*instance
+	api         apiServer
+	op          *operator
+	net         network
+	led         ledger
+	archive     archive
+	roll        rollouts
+	pvcs        [MaxInstances]claim
+	moves       moves
+	volumeCases volumeCases
+	accepted    acceptances
 	// reclones counts the deleted PVCs.
 	reclones int
 	// execs counts the managers' execs. onlyExecs is true if nothing else disturbs the primary.

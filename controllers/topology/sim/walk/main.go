@@ -87,6 +87,9 @@ var generators = []generator{
 	{"stopping", sim.Stopping, "run SHUTDOWN on the primary in each schedule while its commits wait"},
 	{"limiting", sim.Limiting, "set maxTransactionsBehind or maxReplicationLag in each schedule"},
 	{"surging", sim.Surging, "postpone status writes in each schedule, as while many Clusters fail over"},
+	{"moving", sim.Moving, "change the storage class in each schedule, so that a move to other volumes meets the faults"},
+	{"recreating", sim.Recreating, "change the spec in each schedule, with primaryUpdateMethod: recreate"},
+	{"accepting", sim.Accepting, "fail the primary ahead of a replica in each schedule, and accept the loss"},
 	{"following", sim.Following, "make the Cluster a replica cluster in each schedule, and promote and demote it"},
 }
 
