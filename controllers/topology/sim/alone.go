@@ -19,6 +19,7 @@ func (w *World) answeredAlone(s *server, id txn) {
 		w.acknowledged(s, id)
 		return
 	}
+	w.led.waive(s.unprotected(), id)
 	w.answeredUnheld(s, id)
 }
 

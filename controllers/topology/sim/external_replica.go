@@ -50,6 +50,7 @@ func (s *server) answer(at int) func(*server, txn) {
 // I2: it counts as acknowledged once the status records that external replicas acknowledge, because elections rely on
 // that record.
 func (w *World) answeredOutside(s *server, id txn) {
+	w.led.waive(externalAcker, id)
 	w.answeredUnheld(s, id)
 	if st := &w.api.cluster.c.Status; lapsed(st) && st.SemiSync.Lapse.Outsiders && st.CurrentPrimary == name(s.n) {
 		w.led.acked.add(id)

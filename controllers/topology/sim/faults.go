@@ -302,7 +302,7 @@ func (w *World) switchAcksOff() (repair func()) {
 		return nil
 	}
 	w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.Enabled = false })
-	w.led.acked, w.led.alone = content{}, content{}
+	w.led.withdraw(semiSyncTurnedOff)
 	return func() { w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.Enabled = true }) }
 }
 

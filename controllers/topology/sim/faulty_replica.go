@@ -43,9 +43,11 @@ func (w *World) showNodes(s *snapshot.Snapshot) {
 // L4: a replica that has long been dead or diverged does not delay the failover. MariaDB cannot wait for two
 // acknowledgements, so it needs the Node of a lost replica to be deleted.
 func (w *World) loseAfterReplica(Fault) func() {
-	excused := false
+	why := noExcuse
 	for n := range w.inst {
-		excused = excused || w.cfg.MariaDB && w.nodes[n].lost && len(w.deletedNodes) == 0
+		if w.cfg.MariaDB && w.nodes[n].lost && len(w.deletedNodes) == 0 {
+			why = nodeNotDeleted
+		}
 	}
 	w.strikeNode(Fault{Kind: LoseMachine, A: w.primaryNow()})
 	lostAt, bound := w.t, leaseFailover
@@ -53,7 +55,7 @@ func (w *World) loseAfterReplica(Fault) func() {
 		bound = revokedFailover
 	}
 	w.after(nil, bound, func() {
-		if w.led.lastAck <= lostAt && !excused {
+		if w.led.lastAck <= lostAt && !w.excuse(why) {
 			w.violate("L4", "no commit has succeeded for %s; status: %s", bound, w.api.cluster.c.Status.PhaseReason)
 		}
 	})

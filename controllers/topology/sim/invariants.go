@@ -51,7 +51,7 @@ func (w *World) check() {
 		if i.srv.p.alive && i.srv.ready && !i.srv.p.paused && i.streams() {
 			w.led.readable[n] = w.t
 		}
-		if !i.srv.accepting() || w.waking(n) || i.revoked() {
+		if !i.srv.accepting() || w.mayOverlap(i) {
 			continue
 		}
 		if writer >= 0 {
@@ -72,6 +72,27 @@ func (w *World) check() {
 	}
 }
 
+// mayOverlap reports whether a writable server is exempt from I1.
+func (w *World) mayOverlap(i *instance) bool {
+	if i.revoked() {
+		return w.excuse(revokedWritable)
+	}
+	return w.waking(i.n) && w.primaryNow() != i.n && w.excuse(justResumed)
+}
+
+// withoutLateWrites returns a set of errant transactions without those that were created too shortly before a time for the operator to
+// know of them.
+func (w *World) withoutLateWrites(errant content, before time.Duration) content {
+	if errant.empty() {
+		return errant
+	}
+	rest := errant.minus(new(w.led.unseen(before)))
+	if rest != errant {
+		w.excuse(lateLocalWrite)
+	}
+	return rest
+}
+
 // leaseWritten checks each write of the Lease.
 //
 // I1: the holder does not change while the previous holder's server accepts writes.
@@ -82,7 +103,7 @@ func (w *World) leaseWritten(before, after *leaseObject) {
 	w.say("lease", "is now held by %q", after.holder)
 	w.leaseMoved(before, after)
 	for _, i := range w.all {
-		if i.holder() == before.holder && i.srv.accepting() && !w.waking(i.n) && !i.revoked() {
+		if i.holder() == before.holder && i.srv.accepting() && !w.mayOverlap(i) {
 			w.violate("I1", "%s lost the lease to %q and accepts writes", before.holder, after.holder)
 		}
 	}
@@ -116,6 +137,7 @@ func (w *World) acknowledged(s *server, id txn) {
 		if w.cfg.Lossless {
 			w.led.acked.add(id)
 		}
+		w.led.waive(asynchronous, id)
 		return
 	}
 	w.led.acked.add(id)
@@ -186,6 +208,7 @@ func (w *World) logged(n int, id txn) {
 //   - I4: a promoted instance holds no transaction that the previous primary lacked, unless it has only just created it.
 func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	a, b := &before.Status, &after.Status
+	w.led.missedEdits = w.led.missedEdits || before.Generation > a.ObservedGeneration+1
 	if t := b.PrimaryTransition; t != nil && (a.PrimaryTransition == nil || a.PrimaryTransition.Attempt != t.Attempt) {
 		w.led.givenUp, w.led.decided, w.led.risk = w.givenUp(b, a.LastElection), w.led.looked, w.led.writtenRisk
 		w.targeted(after)
@@ -234,11 +257,11 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 			w.violate("I2", "%s was promoted in generation %d without %d acknowledged transactions: %v", name(n), b.CurrentPrimaryGeneration, lost.count(), lost.list())
 		}
 	}
-	errant, unseen := held.minus(&w.led.lineage), w.led.unseen(w.led.decided)
+	errant := held.minus(&w.led.lineage)
 	if b.FollowsSource() {
 		errant = errant.minus(&w.follow.imported)
 	}
-	if errant = errant.minus(&unseen); !errant.empty() && !w.promotedByUser(a.PrimaryTransition) {
+	if errant = w.withoutLateWrites(errant, w.led.decided); !errant.empty() && !w.promotedByUser(a.PrimaryTransition) {
 		w.violate("I4", "%s was promoted in generation %d with transactions that the previous primary never had: %v", name(n), b.CurrentPrimaryGeneration, errant.list())
 	}
 	w.uncompare(&held)
@@ -292,6 +315,7 @@ func (w *World) opened(n int) {
 	if lost := w.led.acked.minus(&held); (w.cfg.SemiSync > 0 || w.cfg.Lossless) && !lost.empty() {
 		w.violate("I2", "%s was made writable without %d acknowledged transactions: %v", name(n), lost.count(), lost.list())
 	}
+	w.accountForLosses(n, &held)
 }
 
 // attachedTo checks a replica that has connected to its source.
@@ -305,8 +329,7 @@ func (w *World) attachedTo(s *server) {
 		return
 	}
 	held := s.contents()
-	errant, unseen := held.minus(&source.ever), w.led.unseen(s.attached)
-	if errant = errant.minus(&unseen); !errant.empty() {
+	if errant := w.withoutLateWrites(held.minus(&source.ever), s.attached); !errant.empty() {
 		w.violate("I4", "%s is attached to %s and holds transactions that it never had: %v", name(s.n), name(s.source), errant.list())
 	}
 }
@@ -335,6 +358,7 @@ func (w *World) podWritten(n int, before, after *podObject) {
 	late := after.generation < st.CurrentPrimaryGeneration && w.led.openedIn[n] == after.generation
 	switch {
 	case late:
+		w.excuse(lateLabel)
 	case st.CurrentPrimary != name(n):
 		w.violate("I5", "%s gets the primary label while %s is the current primary", name(n), st.CurrentPrimary)
 	case w.led.openedIn[n] != st.CurrentPrimaryGeneration:

@@ -10,8 +10,7 @@ import (
 
 // lastingTotals sums up the runs with a lasting fault.
 type lastingTotals struct {
-	kinds   map[FaultKind]lastingCounts
-	excuses map[excuse]int
+	kinds map[FaultKind]lastingCounts
 }
 
 // lastingCounts are the runs with one kind of lasting fault.
@@ -28,16 +27,15 @@ func (t *lastingTotals) add(p Plan, r Result) {
 		return
 	}
 	if t.kinds == nil {
-		t.kinds, t.excuses = map[FaultKind]lastingCounts{}, map[excuse]int{}
+		t.kinds = map[FaultKind]lastingCounts{}
 	}
 	c := t.kinds[kind]
 	c.schedules++
 	switch {
 	case r.Violation != nil:
 		c.violated++
-	case r.excuse != "":
+	case r.excuse != noExcuse:
 		c.excused++
-		t.excuses[r.excuse]++
 	case len(p.Faults) == 1 && r.pause > c.pause:
 		c.pause, c.seed = r.pause, p.Seed
 	}
@@ -53,9 +51,6 @@ func (t *lastingTotals) String() string {
 	for _, kind := range slices.Sorted(maps.Keys(t.kinds)) {
 		c := t.kinds[kind]
 		fmt.Fprintf(&b, "  %8d %6d %6d %4.0f s %8d  %s\n", c.schedules, c.violated, c.excused, c.pause.Seconds(), c.seed, kind)
-	}
-	for _, why := range slices.Sorted(maps.Keys(t.excuses)) {
-		fmt.Fprintf(&b, "  %8d  excused: %s\n", t.excuses[why], why)
 	}
 	return b.String()
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"time"
 
 	"cnmsql.co/operator/controllers/topology/core"
@@ -22,6 +23,8 @@ type ledger struct {
 	watched time.Duration
 	// succeeded is every commit that returned success, whatever was promised for it.
 	succeeded content
+	// waived has, for each of those that may be lost, the reason.
+	waived [maxTxns]excuse
 	// newest is the server that was last made writable. verified is what P1 has found on it since.
 	newest   *server
 	verified content
@@ -40,6 +43,8 @@ type ledger struct {
 	// current transition.
 	strays          [maxTxns]time.Duration
 	looked, decided time.Duration
+	// missedEdits is true once the spec was two generations ahead of the status.
+	missedEdits bool
 	// writtenRisk is the risk of the operator's last committed decision, and risk that of the current transition.
 	writtenRisk, risk core.Risk
 }
@@ -58,6 +63,19 @@ func (l *ledger) init(w *World) {
 	w.txns = len(l.initial)
 	l.openedIn[0] = 1
 	l.lastAck = -1
+}
+
+// waive records why commits may be lost. A commit keeps its first reason.
+func (l *ledger) waive(why excuse, commits ...txn) {
+	for _, id := range commits {
+		l.waived[id] = cmp.Or(l.waived[id], why)
+	}
+}
+
+// withdraw ends the protection of all commits so far.
+func (l *ledger) withdraw(why excuse) {
+	l.waive(why, l.succeeded.list()...)
+	l.acked, l.alone = content{}, content{}
 }
 
 // start returns the transactions that every instance has at the start.

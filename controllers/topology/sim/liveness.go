@@ -8,19 +8,6 @@ import "slices"
 // The oracle in this file reads the state of the world and the spec. It does not read what the rules have concluded
 // about an instance's health.
 
-// excuse is why writes need not resume: an impossibility, or a choice of the user. It is empty if they must.
-type excuse string
-
-const (
-	tooFew       excuse = "too few working instances reach each other and the API server"
-	needsReclone excuse = "the instances that are needed have diverged or have no data"
-	noOperator   excuse = "the operator does not reach the instances that could take over"
-	countStays   excuse = "a replica has failed, and the primary cannot be told to wait for fewer"
-	commitLost   excuse = "no instance that could take over holds every commit that may have been acknowledged"
-	unknownPeer  excuse = "the instances that could take over are newer than the last contact with the lease holder"
-	ackersHidden excuse = "dataDurability is required, and too many potential ackers cannot be read"
-)
-
 // stalled reports whether no commit has succeeded through -rw since the last repair.
 func (w *World) stalled() bool {
 	n := w.primaryNow()
@@ -28,7 +15,7 @@ func (w *World) stalled() bool {
 }
 
 // mustResume reports whether writes are stalled although L1 applies.
-func (w *World) mustResume() bool { return w.lasting && w.stalled() && w.stallExcuse() == "" }
+func (w *World) mustResume() bool { return w.lasting && w.stalled() && w.stallExcuse() == noExcuse }
 
 // stallExcuse narrows down the instances that could be the primary, and returns the condition that leaves none.
 func (w *World) stallExcuse() excuse {
@@ -53,7 +40,7 @@ func (w *World) stallExcuse() excuse {
 			return c.otherwise
 		}
 	}
-	return ""
+	return noExcuse
 }
 
 // dead reports whether no server can run on an instance's node. A hung server or a frozen Pod is not dead, because a

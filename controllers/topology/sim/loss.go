@@ -19,6 +19,7 @@ func (w *World) strikeOut(st *api.ClusterStatus, before int, held *content) {
 	risk := w.reportedRisk(st)
 	if risk.UnreadAckers {
 		lost = w.forgiven(before, held)
+		w.led.waive(lossReported, lost.list()...)
 	}
 	if risk.Unacknowledged {
 		lost = lost.plus(w.led.alone.minus(held))
@@ -99,4 +100,29 @@ func (w *World) forgiven(before int, held *content) content {
 		}
 	}
 	return lost
+}
+
+// accountForLosses checks the transactions of a server that is made writable.
+//
+// I2: each commit that a client saw succeed and that the server lacks has an excuse.
+func (w *World) accountForLosses(n int, held *content) {
+	lost := w.led.succeeded.minus(held)
+	for _, id := range lost.list() {
+		if !w.excuse(w.led.waived[id]) {
+			w.violate("I2", "%s was made writable without transaction %d, which a client saw succeed, and nothing excuses that", name(n), id)
+		}
+	}
+}
+
+// unprotected returns why a server has confirmed a commit that too few replicas acknowledged.
+func (s *server) unprotected() excuse {
+	switch {
+	case !s.w.api.cluster.c.SemiSyncEnabled():
+		return asynchronous
+	case s.bare:
+		return pluginMissing
+	case s.lapsed:
+		return ackTimedOut
+	}
+	return semiSyncNotInEffect
 }

@@ -16,6 +16,9 @@ import (
 
 // manager is an instance manager: its view of the Cluster, its role loop and its lease holder.
 type manager struct {
+	// cloneFailed is true if its last attempt to clone did not reach the primary.
+	cloneFailed bool
+
 	w   *World
 	n   int
 	pod *instance

@@ -35,6 +35,7 @@ func (w *World) finishMove() {
 	deadline := w.t + moveTimeout
 	for w.violation == nil && (w.moveLacks() != "" || w.lacks() != "") {
 		if w.moveNeedsUser() && w.t >= deadline-moveTimeout+time.Minute {
+			w.excuse(moveAwaitsUser)
 			return
 		}
 		if w.t >= deadline {

@@ -127,6 +127,7 @@ func (w *World) lossAccepted(t *api.PrimaryTransition) {
 	if beyond := lost.minus(&givenUp); !beyond.empty() {
 		w.violate("M2", "%s is promoted without transactions whose loss the user did not accept: %v", t.To, beyond.list())
 	}
+	w.led.waive(userAcceptedLoss, givenUp.list()...)
 	w.volumeCases.accepted++
 	w.volumeCases.lossy += oneIf(!lost.empty())
 	lacks := w.led.acked.plus(w.led.alone)

@@ -32,6 +32,7 @@ var waivers = []FaultKind{
 	AdmitOutsider,
 	runShutdown,
 	TearDisk,
+	acceptLoss,
 }
 
 // Production returns a seed's plan for a Cluster with spec.profile, in which the faults of two generators overlap. Four in

@@ -98,9 +98,11 @@ func (w *World) lost() int {
 	return n
 }
 
-// anyDown reports whether an instance cannot run its server, even if it is excluded.
+// anyDown reports whether an instance cannot run its server or is partitioned, even if it is excluded.
 func (w *World) anyDown() bool {
-	return slices.ContainsFunc(w.inst, func(i *instance) bool { return w.member(i.n) && (w.dead(i.n) || i.srv.damaged) })
+	return slices.ContainsFunc(w.inst, func(i *instance) bool {
+		return w.member(i.n) && (w.dead(i.n) || i.srv.damaged || w.cutOff(i.n) || !w.net.both(i.n, w.primaryNow()))
+	})
 }
 
 func (w *World) unknown(i int) bool {
@@ -182,10 +184,24 @@ func (w *World) excused() bool {
 	return !w.mustResume() && w.excusedAlone()
 }
 
+// countOutage records the excuse of each Cluster that is left without a primary.
+func (w *World) countOutage() {
+	w.excuse(w.outageExcuse())
+	if w.peer != nil {
+		w.excuse(w.peer.outageExcuse())
+	}
+}
+
 // excusedAlone is excused for one Cluster.
-func (w *World) excusedAlone() bool {
-	if w.tooFewAckersKnown() || w.shutdownUnread() {
-		return true
+func (w *World) excusedAlone() bool { return w.outageExcuse() != noExcuse }
+
+// outageExcuse returns why no instance may be promoted or resume, if there is a reason.
+func (w *World) outageExcuse() excuse {
+	switch {
+	case w.tooFewAckersKnown():
+		return ackersHidden
+	case w.shutdownUnread():
+		return shutdownAwaited
 	}
 	kept := w.keptBack()
 	for n, i := range w.inst {
@@ -202,10 +218,10 @@ func (w *World) excusedAlone() bool {
 			errant = errant.minus(&w.follow.imported)
 		}
 		if errant.empty() && behind.empty() && (lost.empty() || w.cfg.SemiSync == 0) && !w.lacksLapse(i.srv) {
-			return false
+			return noExcuse
 		}
 	}
-	return true
+	return commitLost
 }
 
 // cannotServe reports whether an instance cannot be the primary, whatever it holds.

@@ -171,53 +171,11 @@ func (e *execution) checkDiscard(a core.Action) {
 	}
 }
 
-// repairTimeout is how long the automatic re-clones of a run may take.
-const repairTimeout = 3 * time.Minute
-
 // selfHealingKinds are the faults after which a Cluster with dataDurability: required must need no user.
 var selfHealingKinds = []FaultKind{
 	KillServer, KillContainer, StopContainer, CrashMachine, PauseServer, PauseManager, PauseMachine, CutInstances, CutOneWay, CutOperator,
 	CutAPI, Isolate, IsolatePod, APIOutage, KillOperator, PauseOperator, SlowApplier, SlowReceiver, DeletePod, ForceDelete, AskSwitchover,
 	FlushTables, DamageFiles,
-}
-
-// healsItself reports whether every promotion of a plan must be lossless. With two acknowledgements, a primary may
-// lack a commit that its predecessor was promoted with and that never completed, which the operator cannot tell from a loss.
-func (p Plan) healsItself() bool {
-	c := p.Config
-	return c.SemiSync == 1 && !c.Preferred && !c.Unwaited && !c.Background && c.AckTimeout == 0 &&
-		!slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.For == ForGood || !slices.Contains(selfHealingKinds, f.Kind) })
-}
-
-// finishRepairs runs until no replica waits for an automatic re-clone.
-//
-// I7: if the plan heals itself, no replica then is diverged or damaged, unless its attempts are used up or the
-// operator never saw it healthy.
-func (w *World) finishRepairs(p Plan) {
-	for end := w.t + repairTimeout; w.violation == nil && w.t < end && w.unrepaired(!p.healsItself()) != ""; {
-		for at := w.t + time.Second; w.violation == nil && w.step(at); {
-			continue
-		}
-	}
-	if left := w.unrepaired(false); left != "" && p.healsItself() {
-		w.violate("I7", "%s is not repaired automatically: %+v", left, w.api.cluster.c.Status.Repairs())
-	}
-}
-
-// unrepaired returns a replica that needs a re-clone and may still get one, or "".
-func (w *World) unrepaired(mayRefuse bool) string {
-	st := &w.api.cluster.c.Status
-	for n, i := range w.inst {
-		held := i.srv.contents()
-		errant := held.minus(&w.led.lineage)
-		if !w.member(n) || w.dead(n) || name(n) == st.CurrentPrimary || errant.empty() && !w.ruined(n) {
-			continue
-		}
-		if r := st.Repair(name(n)); r == nil || r.State != api.RepairGaveUp && (r.State != api.RepairRefused || !mayRefuse && w.pvcs[n].compared) {
-			return name(n)
-		}
-	}
-	return ""
 }
 
 // Recloning is the plan of a seed with automatic re-clones, in which instances diverge or are damaged. Half of the

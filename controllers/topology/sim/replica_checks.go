@@ -71,7 +71,8 @@ func (w *World) replicaWritten(a, b *api.ClusterStatus) {
 		}
 	case stateOf(b) == api.ReplicaPromoting && b.Replica.Forced:
 		// Force waives what the Cluster had before.
-		w.follow.required, w.led.acked, w.led.alone = content{}, content{}, content{}
+		w.follow.required = content{}
+		w.led.withdraw(promotionForced)
 	}
 }
 
@@ -102,10 +103,21 @@ func (w *World) markedWhileFollowing(a, b *api.ClusterStatus) {
 	for _, marked := range b.DivergedInstances {
 		s := w.inst[ordinal(marked)].srv
 		held, source := s.contents(), contentOf(w.sourceLog())
-		if errant := held.minus(&source); errant.empty() && !slices.Contains(a.DivergedInstances, marked) && !s.pastDemotion() && !s.forkedFromPrimary() {
+		if errant := held.minus(&source); errant.empty() && !slices.Contains(a.DivergedInstances, marked) && !w.excuse(s.markExcuse()) {
 			w.violate("S5", "%s is marked as diverged, and the source has all of its transactions", marked)
 		}
 	}
+}
+
+// markExcuse returns why a server may be marked as diverged although the source has all of its transactions.
+func (s *server) markExcuse() excuse {
+	switch {
+	case s.pastDemotion():
+		return lostBeforeDemotion
+	case s.forkedFromPrimary():
+		return forkedByForce
+	}
+	return noExcuse
 }
 
 // pastDemotion reports whether a server holds a write of its own Cluster that a failover lost before the demotion. That is

@@ -14,6 +14,8 @@ import (
 
 // outline is the part of a report whose changes are sent at once.
 type outline struct {
+	cloneFailed bool
+
 	state                         protocol.ServerState
 	read, readOnly, offline       bool
 	io, sql, connected            bool
@@ -105,6 +107,8 @@ func (m *manager) draft() protocol.Report {
 	switch {
 	case m.waiting && !m.stopping:
 		r.Server.State, r.Provision = protocol.ServerProvisioning, locked
+	case s.blank && !m.stopping && m.cloneFailed:
+		r.Server.State, r.Provision = protocol.ServerProvisioning, cloneFails
 	case s.blank && !m.stopping:
 		r.Server.State, r.Provision = protocol.ServerProvisioning, cloning
 	case s.lingers, !s.p.alive && m.stopping:
@@ -146,6 +150,7 @@ func outlineOf(r *protocol.Report) outline {
 		full: r.Volumes[0].Trouble() != "", revoked: r.Role.Revoked, specGeneration: r.Role.SpecGeneration, nonAcker: r.Role.NonAcker,
 		following: followingOutlineOf(r), hang: r.Server.Hang, partition: r.Partition, errantSaved: r.ErrantCopy != nil, shutDown: r.Server.ShutDown,
 	}
+	o.cloneFailed = r.Provision == cloneFails
 	if c := r.PrimaryContact; c != nil {
 		o.silentMillis = c.SilentMillis
 	}

@@ -180,7 +180,7 @@ func (w *World) rejoined() bool {
 	st, s := &w.api.cluster.c.Status, w.inst[0].srv
 	for _, p := range st.RecentPromotions() {
 		if p.Generation > 1 && !p.Lossless {
-			return true
+			return w.excuse(rewindAfterLoss)
 		}
 	}
 	return w.isClean(0) && !slices.Contains(st.DivergedInstances, name(0)) && (s.accepting() || s.receives())

@@ -14,6 +14,9 @@ import (
 // ten minutes for which an aborted switchover is not repeated.
 const rolloutTimeout = 15 * time.Minute
 
+// excusedRollout is how long a run follows a rollout that cannot finish, because an instance stays down.
+const excusedRollout = 2 * time.Minute
+
 // deletion is why the operator deletes a Pod, as far as it knows.
 type deletion struct {
 	// due: a rollout wants it. serving: the instance is the primary or a connected replica.
@@ -86,9 +89,12 @@ func (w *World) runs(n int, revision string) {
 // R4: the rollout completes or halts, with a writable primary and every other instance running.
 func (w *World) finishRollout(p Plan) {
 	deadline := w.t + rolloutTimeout
+	if w.anyDown() && w.rolloutExcuse() != noExcuse {
+		deadline = w.t + excusedRollout
+	}
 	for w.violation == nil && (w.rolloutLacks() != "" || w.lacks() != "") {
 		if w.t >= deadline {
-			if !w.rolloutExcused() {
+			if !w.excuse(w.rolloutExcuse()) {
 				w.violate("R4", "%s after the primary was writable again: %s %s", rolloutTimeout, w.rolloutLacks(), w.lacks())
 			}
 			return
@@ -123,9 +129,15 @@ func (w *World) rolloutLacks() string {
 	return ""
 }
 
-// rolloutExcused reports whether the rollout rightly waits for the user: a node is lost, or no replica can be promoted.
-func (w *World) rolloutExcused() bool {
-	return w.lost() > 0 || w.anyDown() || w.excused() || w.clean(w.primaryNow()) < max(w.needed(w.primaryNow()), 1)
+// rolloutExcuse returns why the rollout rightly waits for the user, if it does.
+func (w *World) rolloutExcuse() excuse {
+	switch primary := w.primaryNow(); {
+	case w.lost() > 0 || w.anyDown():
+		return rolloutAwaitsInstance
+	case w.excused() || w.clean(primary) < max(w.needed(primary), 1):
+		return rolloutAwaitsTarget
+	}
+	return noExcuse
 }
 
 // undisturbed checks a rollout that met no other fault.

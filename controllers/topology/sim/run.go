@@ -69,6 +69,8 @@ type Result struct {
 	// pause is the longest time without a successful commit. excuse is why writes did not resume under a lasting fault.
 	pause  time.Duration
 	excuse excuse
+	// used are all excuses that the run needed.
+	used excuses
 	// postponed counts the status writes that waited for a surge.
 	postponed int
 	volumes   volumeCases
@@ -113,6 +115,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 	var why excuse
 	if w.lasting && w.violation == nil && w.stalled() {
 		why = w.stallExcuse()
+		w.excuse(why)
 	}
 	if recovered && p.Config.Rollouts {
 		w.finishRollout(p)
@@ -131,7 +134,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo, Flush: w.flush,
 		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered, Reclones: w.reclones,
 	}
-	r.Revocations, r.Replica = new(w.revocations), w.cases
+	r.Revocations, r.Replica, r.used = new(w.revocations), w.cases, w.used
 	if recovered {
 		r.Recovery = recovery
 	}
@@ -155,17 +158,23 @@ func (w *World) recover(end time.Duration) bool {
 		return true
 	}
 	if w.violation == nil && !w.excused() && w.mayAwaitBoot() {
+		w.excuse(bootAwaited)
 		limit += bootWait
 		if w.recoverBetween(end+progressTimeout, end+limit) {
 			return true
 		}
 	}
 	if w.violation == nil && !w.excused() && w.mayAwaitStop() {
+		w.excuse(stopAwaited)
 		if limit += stopWait; w.recoverBetween(w.t, end+limit) {
 			return true
 		}
 	}
-	if w.violation != nil || w.excused() {
+	if w.violation != nil {
+		return false
+	}
+	if w.excused() {
+		w.countOutage()
 		return false
 	}
 	invariant := "I7"

@@ -10,6 +10,9 @@ import (
 // cloning is reported by a manager that clones the primary. It is never modified.
 var cloning = &protocol.Provision{Step: protocol.StepCloning}
 
+// cloneFails is reported by one that does not reach the primary. It is never modified.
+var cloneFails = &protocol.Provision{Step: protocol.StepCloning, LastError: "the primary is unreachable"}
+
 // scaleDown lowers spec.instances by one. It keeps as many replicas as must acknowledge a commit, as admission
 // requires, and at least one, because a single instance leaves little to decide. The repair reverts the change if no
 // instance has left yet.
@@ -70,6 +73,8 @@ func (m *manager) clone() {
 				m.startServer()
 				return
 			}
+			m.cloneFailed = !m.w.net.both(m.n, donor.n)
+			m.publish(m.decision)
 		}
 		m.clone()
 	})

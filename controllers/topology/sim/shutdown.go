@@ -45,6 +45,7 @@ func (i *instance) runShutdown() {
 	}
 	before := w.led.alone
 	for s.waiting > 0 {
+		w.led.waive(shutdownConfirmed, s.log[len(s.log)-s.waiting].id)
 		s.commitOne(w.answeredUnheld)
 	}
 	w.shutdown = shutdown{w.api.cluster.c.Status.CurrentPrimaryGeneration, w.led.alone.minus(&before)}

@@ -32,6 +32,7 @@ type Totals struct {
 	Slowest time.Duration
 	Seed    uint64
 	lasting lastingTotals
+	excuses excuseTotals
 }
 
 // Add adds the result of one run.
@@ -42,6 +43,7 @@ func (t *Totals) Add(p Plan, r Result) {
 	p.Config = p.Config.expanded()
 	t.Schedules++
 	t.lasting.add(p, r)
+	t.excuses.add(r.used)
 	t.Events += r.Events
 	t.Passes += r.Passes
 	t.Turns += r.Turns
@@ -106,6 +108,7 @@ func (t *Totals) String() string {
 	fmt.Fprintf(&b, "automatic re-clones %d, execs %d\n%s\n", t.Reclones, t.Execs, &t.Replica)
 	b.WriteString(t.volumes.String())
 	b.WriteString(t.lasting.String())
+	b.WriteString(t.excuses.String())
 	fmt.Fprintf(&b, "longest from the last repair to a writable primary: %s (seed %d); schedules that left no eligible instance: %d", t.Slowest.Round(time.Millisecond), t.Seed, t.Excused)
 	var names []string
 	for n := range t.Violations {

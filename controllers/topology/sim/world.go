@@ -91,6 +91,8 @@ type shared struct {
 	forced bool
 	cases  ReplicaCases
 
+	// used are the excuses that the checks have needed.
+	used      excuses
 	violation *Violation
 	// breached is the first contract that a decision broke.
 	breached *Violation
