@@ -16,9 +16,6 @@ import (
 
 // manager is an instance manager: its view of the Cluster, its role loop and its lease holder.
 type manager struct {
-	// cloneFailed is true if its last attempt to clone did not reach the primary.
-	cloneFailed bool
-
 	w   *World
 	n   int
 	pod *instance
@@ -36,6 +33,8 @@ type manager struct {
 
 	// backoff is the delay before the next restart of the server.
 	backoff time.Duration
+	// cloneFailed is true if its last attempt to clone did not reach the primary.
+	cloneFailed bool
 
 	busy, again bool
 	// interrupt ends the last read of a server that did not respond. It may be nil.

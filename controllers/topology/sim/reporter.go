@@ -14,8 +14,6 @@ import (
 
 // outline is the part of a report whose changes are sent at once.
 type outline struct {
-	cloneFailed bool
-
 	state                         protocol.ServerState
 	read, readOnly, offline       bool
 	io, sql, connected            bool
@@ -36,6 +34,7 @@ type outline struct {
 	hang                          protocol.Hang
 	partition                     *protocol.Partition
 	errantSaved, shutDown         bool
+	cloneFailed                   bool
 	// These are set only with fencing by acknowledgements.
 	revoked                      api.RevocationID
 	specGeneration, silentMillis int64
