@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -35,6 +36,7 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "100"); err != nil {
 		panic(err)
 	}
+	began := time.Now()
 	code := m.Run()
 	if e := used.Load(); e != nil {
 		if err := checkNothingWasForbidden(e); err != nil {
@@ -43,6 +45,10 @@ func TestMain(m *testing.M) {
 		}
 		if err := e.Lab.DataRaces(); err != nil {
 			fmt.Printf("--- FAIL: the programs have no data race\n%v\n", err)
+			code = 1
+		}
+		if err := e.Lab.Panics(began); err != nil {
+			fmt.Printf("--- FAIL: no program panics\n%v\n", err)
 			code = 1
 		}
 	}
