@@ -1,6 +1,6 @@
 # The lab, and what runs on it. make help-lab lists the targets; e2e/lab/README.md describes the lab.
 
-# make chaos: FENCING is lease or acknowledgements. AUTO_REINIT=1 leaves every repair to the operator.
+# make chaos, in place of the profile: FENCING is lease or acknowledgements. AUTO_REINIT=1 leaves every repair to the operator.
 FENCING     ?=
 AUTO_REINIT ?=
 # make e2e: how long TestNoFalseFailover saturates the cores.
@@ -65,7 +65,7 @@ e2e: ## Run all end-to-end tests (FEATURE= or E2E="-run TestX")
 soak: ## Run both flavors under faults, and check that nothing leaks (SOAK=1h)
 	@CNMSQL_SOAK=$(SOAK) $(MAKE) test-e2e E2E="-run TestSoak"
 
-chaos: build image bin/kubectl ## Inject random faults while clients write (SEED= DURATION= PROXY=1)
+chaos: build image bin/kubectl ## Inject random faults while clients read and write (SEED= DURATION=)
 	@cd e2e && $(TELL) "compiling the chaos runner" go build -o ../bin/chaos ./chaos
 	@bin/chaos -flavor $(FLAVOR) -mode $(MODE) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(if $(SYSBENCH),-sysbench) $(if $(filter 1,$(PROXY)),-proxy) $(if $(FENCING),-fencing $(FENCING)) $(if $(AUTO_REINIT),-auto-reinit) $(CHAOS)
 

@@ -133,3 +133,12 @@ func TestAViolationIsPrinted(t *testing.T) {
 		t.Error("a broken round is praised")
 	}
 }
+
+func TestOnlyAPlainRunDefaultsToTheProfile(t *testing.T) {
+	for given, want := range map[string]bool{"flavor mode seed only": true, "async": false, "fencing": false, "profile": false} {
+		o := options{}
+		if o.defaultToProfile(strings.Fields(given)); o.profile != want {
+			t.Errorf("with the flags %s: profile is %t, want %t", given, o.profile, want)
+		}
+	}
+}

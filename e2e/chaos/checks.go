@@ -39,14 +39,14 @@ func (r *runner) check(ctx context.Context) (findings, error) {
 	}
 	f, err := r.judgeRecords()
 	r.history.say(time.Now(), "check", fmt.Sprintf("the records are judged, generation %d", f.generation))
-	holders := c.Status.InstanceNames
-	if r.async {
-		holders = []string{c.Status.CurrentPrimary} // the replicas lag briefly, which is no loss
-	}
-	for _, instance := range holders {
+	for _, instance := range append([]string{c.Status.CurrentPrimary}, without(c.Status.InstanceNames, c.Status.CurrentPrimary)...) {
 		missing, invented, storedErr := r.stored(ctx, instance)
 		f.missing, f.invented = max(f.missing, missing), max(f.invented, invented)
 		err = errors.Join(err, storedErr)
+		// Without semi-sync the replicas lag briefly, which is no loss. After a loss, each would take storedWithin to show it again.
+		if r.async || missing > 0 {
+			break
+		}
 	}
 	return f, errors.Join(err, r.identical(ctx, c), r.attached(ctx, c), r.labelled(ctx))
 }
@@ -87,6 +87,7 @@ func (r *runner) stored(ctx context.Context, instance string) (missing, invented
 		return 0, 0, err
 	}
 	defer db.Close()
+	start := time.Now()
 	for table, ledger := range r.clients.ledgers {
 		var lost, strange []int64
 		read := false
@@ -97,7 +98,7 @@ func (r *runner) stored(ctx context.Context, instance string) (missing, invented
 				return false, "", err
 			}
 			read, lost, strange = true, ledger.MissingBefore(found, began), ledger.Invented(found)
-			return len(lost) == 0 || r.async, fmt.Sprintf("%d of %d are missing", len(lost), ledger.Count()), nil
+			return len(lost) == 0 || r.async || time.Since(start) > storedWithin, fmt.Sprintf("%d of %d are missing", len(lost), ledger.Count()), nil
 		})
 		r.history.say(time.Now(), "check of "+instance, fmt.Sprintf("%s: %d missing, after %s", table, len(lost), seconds(time.Since(began))))
 		switch {

@@ -36,6 +36,10 @@ type clients struct {
 	// ledgers has the ledger of every table.
 	ledgers  map[string]*framework.Ledger
 	sidecars []*sidecar
+	// apps are the five kinds of applications, if the run has them.
+	apps      []*app
+	registers registers
+	gate      gate
 
 	mu     sync.Mutex
 	writes []judge.Write
@@ -60,8 +64,7 @@ func startClients(ctx context.Context, db *framework.Database, service string, i
 	defer func() { _ = pool.Close() }()
 	for _, table := range []string{serviceTable, directTable} {
 		err := framework.Await(ctx, "the table "+table, time.Minute, func(ctx context.Context) (bool, string, error) {
-			_, err := pool.ExecContext(ctx, "CREATE TABLE IF NOT EXISTS "+table+
-				" (id BIGINT PRIMARY KEY, server VARCHAR(64) NOT NULL, written TIMESTAMP(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6))")
+			_, err := pool.ExecContext(ctx, ledgerSchema(table))
 			return err == nil, "", err
 		})
 		if err != nil {
@@ -99,7 +102,12 @@ func startClients(ctx context.Context, db *framework.Database, service string, i
 	return c, nil
 }
 
-// start begins one connection's writing.
+func ledgerSchema(table string) string {
+	return "CREATE TABLE IF NOT EXISTS " + table +
+		" (id BIGINT PRIMARY KEY, server VARCHAR(64) NOT NULL, written TIMESTAMP(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6))"
+}
+
+// start begins one connection's writing. db.From tells the gate which node it is on.
 func (c *clients) start(ctx context.Context, db *framework.Database, host string, insert func(key int64) string, l *framework.Ledger, told func(sent, acked time.Time)) error {
 	pool, err := db.Open(host)
 	if err != nil {
@@ -109,32 +117,39 @@ func (c *clients) start(ctx context.Context, db *framework.Database, host string
 	c.pools = append(c.pools, pool)
 	c.all.Go(func() {
 		for ctx.Err() == nil {
-			key, wait, sent := l.Next(), writeEvery, time.Now()
-			err := write(ctx, pool, insert(key))
-			acked := time.Now()
-			if err != nil {
-				l.Failed(key, err)
-				wait = retryAfter
-				if errors.Is(err, framework.ErrProxyDown) {
-					wait = time.Second // each attempt searches all processes
+			w, wait := writer{}, writeEvery
+			if db.From != nil {
+				w.node = db.From(host)
+			}
+			c.gate.pass(w, func() {
+				key, sent := l.Next(), time.Now()
+				if err := write(ctx, pool, insert(key)); err != nil {
+					l.Failed(key, err)
+					wait = retryAfter
+					if errors.Is(err, framework.ErrProxyDown) {
+						wait = time.Second // each attempt searches all processes
+					}
+					return
 				}
-			} else {
+				acked := time.Now()
 				l.Acknowledged(key, acked)
 				if told != nil {
 					told(sent, acked)
 				}
-			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(wait):
-			}
+			})
+			pause(ctx, wait)
 		}
 	})
 	return nil
 }
 
+// executor is a pool, or one of its connections.
+type executor interface {
+	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
+}
+
 // write succeeds if the server reports one inserted row.
-func write(ctx context.Context, pool *sql.DB, insert string) error {
+func write(ctx context.Context, pool executor, insert string) error {
 	result, err := pool.ExecContext(ctx, insert)
 	if err != nil {
 		return err

@@ -124,7 +124,7 @@ func (s *scene) ask(kind plan.Kind, instance string) fault {
 	case plan.FenceInstance:
 		return fenceInstance{s.r, instance}
 	default:
-		return unknown{kind}
+		return s.scenario(kind, instance)
 	}
 }
 

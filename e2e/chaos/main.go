@@ -43,6 +43,11 @@ type options struct {
 	profile bool
 	stalls  bool
 	proxy   bool
+	// apps runs the five applications, of which one cancels a statement after cancelAfter.
+	apps        bool
+	cancelAfter time.Duration
+	// selected are the scenarios of -only.
+	selected []plan.Fault
 }
 
 func main() {
@@ -61,9 +66,12 @@ func main() {
 	flag.StringVar((*string)(&o.flush), "relay-log-flush", string(api.FlushBackground), "semiSync.relayLogFlush: background or everyEvent")
 	flag.StringVar((*string)(&o.fencing), "fencing", string(api.FencingLease), "failoverPolicy.fencing: lease or acknowledgements")
 	flag.BoolVar(&o.autoReinit, "auto-reinit", false, "set failoverPolicy.autoReinit, repair nothing by hand, and fail if that would be needed")
-	flag.BoolVar(&o.profile, "profile", false, "use only the production profile, and repair nothing by hand")
+	flag.BoolVar(&o.profile, "profile", false, "use only the production profile, and repair nothing by hand; the default unless another flag sets up the Cluster")
 	flag.BoolVar(&o.stalls, "stalls", true, "begin with single faults that last until writes resume; not with -kinds, -async or a group")
-	flag.BoolVar(&o.proxy, "proxy", false, "also write a ledger through a proxy sidecar on every instance's node")
+	flag.BoolVar(&o.proxy, "proxy", false, "also write a ledger through a proxy sidecar on every instance's node; the five clients imply it")
+	flag.BoolVar(&o.apps, "clients", true, "run the five clients that read, cancel, retry and reconnect, and begin with their scenarios; not with -async or a group")
+	flag.DurationVar(&o.cancelAfter, "cancel-after", time.Second, "the query `timeout` of the cancelling clients")
+	only := flag.String("only", "", "run these `scenarios` and no other round, comma-separated: "+scenarioNames(plan.Scenarios()))
 	flavor := flag.String("flavor", "mysql", "the kind of server: mysql or mariadb")
 	series := flag.String("mariadb-version", framework.NewestMariaDB, "the `series` of MariaDB")
 	mysqlSeries := flag.String("mysql-version", "", "an older `series` of MySQL: 8.0 or 8.4")
@@ -74,8 +82,12 @@ func main() {
 		err = o.setMode(*mode)
 	}
 	if err == nil {
+		var given []string
+		flag.Visit(func(f *flag.Flag) { given = append(given, f.Name) })
+		o.defaultToProfile(given)
 		o.expectProfile()
-		err = errors.Join(o.choose(*kinds), o.validate())
+		o.proxy = o.proxy || o.hasApps()
+		err = errors.Join(o.choose(*kinds), o.selectScenarios(*only), o.validate())
 	}
 	if err == nil {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -85,6 +97,16 @@ func main() {
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "\nchaos: %v\n", err)
 		os.Exit(1)
+	}
+}
+
+// defaultToProfile selects the profile, unless one of the given flags sets up the Cluster in another way.
+func (o *options) defaultToProfile(given []string) {
+	setsUp := func(name string) bool {
+		return slices.Contains([]string{"profile", "async", "archiving", "relay-log-flush", "fencing", "auto-reinit"}, name)
+	}
+	if !o.group && !slices.ContainsFunc(given, setsUp) {
+		o.profile = true
 	}
 }
 
@@ -106,6 +128,8 @@ func (o *options) validate() error {
 		return fmt.Errorf("unknown -fencing %q: use %s or %s", o.fencing, api.FencingLease, api.FencingAcknowledgements)
 	case o.fencing == api.FencingAcknowledgements && (o.async || o.group):
 		return fmt.Errorf("-fencing %s needs semi-sync: remove -async and -mode", o.fencing)
+	case o.hasApps() && (o.cancelAfter <= 0 || o.cancelAfter > beginWithin/2):
+		return fmt.Errorf("-cancel-after is %s: use more than 0 and at most %s", o.cancelAfter, beginWithin/2)
 	case o.rate < 1:
 		return fmt.Errorf("-sysbench-rate is %d: use 1 or more", o.rate)
 	case o.sysbench:
@@ -190,7 +214,7 @@ func start(ctx context.Context, o options) error {
 
 // print shows the rounds of a seed.
 func (o options) print(out io.Writer) error {
-	p := plan.New(o.seed, slices.Clone(o.kinds)).After(o.stallRounds())
+	p := plan.New(o.seed, slices.Clone(o.kinds)).After(o.fixedRounds())
 	for range o.dry {
 		if _, err := fmt.Fprintln(out, p.Next()); err != nil {
 			return err

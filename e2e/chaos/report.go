@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"cnmsql.co/operator/e2e/chaos/judge"
 	"cnmsql.co/operator/e2e/chaos/plan"
 )
 
@@ -30,6 +31,9 @@ func (r *result) print(out io.Writer) {
 	}
 	for _, repair := range r.repairs {
 		_, _ = fmt.Fprintf(out, "              %s\n", repair)
+	}
+	if r.reads.Checked > 0 {
+		_, _ = fmt.Fprintf(out, "              %s\n", describeReads(r.reads))
 	}
 	if r.broken == nil {
 		_, _ = fmt.Fprintf(out, "           => missing 0, checksums equal, two-writer time 0 s, generation %d, labels right, all attached\n", r.found.generation)
@@ -72,6 +76,7 @@ type summary struct {
 	rounds, faults, promotions, recloned int
 	kinds                                map[plan.Kind]*tally
 	last                                 findings
+	reads                                judge.Reads
 	stale, longest, slowest              time.Duration
 }
 
@@ -84,6 +89,10 @@ func (s *summary) add(r *result) {
 	s.longest, s.slowest = max(s.longest, r.service), max(s.slowest, r.ready)
 	s.stale = max(s.stale, r.found.stale)
 	s.last = r.found
+	s.reads = judge.Reads{
+		Checked: s.reads.Checked + r.reads.Checked, LeftOut: s.reads.LeftOut + r.reads.LeftOut,
+		Stale: s.reads.Stale + r.reads.Stale, Longest: max(s.reads.Longest, r.reads.Longest),
+	}
 	for _, o := range r.outcomes {
 		t := s.kinds[o.fault.Kind]
 		if t == nil {

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/e2e/chaos/judge"
 	"cnmsql.co/operator/e2e/chaos/plan"
 	"cnmsql.co/operator/e2e/framework"
 	"cnmsql.co/operator/e2e/internal/sysbench"
@@ -125,6 +126,7 @@ type result struct {
 	took       time.Duration
 	load       sysbench.Totals
 	found      findings
+	reads      judge.Reads
 	broken     error
 }
 
@@ -170,7 +172,7 @@ func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 	if err == nil {
 		err = res.judgeStall()
 	}
-	res.broken = errors.Join(res.outcomes[0].stalled, err)
+	res.broken = errors.Join(res.outcomes[0].stalled, err, r.judgeRegisters(res))
 	return res, res.broken
 }
 
@@ -208,6 +210,10 @@ func (s *scene) one(ctx context.Context, f fault, o *outcome) {
 		pause(ctx, o.fault.For)
 		if o.fault.UntilWrites {
 			o.stalled = awaitResumed(ctx, s.r.clients.service)
+		}
+		if c, ok := f.(concluder); ok && o.stalled == nil {
+			said, o.stalled = c.conclude(ctx)
+			o.note(said)
 		}
 	}
 	repairing, cancel := context.WithTimeout(context.WithoutCancel(ctx), healWithin)
@@ -270,6 +276,9 @@ func (r *runner) settle(ctx context.Context, res *result, repaired time.Time) er
 	}
 	res.ready = time.Since(repaired)
 	if err := r.clients.awaitSidecars(ctx); err != nil {
+		return err
+	}
+	if err := r.clients.awaitApps(ctx); err != nil {
 		return err
 	}
 	res.writable = max(0, r.clients.service.First(repaired).Sub(repaired))

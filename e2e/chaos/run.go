@@ -68,15 +68,18 @@ func (r *runner) run(ctx context.Context) (err error) {
 		// Tests that take a node away need one without DNS.
 		err = errors.Join(err, keeping, timeline.Close(), r.e.ScaleDNS(context.WithoutCancel(ctx), 1))
 	}()
-	if err := r.setUp(ctx, recording); err != nil {
-		return fmt.Errorf("setting up: %w", err)
-	}
 	r.history.all.Go(func() { keeping = r.e.Lab.KeepPodLogs(recording, namespace, framework.OperatorNamespace) })
+	if err := r.setUp(ctx, recording); err != nil {
+		return errors.Join(fmt.Errorf("setting up: %w", err), r.e.Lab.Panics(r.begin))
+	}
 	defer r.clients.stop()
 	sum := newSummary()
 	err = r.rounds(ctx, sum)
 	r.clients.stop()
 	sum.print(r.out, r)
+	if r.hasApps() {
+		err = errors.Join(err, r.reportApps(ctx, r.out, sum.reads))
+	}
 	if err == nil && r.sysbench && r.load.totals.Commits == 0 {
 		err = sysbench.ErrNoCommits
 	}
@@ -84,11 +87,11 @@ func (r *runner) run(ctx context.Context) (err error) {
 		err = r.recoverAndCompare(ctx)
 	}
 	copied := r.e.Lab.CopyPodLogs(filepath.Join(r.folder, "pods"))
-	races := r.e.Lab.DataRaces()
+	logged := errors.Join(r.e.Lab.DataRaces(), r.e.Lab.Panics(r.begin))
 	if err != nil {
-		return errors.Join(r.blame(context.WithoutCancel(ctx), err), copied, races)
+		return errors.Join(r.blame(context.WithoutCancel(ctx), err), copied, logged)
 	}
-	if err := errors.Join(copied, races); err != nil {
+	if err := errors.Join(copied, logged); err != nil {
 		return err
 	}
 	r.say("no invariant was violated; timeline and logs are in %s", r.folder)
@@ -96,9 +99,9 @@ func (r *runner) run(ctx context.Context) (err error) {
 }
 
 func (r *runner) rounds(ctx context.Context, sum *summary) error {
-	p := plan.New(r.seed, r.kinds).After(r.stallRounds())
+	p := plan.New(r.seed, r.kinds).After(r.fixedRounds())
 	begin := time.Now()
-	for time.Since(begin) < r.duration {
+	for n := 0; n < len(r.scenarios()) || time.Since(begin) < r.duration; n++ {
 		result, err := r.round(ctx, p.Next())
 		result.print(r.out)
 		sum.add(result)
@@ -199,6 +202,13 @@ func (r *runner) startClients(ctx context.Context) error {
 		return err
 	}
 	r.clients, err = startClients(ctx, r.db, service.Name, c.Status.InstanceNames, func(instance string) string { return r.history.latest(instance).Spec.NodeName }, sidecars)
+	if err != nil || !r.hasApps() {
+		return err
+	}
+	// No round is shorter than calm.
+	if err = r.clients.startApps(ctx, r.db, len(r.scenarios())+int(r.duration/calm)+1, r.cancelAfter); err != nil {
+		r.clients.stop()
+	}
 	return err
 }
 
@@ -267,6 +277,15 @@ func (r *runner) only() string {
 	}
 	if r.proxy {
 		text += " with -proxy"
+	}
+	if !r.apps {
+		text += " with -clients=false"
+	}
+	if r.hasApps() {
+		text += " with -cancel-after " + r.cancelAfter.String()
+	}
+	if len(r.selected) > 0 {
+		return text + " with -only " + scenarioNames(r.selected)
 	}
 	if !r.stalls {
 		text += " with -stalls=false"

@@ -66,6 +66,7 @@ func (c *clients) startProxied(ctx context.Context, db *framework.Database, serv
 	for _, s := range c.sidecars {
 		through := db.Through(s.proxy)
 		through.Resolve, through.Patience = nil, proxyTimeout
+		through.From = func(string) string { return s.proxy.Container().Node }
 		err := c.start(ctx, through, service, func(key int64) string {
 			return fmt.Sprintf("INSERT INTO %s (id, server) VALUES (%d, @@hostname)", proxyTable, key)
 		}, c.ledgers[proxyTable], func(_, acked time.Time) { s.acks.Acknowledged(s.acks.Next(), acked) })

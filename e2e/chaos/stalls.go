@@ -38,12 +38,12 @@ func awaitResumed(ctx context.Context, ledger *framework.Ledger) error {
 	})
 }
 
-// judgeStall checks a settled round of plan.Stalls.
+// judgeStall checks a settled round of plan.Stalls or plan.Scenarios.
 func (r *result) judgeStall() error {
 	o := r.outcomes[0]
 	recloned := len(r.recloned) > 0 || slices.ContainsFunc(r.repairs, func(r repair) bool { return r.kind == autoReinit })
 	switch switched := o.fault.Kind == plan.SlowSwitchover; {
-	case !o.fault.UntilWrites:
+	case !o.fault.UntilWrites && o.fault.Kind != plan.CancelThenLose:
 	case o.impossible != nil:
 		return fmt.Errorf("injecting %s: %w", o.fault.Kind, o.impossible)
 	case o.fault.Target == plan.Primary:

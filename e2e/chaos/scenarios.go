@@ -1,0 +1,61 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"cnmsql.co/operator/e2e/chaos/plan"
+)
+
+// hasApps reports whether the five applications run. Their rules are the promises of semi-sync.
+func (o *options) hasApps() bool { return o.apps && !o.async && !o.group }
+
+// fixedRounds are the rounds before the seed's: the scenarios, and then the stalls.
+func (o *options) fixedRounds() []plan.Round {
+	var rounds []plan.Round
+	for _, f := range o.scenarios() {
+		rounds = append(rounds, plan.Round{Faults: []plan.Fault{f}})
+	}
+	rounds = append(rounds, o.stallRounds()...)
+	for n := range rounds {
+		rounds[n].Number = n + 1
+	}
+	return rounds
+}
+
+// scenarios returns those of -only, or all in a run with the default faults.
+func (o *options) scenarios() []plan.Fault {
+	if len(o.selected) == 0 && o.hasApps() && slices.Equal(o.kinds, o.defaultKinds()) {
+		return plan.Scenarios()
+	}
+	return o.selected
+}
+
+// selectScenarios reads the list of -only.
+func (o *options) selectScenarios(list string) error {
+	if list == "" {
+		return nil
+	}
+	if !o.hasApps() {
+		return fmt.Errorf("-only %s needs the five clients: remove -async, -mode and -clients=false", list)
+	}
+	all := plan.Scenarios()
+	for name := range strings.SplitSeq(list, ",") {
+		n := slices.IndexFunc(all, func(f plan.Fault) bool { return f.Kind == plan.Kind(name) })
+		if n < 0 {
+			return fmt.Errorf("unknown scenario %q; use one of %s", name, scenarioNames(all))
+		}
+		o.selected = append(o.selected, all[n])
+	}
+	o.duration, o.stalls = 0, false
+	return nil
+}
+
+func scenarioNames(faults []plan.Fault) string {
+	var kinds []plan.Kind
+	for _, f := range faults {
+		kinds = append(kinds, f.Kind)
+	}
+	return names(kinds)
+}
