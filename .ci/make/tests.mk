@@ -2,6 +2,9 @@
 
 # make sim.
 SCHEDULES ?= 1000000
+# make sim-all, which also takes SEED: a pattern for the names of the series, and the share of each to run.
+SERIES  ?= .
+PERCENT ?= 100
 # make sim-recovery, which also takes SEED.
 HISTORIES ?= 100000
 # make test-same-data, which also takes SEED and FLAVOR. SHRINK is the number of failures to shrink. SOURCE_VERSION is the
@@ -71,10 +74,12 @@ test-alerts: ## Test the alert rules with promtool
 	@promtool=$$(.ci/tool promtool); CNMSQL_PROMTOOL=$$promtool $(GO_TEST) ./config -run '^TestAlertsInPrometheus$$'
 
 # The schedules are deterministic, so they run again only if the simulator, this file or a variable has changed.
-test-sim: bin/sim ## Run a short simulation of both replication modes
+test-sim: bin/sim ## Run a short simulation of the profile and both replication modes
 	@inputs=$$(cat bin/sim .ci/make/tests.mk - <<<'$(sim-flags)' | cksum); \
 	if [ -z "$(CNMSQL_TEST_ALL)$(filter -count=%,$(GOFLAGS))" ] && grep -sqx "$$inputs" bin/sim.passed; then echo "ok (cached)"; exit; fi; \
-	bin/sim $(sim-flags) -mode async -schedules 500 -duration 20s && \
+	bin/sim $(sim-flags) -mode async -flavor mysql -schedules 200 -duration 20s && \
+	bin/sim $(sim-flags) -mode async -flavor mariadb -schedules 200 -duration 20s && \
+	bin/sim $(sim-flags) -mode async -random -schedules 300 -duration 20s && \
 	bin/sim $(sim-flags) -mode async -following -schedules 100 -duration 20s && \
 	bin/sim $(sim-flags) -mode groupReplication -flavor mysql -schedules 500 -duration 20s && \
 	echo "$$inputs" >bin/sim.passed
@@ -133,7 +138,7 @@ vulncheck: ## Check the programs for known vulnerabilities; needs a network
 	@go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./cmd/...
 
 ##@ Long tests
-.PHONY: test-race test-mariadb test-mysql57 test-same-data test-proxy test-scaffold sim bin/sim sim-recovery fuzz
+.PHONY: test-race test-mariadb test-mysql57 test-same-data test-proxy test-scaffold sim sim-all bin/sim sim-recovery fuzz
 # With several threads, Go 1.26 can crash when goroutines of a synctest bubble run expired timers under -race. The detector
 # finds missing synchronization on one thread too.
 test-race: ## Run the concurrent packages under the race detector; needs gcc
@@ -166,8 +171,11 @@ sim-flags = -flavor $(FLAVOR) -seed $(SEED) $(if $(REPLAY),-replay) $(if $(FILE)
   $(if $(RANDOM),-random) $(if $(STOPPING),-stopping) $(if $(LIMITING),-limiting) $(if $(SURGING),-surging) \
   $(if $(MOVING),-moving) $(if $(RECREATING),-recreating) $(if $(ACCEPTING),-accepting) \
   $(if $(BACKGROUND),-background) $(if $(MUTANT),-mutant "$(MUTANT)")
-sim: bin/sim ## Simulate random faults (SEED= SCHEDULES= DURATION=)
+sim: bin/sim ## Simulate faults under the production profile (SEED= SCHEDULES= DURATION=)
 	@bin/sim $(sim-flags) -mode $(MODE) -schedules $(SCHEDULES) -duration $(DURATION)
+
+sim-all: bin/sim ## Run every generator on each flavor (SEED= SERIES= PERCENT=)
+	@bin/sim -all '$(SERIES)' -seed $(SEED) -percent $(PERCENT)
 
 bin/sim:
 	@go build -ldflags '-s -w' -o $@ ./controllers/topology/sim/walk

@@ -26,9 +26,9 @@ jobs:
         - name: races
           command: make test-e2e RACE=1; make chaos RACE=1 ARCHIVE=1 SEED=${{ github.run_number }}
         - name: simulators
-          command: make sim; make sim MODE=groupReplication; make sim-recovery
-        - name: lasting-faults
-          command: make sim LASTING=1; make sim LASTING=1 FLAVOR=mariadb; make sim LASTING=1 MODE=groupReplication
+          command: make sim-all SEED=${{ github.run_number }}000000
+        - name: recovery-simulator
+          command: make sim-recovery SEED=${{ github.run_number }}000000
         - name: vulnerabilities
           command: make vulncheck
     uses: ./.github/workflows/debian.yaml

@@ -15,7 +15,7 @@ import (
 const rolloutTimeout = 15 * time.Minute
 
 // excusedRollout is how long a run follows a rollout that cannot finish, because an instance stays down.
-const excusedRollout = 2 * time.Minute
+const excusedRollout = time.Minute
 
 // deletion is why the operator deletes a Pod, as far as it knows.
 type deletion struct {

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"reflect"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/role"
@@ -22,6 +24,9 @@ func (w *World) newStored(version int, c *api.Cluster, before *stored) *stored {
 		s.promoted = before.promoted
 	} else {
 		s.promoted = new(s.timeline.Resolve(unresolved(c.Status.PromotionGTIDExecuted)))
+	}
+	if before != nil && w.cfg.Rollouts && c.Generation == before.c.Generation && reflect.DeepEqual(c.Status.Rollout, before.c.Status.Rollout) {
+		s.revisions = before.revisions // computing one is slow
 	}
 	return s
 }

@@ -11,6 +11,9 @@ import (
 	"cnmsql.co/operator/controllers/topology/sim/groupsim"
 )
 
+// groupReplayCommand is replayCommand for Group Replication.
+const groupReplayCommand = "make sim MODE=groupReplication SEED=%d REPLAY=1"
+
 // walkGroups runs or replays schedules of Group Replication, and returns the exit code.
 func walkGroups(w *walk, mode, mutant string, replay bool, workers int) int {
 	plan, err := groupPlans(mode, mutant)
@@ -21,7 +24,7 @@ func walkGroups(w *walk, mode, mutant string, replay bool, workers int) int {
 	if replay {
 		return tellGroup(os.Stdout, plan(w.next))
 	}
-	w.again = "make sim MODE=groupReplication SEED=%d REPLAY=1"
+	w.again = groupReplayCommand
 	if mutant != "" {
 		w.again += fmt.Sprintf(" MUTANT=%q", mutant)
 	}
@@ -32,7 +35,12 @@ func walkGroups(w *walk, mode, mutant string, replay bool, workers int) int {
 		w.again += " UPGRADING=1"
 	}
 	total := &groupsim.Totals{}
-	run := func(seed uint64) (violation string, count func()) {
+	return w.run(os.Stdout, workers, total, func() schedule { return grouped(plan, total) })
+}
+
+// grouped runs the schedules of one worker.
+func grouped(plan func(uint64) groupsim.Plan, total *groupsim.Totals) schedule {
+	return func(seed uint64) (violation string, count func()) {
 		p := plan(seed)
 		r := groupsim.Run(p)
 		if r.Violation != nil {
@@ -40,7 +48,6 @@ func walkGroups(w *walk, mode, mutant string, replay bool, workers int) int {
 		}
 		return violation, func() { total.Add(p, r) }
 	}
-	return w.run(os.Stdout, workers, total, func() schedule { return run })
 }
 
 // chosen reports whether a generator that both modes have was chosen.

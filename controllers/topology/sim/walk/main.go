@@ -1,4 +1,4 @@
-// Walk runs many random schedules, or every pair of faults, against the shipped rules. It can also replay one schedule,
+// Walk runs many schedules of the production profile or of another generator, or every pair of faults, against the shipped rules. It can also replay one schedule,
 // from a seed or a file, and print its story.
 package main
 
@@ -34,10 +34,15 @@ func main() {
 	mode := flag.String("mode", string(api.ReplicationAsync), "the replication mode: async or groupReplication")
 	hash := flag.String("hash", "", "hash the operator's decisions in each series that matches, such as random/mysql, or . for all")
 	each := flag.Bool("each", false, "with -hash, also print the hash of each schedule")
+	all := flag.String("all", "", "run each series of the full run that matches, such as profile/mysql, or . for all")
+	percent := flag.Float64("percent", 100, "with -all, the share of each series to run")
 	flag.Parse()
 	debug.SetGCPercent(1600) // the live heap is small
 	if *hash != "" {
 		os.Exit(hashing{first: *seed, schedules: *schedules, workers: *workers, each: *each, replay: *replay}.run(os.Stdout, *hash))
+	}
+	if *all != "" {
+		os.Exit(fullRun{first: *seed, percent: *percent, workers: *workers, stop: *stop}.run(os.Stdout, allStages(), *all))
 	}
 	w := &walk{next: *seed, until: time.Now().Add(*duration), stop: *stop}
 	if *mode != string(api.ReplicationAsync) {
@@ -116,18 +121,20 @@ func inBackground(plan func(uint64) sim.Plan) func(uint64) sim.Plan {
 	return func(seed uint64) sim.Plan { return plan(seed).InBackground() }
 }
 
+// replayCommand is the format of the command that replays a seed of the default run.
+const replayCommand = "make sim SEED=%d REPLAY=1"
+
 // withMutant returns the plans, the rules and the command that replays a plan, for a mutant or, without a name, for none.
 func withMutant(name string) (func(uint64) sim.Plan, *sim.Rules, string) {
-	const again = "make sim SEED=%d REPLAY=1"
 	if name == "" {
-		return func(seed uint64) sim.Plan { return sim.Production(seed, nil) }, nil, again
+		return func(seed uint64) sim.Plan { return sim.Production(seed, nil) }, nil, replayCommand
 	}
 	m, ok := sim.FindMutant(name)
 	if !ok {
 		_, _ = fmt.Fprintln(os.Stderr, "there is no mutant", name)
 		os.Exit(2)
 	}
-	return m.Plan, m.Rules(), again + fmt.Sprintf(" MUTANT=%q", name)
+	return m.Plan, m.Rules(), replayCommand + fmt.Sprintf(" MUTANT=%q", name)
 }
 
 // asynchronous runs the schedules of one worker.
@@ -203,8 +210,19 @@ func replayFile(out io.Writer, file string, rules *sim.Rules) int {
 // schedule runs the schedule of a seed. count adds it to the totals, and is called under a lock.
 type schedule func(seed uint64) (violation string, count func())
 
+// orPanic runs a schedule, and returns a panic as its violation, so that the seed is known.
+func (run schedule) orPanic(seed uint64) (violation string, count func()) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			violation, count = fmt.Sprint("panic: ", cause), func() {}
+		}
+	}()
+	return run(seed)
+}
+
 // walk is one series of schedules.
 type walk struct {
+	// until is the time limit; zero for none.
 	until time.Time
 	stop  int
 	// again is the format of the command that replays a seed.
@@ -216,13 +234,7 @@ type walk struct {
 }
 
 func (w *walk) run(out io.Writer, workers int, total fmt.Stringer, worker func() schedule) int {
-	began := time.Now()
-	var group sync.WaitGroup
-	for range workers {
-		group.Go(func() { w.work(out, worker()) })
-	}
-	group.Wait()
-	took := time.Since(began)
+	took := w.runAll(out, workers, worker)
 	_, _ = fmt.Fprintf(out, "%s\n%.0f schedules per second, %s\n", total, float64(w.done)/took.Seconds(), took.Round(time.Second))
 	if w.violations > 0 {
 		return 1
@@ -230,17 +242,28 @@ func (w *walk) run(out io.Writer, workers int, total fmt.Stringer, worker func()
 	return 0
 }
 
+// runAll runs the schedules, prints each violation, and returns how long that took.
+func (w *walk) runAll(out io.Writer, workers int, worker func() schedule) time.Duration {
+	began := time.Now()
+	var group sync.WaitGroup
+	for range max(workers, 1) {
+		group.Go(func() { w.work(out, worker()) })
+	}
+	group.Wait()
+	return time.Since(began)
+}
+
 func (w *walk) work(out io.Writer, run schedule) {
 	for {
 		w.mu.Lock()
 		seed := w.next
-		done := seed >= w.last || w.violations >= w.stop || time.Now().After(w.until)
+		done := seed >= w.last || w.violations >= w.stop || !w.until.IsZero() && time.Now().After(w.until)
 		w.next++
 		w.mu.Unlock()
 		if done {
 			return
 		}
-		violation, count := run(seed)
+		violation, count := run.orPanic(seed)
 		w.mu.Lock()
 		count()
 		w.done++
