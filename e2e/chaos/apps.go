@@ -49,7 +49,7 @@ const (
 	killSent event = "kill sent"
 )
 
-// route is how an application reaches the rw Service: from a node, directly or through that node's sidecar.
+// route is how an application reaches the rw Service: from a Pod on a node, directly or through its sidecar.
 type route struct {
 	node    string
 	proxied bool
@@ -115,11 +115,11 @@ func (c *clients) startApps(ctx context.Context, db *framework.Database, rounds 
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stopWriters := c.cancel
 	c.cancel = func() { cancel(); stopWriters() }
+	c.slow.Store(true)
 	var routes []route
 	for _, s := range c.sidecars {
-		node, direct := s.proxy.Container().Node, *db
-		direct.From = func(string) string { return node }
-		routes = append(routes, route{node, false, direct}, route{node, true, *db.Through(s.proxy)})
+		node := s.proxy.Container().Node
+		routes = append(routes, route{node, false, *db.Beside(s.proxy)}, route{node, true, *db.Through(s.proxy)})
 	}
 	for n, r := range routes {
 		for _, kind := range appKinds {

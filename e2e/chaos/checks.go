@@ -97,7 +97,7 @@ func (r *runner) stored(ctx context.Context, instance string) (missing, invented
 			if err != nil {
 				return false, "", err
 			}
-			read, lost, strange = true, ledger.MissingBefore(found, began), ledger.Invented(found)
+			read, lost, strange = true, ledger.MissingBefore(found, start), ledger.Invented(found)
 			return len(lost) == 0 || r.async || time.Since(start) > storedWithin, fmt.Sprintf("%d of %d are missing", len(lost), ledger.Count()), nil
 		})
 		r.history.say(time.Now(), "check of "+instance, fmt.Sprintf("%s: %d missing, after %s", table, len(lost), seconds(time.Since(began))))

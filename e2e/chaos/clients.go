@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cnmsql.co/operator/e2e/chaos/judge"
@@ -16,6 +17,7 @@ import (
 const (
 	writeEvery = 20 * time.Millisecond
 	retryAfter = 25 * time.Millisecond
+	slowEvery  = 100 * time.Millisecond
 	// probeTimeout is short, so that a hung server is retried continuously.
 	probeTimeout = 2 * time.Second
 	// connections is how many clients write through the Service; probes how many to each instance.
@@ -40,6 +42,8 @@ type clients struct {
 	apps      []*app
 	registers registers
 	gate      gate
+	// slow makes the ledger's writers leave CPU time to the applications.
+	slow atomic.Bool
 
 	mu     sync.Mutex
 	writes []judge.Write
@@ -137,6 +141,9 @@ func (c *clients) start(ctx context.Context, db *framework.Database, host string
 					told(sent, acked)
 				}
 			})
+			if c.slow.Load() {
+				wait = max(wait, slowEvery)
+			}
 			pause(ctx, wait)
 		}
 	})

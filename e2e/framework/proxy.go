@@ -128,6 +128,20 @@ func (d *Database) Through(p *Proxy) *Database {
 	return &copied
 }
 
+// Beside returns a copy that connects from the sidecar's Pod, but not through the sidecar. Unlike a partitioned node, its
+// Pods still have a route to Services. It works only on the lab, and needs Resolve.
+func (d *Database) Beside(p *Proxy) *Database {
+	copied := *d
+	copied.dial = func(ctx context.Context, _, address string) (net.Conn, error) {
+		namespace, err := p.NetNS()
+		if err != nil {
+			return nil, err
+		}
+		return dialInNamespace(ctx, namespace, address)
+	}
+	return &copied
+}
+
 // Dial connects to the sidecar's MySQL port. On the lab, that needs neither a relay nor the API server.
 func (p *Proxy) Dial(ctx context.Context) (net.Conn, error) { return p.DialPort(ctx, "3306") }
 
