@@ -40,6 +40,9 @@ type VariablesSQL struct {
 type WritesSQL struct {
 	Close, Open                 string
 	RefuseClients, AdmitClients string
+	// LimitLogins allows each account one connection, and UnlimitLogins undoes that. Neither changes a server that
+	// refuses clients. They are empty without KillEndsAckWait.
+	LimitLogins, UnlimitLogins string
 	// ReadOnly returns two columns: whether clients cannot write, and whether administrators cannot. SuperReadOnly
 	// returns only the second.
 	ReadOnly, SuperReadOnly string

@@ -73,6 +73,8 @@ var mariadbWrites = WritesSQL{
 	Open:          "SET GLOBAL read_only = OFF",
 	RefuseClients: "SET GLOBAL max_user_connections = -1",
 	AdmitClients:  "SET GLOBAL max_user_connections = 0",
+	LimitLogins:   "IF @@global.max_user_connections = 0 THEN SET GLOBAL max_user_connections = 1; END IF",
+	UnlimitLogins: "IF @@global.max_user_connections = 1 THEN SET GLOBAL max_user_connections = 0; END IF",
 	ReadOnly:      "SELECT @@global.read_only, " + mariadbReadOnly,
 	SuperReadOnly: "SELECT " + mariadbReadOnly,
 }

@@ -59,8 +59,8 @@ func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 		}
 	}
 	if !o.Admit {
-		if _, err := s.reader.ExecContext(ctx, s.d.Writes.RefuseClients); err != nil {
-			return fmt.Errorf("refusing clients: %w", err)
+		if err := s.refuseClients(ctx); err != nil {
+			return err
 		}
 	}
 	released, err := c.disconnectClients(ctx, o.KillIfBlocked && s.o.Kill != nil)

@@ -37,7 +37,7 @@ var Runs = facts.Runs
 
 // SemiSyncOf parses the semi-sync system and status variables.
 func SemiSyncOf(n flavor.SemiSync, variables, status map[string]string) (protocol.SemiSync, error) {
-	return facts.SemiSync(n, rowsOf(variables), rowsOf(status))
+	return facts.SemiSync((*flavor.Dialect)(nil).OrDefault(), n, rowsOf(variables), rowsOf(status))
 }
 
 func rowsOf(m map[string]string) []map[string]string {

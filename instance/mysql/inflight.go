@@ -55,8 +55,8 @@ func (c *readOnlySwitch) withoutReleasing(ctx context.Context, o DemoteOptions) 
 func (c *readOnlySwitch) unblock(ctx context.Context, o DemoteOptions) error {
 	s := c.s
 	if !o.Admit {
-		if _, err := s.reader.ExecContext(ctx, s.d.Writes.RefuseClients); err != nil {
-			return fmt.Errorf("refusing clients: %w", err)
+		if err := s.refuseClients(ctx); err != nil {
+			return err
 		}
 	}
 	// A session that connects after the kills must find the statement waiting, or it could start to write.

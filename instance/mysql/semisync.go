@@ -57,38 +57,15 @@ func (s *Server) SetSemiSync(ctx context.Context, source, replica bool, waitFor 
 
 // Acknowledgements counts the commits that wait for replicas.
 type Acknowledgements struct {
-	// Waiting is how many wait now. Done is how many have finished waiting since the server started.
+	// Waiting is how many wait now. Done is as in protocol.SemiSync.
 	Waiting, Done uint64
 }
 
 // Acknowledgements is cheaper than Read, and may be called ten times a second. Both counts are 0 if commits do not wait
 // for replicas.
 func (s *Server) Acknowledgements(ctx context.Context) (Acknowledgements, error) {
-	a := Acknowledgements{}
-	server, err := s.detect(ctx)
-	if err != nil {
-		return a, err
-	}
-	n := server.SemiSync
-	status, err := readPairs(ctx, s.reader, s.d.Facts.SemiSyncStatus)
-	if err != nil {
-		return a, fmt.Errorf("reading the acknowledgements: %w", err)
-	}
-	for name, text := range status {
-		if name != n.StatusWaiting && name != n.StatusYes && name != n.StatusNo {
-			continue
-		}
-		count, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
-			return Acknowledgements{}, fmt.Errorf("reading the acknowledgements: %s: %w", name, err)
-		}
-		if name == n.StatusWaiting {
-			a.Waiting = count
-		} else {
-			a.Done += count
-		}
-	}
-	return a, nil
+	c, err := ReadAckCounters(ctx, s)
+	return Acknowledgements{Waiting: c.Waiting, Done: facts.Done(s.d, c.Active, c.Acknowledged, c.Unacknowledged)}, err
 }
 
 // TuneSemiSync applies to a running server the semi-sync settings that my.cnf has for the next start: the

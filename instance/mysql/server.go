@@ -94,6 +94,8 @@ type Server struct {
 
 	// opening is held while the server is being made writable.
 	opening sync.Mutex
+	// logins is held while clients are being refused, or their logins limited.
+	logins *semaphore.Weighted
 	// refuses is true if the server rejected the login at the last readiness check.
 	refuses atomic.Bool
 	// applierPaused is true while a Pause has stopped the applier.
@@ -114,7 +116,7 @@ func Open(o Options) *Server {
 	accounts := open(o, false, l, accountSession)
 	accounts.SetMaxOpenConns(1)
 	s := &Server{
-		d: d, accounts: accounts, login: l,
+		d: d, accounts: accounts, login: l, logins: semaphore.NewWeighted(1),
 		o: o, db: open(o, false, l, nil), reader: open(o, true, l, nil), scrapes: openScrapes(o, l),
 		heartbeat: heartbeat{d: d, db: openWriter(o, l), sessions: map[uint64]bool{}, turn: semaphore.NewWeighted(1)},
 	}

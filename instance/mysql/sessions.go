@@ -81,7 +81,7 @@ func connectionLost(err error) bool {
 func (s *Server) endAll(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, endTime)
 	defer cancel()
-	if err := s.short(ctx, "refusing clients before shutdown", s.d.Writes.RefuseClients); err != nil {
+	if err := s.refuseClients(ctx); err != nil {
 		return err
 	}
 	if err := s.mayKillSessions(ctx); err != nil {

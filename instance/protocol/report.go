@@ -113,6 +113,8 @@ type Report struct {
 	PrimaryContact *PrimaryContact `json:"primaryContact,omitempty"`
 	// Partition is present on a semi-sync replica that cannot connect to the primary.
 	Partition *Partition `json:"partition,omitempty"`
+	// Lapse is present while this volume may have the only copy of a commit that a client saw succeed.
+	Lapse *Lapse `json:"lapse,omitempty"`
 	// Rewind is present if this volume's binary log has been rewound.
 	Rewind *Rewind `json:"rewind,omitempty"`
 	// ErrantCopy is present once this manager has tried to save another instance's errant transactions.

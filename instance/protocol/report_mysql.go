@@ -157,7 +157,8 @@ type SemiSync struct {
 	// Blocked is true if a writable primary has gone without acknowledgements for BlockedAfter. It is reported only with
 	// fencing by acknowledgements.
 	Blocked bool `json:"blocked,omitempty"`
-	// Done is how many commits have finished waiting. It is only available locally.
+	// Done is how many commits have finished waiting. On MariaDB it omits the unacknowledged ones while SourceActive is
+	// true. It is only available locally.
 	Done uint64 `json:"-"`
 	// Lapses counts how often the source side turned off since the server started, by timeout or by a statement.
 	Lapses uint64 `json:"-"`

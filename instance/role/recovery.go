@@ -42,6 +42,8 @@ type Crash struct {
 	Replica bool
 	// Refused reports whether the last start was to truncate and the server never answered.
 	Refused bool
+	// Lapsed reports whether a MariaDB server finished commits that no replica is known to have.
+	Lapsed bool
 	// Waited is how long this start has been delayed while the API server was reachable.
 	Waited time.Duration
 	// Cuts is true on MySQL, where the manager cuts the binary log itself. Acks and Live apply only then, and Replica
@@ -109,7 +111,7 @@ func DecideRecovery(c Crash) Recovery {
 		undecided = AwaitSuccessor
 	}
 	switch {
-	case !c.Unclean || c.Replica || c.Refused || c.RewindOff:
+	case !c.Unclean || c.Replica || c.Refused || c.Lapsed || c.RewindOff:
 		return KeepTail
 	case c.CurrentPrimary == "":
 		return undecided // A restarted container has not read the Cluster yet.

@@ -17,6 +17,7 @@ func TestACrashedPrimaryTruncatesOnlyAfterLosslessPromotions(t *testing.T) {
 		"clean shutdown":               {func(c *role.Crash) { c.Unclean = false }, role.KeepTail},
 		"crashed as a replica":         {func(c *role.Crash) { c.Replica = true }, role.KeepTail},
 		"recovery refused":             {func(c *role.Crash) { c.Refused = true }, role.KeepTail},
+		"a commit was cancelled":       {func(c *role.Crash) { c.Lapsed = true }, role.KeepTail},
 		"rewind is off":                {func(c *role.Crash) { c.RewindOff = true }, role.KeepTail},
 		"asynchronous":                 {func(c *role.Crash) { c.SemiSync = false }, role.KeepTail},
 		"being promoted":               {func(c *role.Crash) { c.Target = "a" }, role.KeepTail},

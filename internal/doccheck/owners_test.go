@@ -26,7 +26,7 @@ var transitionFields = []string{
 // lossEvidence are the fields that show whether a commit may have been lost.
 var lossEvidence = []string{
 	"SemiSyncStatus.Lapse", "SemiSyncStatus.Effective", "SemiSyncStatus.Active", "AutoReinitStatus.MayLapse",
-	"ClusterStatus.PrimaryShutdown", "Snapshot.PrimaryShutDown", "Server.ShutDown",
+	"ClusterStatus.PrimaryShutdown", "Snapshot.PrimaryShutDown", "Server.ShutDown", "Report.Lapse",
 	"MySQL.RelayLogLost", "SemiSync.RelayLogUnsynced", "SemiSyncConfiguration.DataDurability",
 }
 

@@ -31,7 +31,7 @@ func doubt(view *plan.View) Doubt {
 		return doubtf("%s was shut down outside the operator, and a shutdown reports unacknowledged commits as successful", primary)
 	case externalAckers(view):
 		return doubtf("%s accepted acknowledgements from external replicas", primary)
-	case lapsed(view):
+	case inLapse(view):
 		return doubtf("%s committed without acknowledgements", primary)
 	case !view.Status.AcksBegan() || !view.Status.SemiSync.Active:
 		return doubtf("%s was not last seen waiting for acknowledgements", primary)

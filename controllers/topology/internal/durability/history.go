@@ -29,6 +29,9 @@ func PrimaryHistory(view *plan.View) (known gtid.Set, problem string) {
 		}
 		last = last.Union(seen)
 	}
+	if l := reportedLapse(view); l != nil {
+		last = last.Union(view.ParseOrEmpty(l.Executed))
+	}
 	if s := shutdown(view); s != nil {
 		// A set that cannot be read holds the election back, like one that is not recorded yet.
 		last = last.Union(view.ParseOrEmpty(s.Executed))

@@ -38,15 +38,15 @@ type PossibleLoss struct {
 // instance for which MustHold is true.
 func (a *Assessment) LossWith(winner string) PossibleLoss {
 	view := a.view
-	l := PossibleLoss{Proof: a.proof(winner), Unreplicated: a.Needed == 0 || lapsed(view)}
+	l := PossibleLoss{Proof: a.proof(winner), Unreplicated: a.Needed == 0 || inLapse(view)}
 	if l.Proof != NoProof {
 		return l
 	}
 	l.Acknowledged, l.Doubt = a.TooManyUnread(), a.Doubt
 	l.InShutdown = a.lacksShutdown(winner)
 	l.External = externalAckers(view)
-	l.InLapse = lapsed(view) && a.Missing(winner) > 0
-	l.Risk = plan.Risk{UnreadAckers: l.Acknowledged, Unacknowledged: l.InShutdown || lapsed(view)}
+	l.InLapse = inLapse(view) && a.Missing(winner) > 0
+	l.Risk = plan.Risk{UnreadAckers: l.Acknowledged, Unacknowledged: l.InShutdown || inLapse(view)}
 	return l
 }
 

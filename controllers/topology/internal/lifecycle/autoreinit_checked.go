@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/durability"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
@@ -44,9 +45,10 @@ func checkVolumes(p *plan.Plan) {
 	}
 }
 
-// checked reports whether an instance's present data is in status.autoReinit.checkedVolumes.
+// checked reports whether an instance's present data is in status.autoReinit.checkedVolumes, and the instance has not
+// reported a lapse that the elections since may have missed.
 func checked(p *plan.Plan, name string) bool {
-	return p.Status.AutoReinit != nil && p.Status.AutoReinit.CheckedVolumes[name] != ""
+	return p.Status.AutoReinit != nil && p.Status.AutoReinit.CheckedVolumes[name] != "" && !durability.HoldsLapse(p.View, name)
 }
 
 // dataVolumeUID is empty if the instance has no data PVC.

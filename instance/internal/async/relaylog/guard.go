@@ -23,6 +23,8 @@ type Options struct {
 	Server *mysql.Server
 	// StateDir gets the record of a loss. LogDir has the relay logs and the binary logs.
 	StateDir, DataDir, LogDir string
+	// Lapsed returns role.Crash.Lapsed; nil for never.
+	Lapsed func() bool
 	// Primary returns the facts of the current primary, which may be this instance; nil if it is unreachable or does not lead.
 	Primary func(context.Context) *protocol.MySQL
 	// Cache identifies the page cache that holds the volume's unflushed writes. It must not be empty.

@@ -37,7 +37,7 @@ func (g *Guard) BeforeStart(ctx context.Context, instance string, cluster func()
 	if err != nil {
 		return nil, fmt.Errorf("checking the replication files: %w", err)
 	}
-	crash := role.Crash{Instance: instance, Replica: replica, Refused: g.truncating.Load()}
+	crash := role.Crash{Instance: instance, Replica: replica, Refused: g.truncating.Load(), Lapsed: g.o.Lapsed != nil && g.o.Lapsed()}
 	if crash.Unclean, err = (rewind.Volume{LogDir: g.o.LogDir}).Unclean(); err != nil {
 		return nil, fmt.Errorf("checking whether the server crashed: %w", err)
 	}

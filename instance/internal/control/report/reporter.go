@@ -72,6 +72,8 @@ type Options struct {
 	AwaitBinaryLog func(ctx context.Context) error
 	// Acknowledgements reads the semi-sync counters; nil disables stall detection.
 	Acknowledgements func(ctx context.Context) (mysql.Acknowledgements, error)
+	// Lapse returns Report.Lapse; nil for none.
+	Lapse func() *protocol.Lapse
 	// Binlogs returns Report.Binlogs; nil for none.
 	Binlogs func() *protocol.Binlogs
 	// HeldEvents returns Report.HeldEvents; nil for none.
@@ -356,7 +358,7 @@ func (r *Reporter) Report() protocol.Report {
 		if r.facts != nil && r.lapse.recorded(cluster, r.o.Clock.Now()) {
 			r.lapse = nil
 		}
-		out.MySQL = withAcknowledgements(r.timeouts.InForce(r.facts), r.stalled, r.lapse != nil)
+		out.MySQL = withAcknowledgements(r.timeouts.InForce(r.facts), r.stalled, r.lapse != nil || out.Lapse != nil)
 		if cluster != nil && cluster.Spec.FencesByAcknowledgements() {
 			out.MySQL = r.withBlocked(out.MySQL)
 		}
@@ -374,6 +376,9 @@ func (r *Reporter) addParts(out *protocol.Report) {
 	if r.o.Rewind != nil {
 		out.Rewind, out.Server.StartDelay = r.o.Rewind()
 		out.Role.Doing = cmp.Or(out.Server.StartDelay, out.Role.Doing)
+	}
+	if r.o.Lapse != nil {
+		out.Lapse = r.o.Lapse()
 	}
 	if r.o.HeldEvents != nil {
 		out.HeldEvents = r.o.HeldEvents()

@@ -156,7 +156,7 @@ func (r *Requester) read(ctx context.Context) (s sample, err error) {
 	d, n := r.o.Server.Dialect(), r.names
 	connects := d.Heartbeat.AckRequest.Connects
 	counters := map[string]*uint64{
-		n.StatusWaiting: &s.waiting, n.StatusClients: &s.replicas, n.StatusYes: &s.done, n.StatusNo: &s.done, connects: &s.connects,
+		n.StatusWaiting: &s.waiting, n.StatusClients: &s.replicas, n.StatusYes: &s.done, connects: &s.connects,
 	}
 	var invalid error
 	add := func(_ []string, row []sql.RawBytes) {

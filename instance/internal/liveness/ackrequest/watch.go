@@ -16,7 +16,7 @@ const (
 type sample struct {
 	// waiting counts the sessions that wait for an acknowledgement, and replicas the connected semi-sync replicas.
 	waiting, replicas uint64
-	// done counts the finished waits, and connects the connections of replicas, since the server started.
+	// done counts the acknowledged commits, and connects the connections of replicas, since the server started.
 	done, connects uint64
 }
 

@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/instance/internal/divergence/rewind"
 	"cnmsql.co/operator/instance/internal/liveness/ackrequest"
 	"cnmsql.co/operator/instance/internal/liveness/primaryprobe"
+	"cnmsql.co/operator/instance/internal/mariadb/cancelguard"
 	"cnmsql.co/operator/instance/internal/replicacluster/follower"
 	"cnmsql.co/operator/instance/internal/scheduler"
 	"cnmsql.co/operator/instance/manager/internal/subsystem"
@@ -44,6 +45,7 @@ type Async struct {
 	acks        *ackrequest.Requester
 	reconnect   *ackrequest.Reconnector
 	waker       *ackrequest.Waker
+	cancels     *cancelguard.Guard
 	shutdown    *agent.Shutdown
 	events      *scheduler.Scheduler
 	eventSwitch *scheduler.Switch
@@ -52,7 +54,8 @@ type Async struct {
 func newAsync(o *Options, events *scheduler.Scheduler, eventSwitch *scheduler.Switch) *Async {
 	a := &Async{Options: o, events: events, eventSwitch: eventSwitch}
 	a.rewinder = o.newRewinder()
-	a.relayLog = o.newRelayLog(a.rewinder)
+	a.cancels = o.newCancelGuard()
+	a.relayLog = o.newRelayLog(a.rewinder, a.cancels.Lapsed)
 	a.tracked = o.newTrackedServer(a.guarded())
 	a.follower = o.ReplicaCluster.NewFollower()
 	a.Holder = o.newHolder(a.follower)
@@ -101,13 +104,14 @@ func (a *Async) hooks() subsystem.Hooks {
 		Report: func(o *report.Options) {
 			o.Reader, o.Lease, o.Acknowledgements = a.tracked, a.Holder.Report, a.Server.SQL.Acknowledgements
 			o.Heartbeat, o.Reasserts, o.Rewind = a.heartbeat.State, a.Reasserts, a.rewindReport
-			o.PrimaryContact, o.Partition = a.contact.Report, a.partition.Report
+			o.PrimaryContact, o.Partition, o.Lapse = a.contact.Report, a.partition.Report, a.cancels.Lapse
 		},
 		Routes: func(c *server.Control) {
 			c.Settings, c.Voter, c.Refused = a.Loop, a.Holder, agent.ErrRefused
 			c.Fingerprints = gtidhistory.Logs(a.Layout.Binlog)
 			c.Verifier = a.ReplicaCluster.NewVerifier(a.follower)
 		},
+		Save:       a.freezeCancels,
 		SaveFrozen: a.save,
 		Resume:     a.resume,
 	}
@@ -117,7 +121,7 @@ func (a *Async) run(ctx context.Context) error {
 	return subsystem.RunAll(ctx,
 		a.watch, a.Holder.Run, a.Loop.Run, // the role
 		a.relayLog.Run, a.tracked.history.Run, a.tracked.history.RunComparisons, a.heartbeat.Run, // the position
-		a.acks.Run, a.reconnect.Run, a.waker.Run, // semi-sync
+		a.acks.Run, a.reconnect.Run, a.waker.Run, a.cancels.Run, // semi-sync
 		a.contact.Run, a.partition.Run, // contact with the primary
 		a.follower.Run, a.tracked.readers.Run,
 	)
@@ -154,6 +158,7 @@ func (a *Async) Donor(ctx context.Context) (string, error) {
 
 // publish passes a decision of the role loop to the parts that depend on the role.
 func (a *Async) publish(facts *protocol.MySQL, readAt time.Duration, d role.Decision) {
+	a.cancels.Observe(facts)
 	a.Reports.Publish(facts, readAt, d)
 	a.Proxies.Decided(facts, d.Hold)
 	a.heartbeat.Wake()

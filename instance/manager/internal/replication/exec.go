@@ -39,6 +39,7 @@ func (a *Async) save(e *subsystem.Exec) error {
 
 func (a *Async) resume(from *subsystem.State) error {
 	a.relayLog.Resume()
+	a.cancels.Resume()
 	a.Holder.Resume(from.Lease)
 	a.Resume(from.Reasserts)
 	return nil

@@ -19,7 +19,7 @@ import (
 const bootIDFile = "/proc/sys/kernel/random/boot_id"
 
 // newRelayLog creates the guard. Group Replication has its own relay logs and recovery.
-func (o *Options) newRelayLog(rewinder *rewind.Rewinder) *relaylog.Guard {
+func (o *Options) newRelayLog(rewinder *rewind.Rewinder, lapsed func() bool) *relaylog.Guard {
 	var policies policyCache
 	return relaylog.NewGuard(relaylog.Options{
 		Server: o.Server.SQL, StateDir: o.Layout.State, DataDir: o.Layout.Data, LogDir: o.Layout.Binlog, Cache: o.pageCache(),
@@ -30,7 +30,7 @@ func (o *Options) newRelayLog(rewinder *rewind.Rewinder) *relaylog.Guard {
 			return relaylog.Policy{}, false
 		},
 		Primary: o.leadingPrimary, PauseRole: o.Role.Pause, Rewinder: rewinder, Live: o.Watcher.Live, Cluster: o.Cluster,
-		Changed: o.Reports.Wake, Log: o.Log.WithName("relaylog"),
+		Lapsed: lapsed, Changed: o.Reports.Wake, Log: o.Log.WithName("relaylog"),
 	})
 }
 
@@ -114,6 +114,7 @@ func (s *Subsystem) BeforeStart(ctx context.Context) ([]string, error) {
 	if err := follower.DiscardChannel(a.Dialect, a.Layout.Data, a.Layout.Binlog); err != nil {
 		return nil, err
 	}
+	a.cancels.Load()
 	ctx, cancel := a.Server.Supervisor.UntilHeld(ctx)
 	defer cancel()
 	options, err := a.relayLog.BeforeStart(ctx, a.Instance, a.Cluster)

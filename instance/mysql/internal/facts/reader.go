@@ -49,7 +49,7 @@ func (f *Reader) Read(ctx context.Context, names flavor.SemiSync, variables stri
 	if own < 1 {
 		return nil, fmt.Errorf("unexpected number of result sets: %d", len(results))
 	}
-	semiSync, err := SemiSync(names, results[own], results[own+1])
+	semiSync, err := SemiSync(f.Dialect, names, results[own], results[own+1])
 	if err != nil {
 		return nil, err
 	}

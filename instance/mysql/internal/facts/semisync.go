@@ -22,7 +22,7 @@ const (
 )
 
 // SemiSync parses the server's semi-sync state. Without the plugin its variables are missing, and the numbers are 0.
-func SemiSync(n flavor.SemiSync, variables, status []map[string]string) (protocol.SemiSync, error) {
+func SemiSync(d *flavor.Dialect, n flavor.SemiSync, variables, status []map[string]string) (protocol.SemiSync, error) {
 	v := map[string]string{}
 	for _, list := range [][]map[string]string{variables, status} {
 		for _, r := range list {
@@ -42,6 +42,7 @@ func SemiSync(n flavor.SemiSync, variables, status []map[string]string) (protoco
 		}
 		return i
 	}
+	total := func(name string) uint64 { return uint64(max(count(name), 0)) } // #nosec G115 -- not negative
 	missing := func(name string) bool {
 		_, known := v[strings.ToLower(name)]
 		return !known
@@ -62,12 +63,20 @@ func SemiSync(n flavor.SemiSync, variables, status []map[string]string) (protoco
 		WaitFor:        waitFor,
 		Waiting:        count(n.StatusWaiting),
 		TimeoutMillis:  int64(count(n.SourceTimeout)),
-		Done:           uint64(max(count(n.StatusYes)+count(n.StatusNo), 0)), // #nosec G115 -- not negative
-		Lapses:         uint64(max(count(n.StatusOff), 0)),                   // #nosec G115 -- not negative
+		Done:           Done(d, on(n.StatusSource), total(n.StatusYes), total(n.StatusNo)),
+		Lapses:         total(n.StatusOff),
 
 		CommitsUnsynced:  unsynced(SyncBinlog) || unsynced(FlushLog),
 		RelayLogUnsynced: unsynced(SyncRelayLog),
 	}, unread
+}
+
+// Done returns protocol.SemiSync.Done. A wait that a kill has ended is no sign that replicas acknowledge.
+func Done(d *flavor.Dialect, active bool, acknowledged, unacknowledged uint64) uint64 {
+	if d.KillEndsAckWait && active {
+		return acknowledged
+	}
+	return acknowledged + unacknowledged
 }
 
 // externalAckers returns the external replicas that acknowledge commits. They are not instances, and replicate with

@@ -1,0 +1,39 @@
+package mysql
+
+import (
+	"context"
+	"fmt"
+)
+
+// LimitLogins sets or lifts the limit of one connection per account. It keeps a client whose commit waits from opening
+// the second connection on which a driver cancels it. It changes nothing on a server that refuses clients, so it never
+// admits them. The flavor must have flavor.WritesSQL.LimitLogins.
+func LimitLogins(ctx context.Context, s *Server, limit bool) error {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	statement := s.d.Writes.UnlimitLogins
+	if limit {
+		statement = s.d.Writes.LimitLogins
+	}
+	if err := s.logins.Acquire(ctx, 1); err != nil {
+		return fmt.Errorf("changing the login limit: %w", err)
+	}
+	defer s.logins.Release(1)
+	if err := s.ordered.send(ctx, s.reader, statement, nil); err != nil {
+		return fmt.Errorf("changing the login limit: %w", err)
+	}
+	return nil
+}
+
+// refuseClients makes the server refuse clients. It excludes LimitLogins, whose statements read the setting and then
+// overwrite it.
+func (s *Server) refuseClients(ctx context.Context) error {
+	if err := s.logins.Acquire(ctx, 1); err != nil {
+		return fmt.Errorf("refusing clients: %w", err)
+	}
+	defer s.logins.Release(1)
+	if _, err := s.reader.ExecContext(ctx, s.d.Writes.RefuseClients); err != nil {
+		return fmt.Errorf("refusing clients: %w", err)
+	}
+	return nil
+}

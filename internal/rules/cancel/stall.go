@@ -1,0 +1,89 @@
+package cancel
+
+// These are numbers of readings, which are 100 ms apart. Logins are limited about 500 ms after a commit began
+// to wait, which is before a query timeout of one second.
+const (
+	// probeReadings is how long the replicas have to answer.
+	probeReadings = 3
+	// muteReadings applies instead if only a replica's kernel answers. That replica may be short of CPU.
+	muteReadings = 50
+	// reprobeReadings applies once a replica has answered in this stall. A large transaction may saturate the network.
+	reprobeReadings = 15
+)
+
+// Reading has a primary's semi-sync counters.
+type Reading struct {
+	// Active is false while commits do not wait for acknowledgements.
+	Active bool
+	// Waiting counts the sessions that wait for an acknowledgement, and Replicas the connected semi-sync replicas.
+	Waiting, Replicas uint64
+	// Acknowledged and Unacknowledged count the commits that have finished with and without one.
+	Acknowledged, Unacknowledged uint64
+}
+
+// Contact is the best that a probe has found out about the replicas that acknowledge.
+type Contact int
+
+const (
+	// NoContact: each is unreachable, stopped or no acker.
+	NoContact Contact = iota
+	// Mute: one accepts connections, but neither its mysqld nor its manager has responded.
+	Mute
+	// Answered: the mysqld of one has responded.
+	Answered
+)
+
+// Stall decides from successive readings whether logins are limited. The zero value has seen none.
+type Stall struct {
+	last Reading
+	// pending is true if commits were waiting at the last reading, or had just stopped without an acknowledgement.
+	pending bool
+	// probed is the age of the current probe in readings, counting the one that starts it; 0 if there is none.
+	probed int
+	// wasAnswered is true if an earlier probe of this stall was answered.
+	wasAnswered bool
+	// Limited is true while logins must be limited.
+	Limited bool
+}
+
+// StartsProbe reports whether the last reading calls for a new probe.
+func (s Stall) StartsProbe() bool { return s.probed == 1 }
+
+// Probes reports whether the current probe is still needed.
+func (s Stall) Probes() bool { return s.probed > 1 }
+
+// Pending reports whether commits were waiting at the last reading.
+func (s Stall) Pending() bool { return s.pending }
+
+// Observe returns the state after a reading. found is the result of the current probe so far.
+func (s Stall) Observe(now Reading, found Contact) Stall {
+	pending := now.Waiting > 0 || now.Active && now.Unacknowledged > s.last.Unacknowledged
+	if !pending || !s.pending || now.Acknowledged != s.last.Acknowledged {
+		return Stall{last: now, pending: pending}
+	}
+	s.last = now
+	if now.Replicas == 0 {
+		found, s.wasAnswered = NoContact, false
+	}
+	switch {
+	case s.Limited:
+	case s.probed >= probeReadings && found == Answered:
+		s.probed, s.wasAnswered = 1, true
+	case s.probed >= s.timeout(found):
+		s.probed, s.Limited = 0, true
+	default:
+		s.probed++
+	}
+	return s
+}
+
+// timeout returns how many readings a probe without an answer may take.
+func (s Stall) timeout(found Contact) int {
+	switch {
+	case found == Mute:
+		return muteReadings
+	case s.wasAnswered:
+		return reprobeReadings
+	}
+	return probeReadings
+}
