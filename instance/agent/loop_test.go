@@ -391,8 +391,8 @@ func TestPrimaryResumesAfterSelfFencing(t *testing.T) {
 		if w.server.now().Writable() {
 			t.Fatal("writable without a lease")
 		}
-		if w.server.now().Offline {
-			t.Error("self-fencing refuses readers")
+		if !w.server.now().Offline {
+			t.Error("a self-fenced server admits readers")
 		}
 		if r := w.reporter.Report(); !r.Lease.Fenced || r.Lease.Held {
 			t.Errorf("lease %+v", r.Lease)

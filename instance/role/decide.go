@@ -69,9 +69,7 @@ func guard(f Facts, i Intent) (Decision, bool) {
 		case !current:
 			return do(Replica, Demote, "writable but not the primary"), true
 		case !f.Lease.held():
-			d := do(Replica, Demote, "writable without holding the primary lease")
-			d.Step.Reads = t == nil
-			return d, true
+			return do(Replica, Demote, "writable without holding the primary lease"), true
 		case f.Lease.Unwatched:
 			return do(Replica, Demote, "writable without a watchdog process"), true
 		case i.Replica.ReadOnly():

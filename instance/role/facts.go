@@ -114,6 +114,8 @@ type LeaseFacts struct {
 	Mine    bool
 	InForce bool
 	Left    time.Duration
+	// SelfFenced is true from when this manager missed the renewal deadline until it has the lease again.
+	SelfFenced bool `json:",omitzero"`
 	// Expired is true if another instance's lease was observed for a full TTL without a renewal.
 	Expired bool
 	// PromisedTo is the holder whose lease this instance recently confirmed, or "". This instance does not acquire the

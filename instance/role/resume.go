@@ -20,6 +20,9 @@ func resume(f Facts, i Intent) Decision {
 	if !m.Closed() {
 		return do(Replica, Demote, "setting super_read_only because the server is only partly read-only")
 	}
+	if f.Lease.SelfFenced && !m.Offline {
+		return do(Replica, Demote, "refusing clients because the primary lease has run out")
+	}
 	if f.ShuttingDown {
 		return wait(Replica, "its Pod is being stopped")
 	}

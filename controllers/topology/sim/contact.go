@@ -99,7 +99,7 @@ func (m *manager) noteBlocked() {
 		return
 	}
 	k, c, waited := &m.leaseHolder, m.cluster.c, m.srv().blockedFor()
-	if blocked := c.Spec.FencesByAcknowledgements() && waited >= c.Spec.FailureTimeout(); blocked != k.state.Blocked() {
+	if blocked := c.Spec.FencesByAcknowledgements() && m.unacknowledgedFor() >= c.Spec.FailureTimeout()+blockedNoticed; blocked != k.state.Blocked() {
 		k.state = k.state.WithBlocked(m.now(), blocked)
 		m.w.after(m.p, 0, k.tick)
 	}

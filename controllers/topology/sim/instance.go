@@ -11,6 +11,10 @@ import (
 
 // instance is a Pod's processes and the node's kubelet.
 type instance struct {
+	reader reader
+	// heartbeatBlockedAt is when its heartbeat writes stopped being acknowledged; 0 while they are.
+	heartbeatBlockedAt time.Duration
+
 	w *World
 	n int
 	// uid is the UID of the Pod that runs here, or ran here last.

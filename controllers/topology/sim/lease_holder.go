@@ -53,11 +53,13 @@ func (k *leaseHolder) facts() role.LeaseFacts {
 	}
 	now := k.m.now()
 	holder := k.seen.holder
+	_, fenced := k.state.Fenced(now)
 	return role.LeaseFacts{
 		Known: true, Holder: holder, Version: strconv.Itoa(k.seen.version), Mine: k.state.Mine(), InForce: k.state.InForce(now), Left: k.state.Remaining(now),
-		Expired:   holder != "" && k.w().rules.expired(k, now),
-		Unwatched: k.m.pod.unwatched() && !k.state.Alone(),
-		Handoff:   k.seen.handoff, HandoffAttempt: k.seen.handoffAttempt,
+		Expired:    holder != "" && k.w().rules.expired(k, now),
+		Unwatched:  k.m.pod.unwatched() && !k.state.Alone(),
+		SelfFenced: fenced && !k.w().rules.readmitFenced,
+		Handoff:    k.seen.handoff, HandoffAttempt: k.seen.handoffAttempt,
 	}
 }
 
@@ -309,14 +311,18 @@ func (k *leaseHolder) tryFence(fence int) {
 		k.tick()
 		return
 	}
+	drain := pace.FenceDrain
+	if k.state.Blocked() {
+		drain = 0
+	}
 	demote := func(done func(bool)) {
-		k.m.demote(pace.FenceDrain, 5*time.Second, role.FenceKillsBlocked(k.m.cluster.cluster()), done)
+		k.m.demote(drain, 5*time.Second, role.FenceKillsBlocked(k.m.cluster.cluster()), done)
 	}
 	k.m.withdraw(demote, func(ok bool) {
 		switch {
 		case k.fence != fence:
 		case ok:
-			k.m.srv().offline = false
+			k.m.srv().offline = !k.w().rules.readmitFenced
 			k.state = k.state.Harmless()
 			k.tick()
 			k.m.wake()

@@ -21,6 +21,7 @@ var overlays = []func(uint64, *Rules) Plan{
 	Upgrading,
 	Limiting,
 	Surging,
+	Reading,
 }
 
 // waivers are the faults with which the user gives up the guarantee of the profile, or that break one of its

@@ -130,6 +130,7 @@ func (i *instance) revoked() bool {
 //
 // I1: a server confirms no transaction that began after its lease was taken over.
 func (w *World) answered(s *server, id txn) {
+	w.outdateReaders(s)
 	if d := s.pod.deposed; d.at > 0 && int(id) >= d.first {
 		w.violate("I1", "%s confirms transaction %d, which began after its lease was taken over", name(s.n), id)
 	}

@@ -74,6 +74,8 @@ type Rules struct {
 	killDue func(hang.Verdict, *api.Cluster, string, int) bool
 	// skipDownPeers lets a lease holder do without the confirmation of the instances that it last saw as down.
 	skipDownPeers bool
+	// readmitFenced admits readers after self-fencing. ignoreHeartbeat counts only clients' commits as blocked.
+	readmitFenced, ignoreHeartbeat bool
 	// actFirst runs all actions before the status is committed.
 	actFirst bool
 	// atExec changes what survives an exec.

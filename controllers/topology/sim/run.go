@@ -70,7 +70,8 @@ type Result struct {
 	pause  time.Duration
 	excuse excuse
 	// used are all excuses that the run needed.
-	used excuses
+	used  excuses
+	stale staleReads
 	// postponed counts the status writes that waited for a surge.
 	postponed int
 	volumes   volumeCases
@@ -81,7 +82,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 	w := newWorld(p.Config, rand.New(rand.NewPCG(p.Seed, 1)), sets, tell) // #nosec G404 -- runs must be repeatable
 	p.Config = w.cfg
 	w.onlyExecs, w.lasting = p.onlyExecs(), p.lasting() != "" && p.Config.Source == NoSource
-	w.onlyPlanned = p.onlyPlanned()
+	w.onlyPlanned, w.onlyCutsOff = p.onlyPlanned(), p.onlyCutsOff()
 	repairs := map[int]func(){}
 	end := time.Duration(0)
 	for n, f := range p.Faults {
@@ -130,7 +131,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 		w.finishRepairs(p)
 	}
 	r := Result{
-		Rewinds: w.rewinds, Execs: w.execs, pause: pause, excuse: why, postponed: w.postponed, volumes: w.volumeCases,
+		Rewinds: w.rewinds, Execs: w.execs, pause: pause, excuse: why, postponed: w.postponed, stale: w.staleReads, volumes: w.volumeCases,
 		Violation: cmp.Or(w.violation, w.breached), Events: w.events, Passes: w.passes, Turns: w.turns, Took: w.t, LetGo: w.letGo, Flush: w.flush,
 		Promotions: w.api.cluster.c.Status.CurrentPrimaryGeneration - 1, Excused: w.violation == nil && !recovered, Reclones: w.reclones,
 	}

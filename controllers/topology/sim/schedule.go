@@ -75,6 +75,7 @@ func (c *Config) durabilityOptions() []option {
 	return []option{
 		{"MariaDB", &c.MariaDB}, {"profile production", &c.Profile}, {"durability preferred", &c.Preferred},
 		{"background flush", &c.Background}, {"fencing by acknowledgements", &c.Revoking}, {"not waiting yet", &c.Unwaited},
+		{"only readers when cut off", &c.Readers},
 	}
 }
 

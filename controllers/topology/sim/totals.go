@@ -32,6 +32,7 @@ type Totals struct {
 	Slowest time.Duration
 	Seed    uint64
 	lasting lastingTotals
+	stale   staleReads
 	excuses excuseTotals
 }
 
@@ -43,6 +44,7 @@ func (t *Totals) Add(p Plan, r Result) {
 	p.Config = p.Config.expanded()
 	t.Schedules++
 	t.lasting.add(p, r)
+	t.stale.add(r.stale)
 	t.excuses.add(r.used)
 	t.Events += r.Events
 	t.Passes += r.Passes
@@ -108,6 +110,7 @@ func (t *Totals) String() string {
 	fmt.Fprintf(&b, "automatic re-clones %d, execs %d\n%s\n", t.Reclones, t.Execs, &t.Replica)
 	b.WriteString(t.volumes.String())
 	b.WriteString(t.lasting.String())
+	b.WriteString(t.stale.String())
 	b.WriteString(t.excuses.String())
 	fmt.Fprintf(&b, "longest from the last repair to a writable primary: %s (seed %d); schedules that left no eligible instance: %d", t.Slowest.Round(time.Millisecond), t.Seed, t.Excused)
 	var names []string

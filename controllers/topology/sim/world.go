@@ -71,6 +71,8 @@ type Config struct {
 	// LosesUnder is failoverPolicy.maxTransactionsBehind plus one, and MaxLag is maxReplicationLag in seconds. Each is 0
 	// for none.
 	LosesUnder, MaxLag int
+	// Readers leaves an instance without writers while it is cut off from the API server.
+	Readers bool
 	// Surges makes many other Clusters fail over whenever this one does.
 	Surges bool
 	// Rules are the shipped ones, or a mutation of them.
@@ -130,6 +132,9 @@ type World struct {
 	// execs counts the managers' execs. onlyExecs is true if nothing else disturbs the primary.
 	execs     int
 	onlyExecs bool
+	// staleReads is what readers saw. onlyCutsOff is true if its strict limit applies.
+	staleReads  staleReads
+	onlyCutsOff bool
 	// onlyPlanned is true if nothing in the plan fails, so that L2 applies.
 	onlyPlanned bool
 	// lasting is true if the plan has a lasting fault.

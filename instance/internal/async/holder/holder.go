@@ -140,6 +140,7 @@ func (h *Holder) Facts() role.LeaseFacts {
 		HandoffAttempt: h.seen.Annotations[api.AnnotationHandoffAttempt],
 	}
 	f.PromisedTo, _ = h.state.Promised(now)
+	_, f.SelfFenced = h.state.Fenced(now)
 	f.Unwatched = h.o.Switch != nil && !h.o.Switch.Trusted() && !h.state.Alone()
 	if text, ok := h.seen.Annotations[api.AnnotationHandoffGTID]; ok {
 		if set, err := gtid.ParseAny(text); err == nil {

@@ -142,23 +142,26 @@ func (h *Holder) harmless() {
 	h.o.Changed()
 }
 
-// fence starts to make the server read-only. The channel is closed once that is confirmed. The function aborts the
-// attempt.
+// fence starts to make the server read-only and to refuse clients. The channel is closed once that is confirmed. The
+// function aborts the attempt.
+//
+// Reads are refused too. Only a renewal or a unanimous round rules out a successor, and both have failed.
 func (h *Holder) fence(ctx context.Context, due lease.Due, tries *sync.WaitGroup) (<-chan struct{}, func()) {
+	drain := pace.FenceDrain
 	h.update(func(s lease.State, now time.Duration) lease.State {
 		h.fences++
+		if s.Blocked() {
+			drain = 0 // no transaction can finish, and reads may be stale already
+		}
 		return s.FenceBegun(now)
 	})
 	h.log.Info("self-fencing: making the server read-only", "reason", due.Why)
 	h.o.Changed()
 	ctx, cancel := context.WithCancel(ctx)
 	confirmed := make(chan struct{})
-	// Until the primary role has moved, serving reads is better than nothing. After that, a client that reconnected
-	// would keep a session on a read-only server.
-	admit := due.Missed
 	tries.Go(func() {
 		for ctx.Err() == nil {
-			if h.o.Fencer.Gone() || h.o.Fencer.Demote(ctx, pace.FenceDrain, admit) == nil {
+			if h.o.Fencer.Gone() || h.o.Fencer.Demote(ctx, drain, false) == nil {
 				close(confirmed)
 				return
 			}

@@ -148,6 +148,8 @@ type Reporter struct {
 	// acks measures blockedFor: how long a primary had gone without acknowledgements at the last read.
 	acks       clock.Stall
 	blockedFor time.Duration
+	// unacknowledged is the last result of watchBlocked.
+	unacknowledged bool
 	// timeouts keeps a former semi-sync timeout in the reports while a commit may still be waiting under it.
 	timeouts role.TimeoutWatch
 	// decidedAt is when the facts of decision were read.
@@ -214,6 +216,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	group.Go(func() { r.watchServer(ctx) })
 	group.Go(func() { r.watchCommits(ctx) })
+	group.Go(func() { r.watchBlocked(ctx) })
 	// These are not awaited: a hung file system would keep the manager from exiting.
 	for n := range r.volumes {
 		go r.measure(ctx, n)
