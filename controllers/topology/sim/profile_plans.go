@@ -22,6 +22,8 @@ var overlays = []func(uint64, *Rules) Plan{
 	Limiting,
 	Surging,
 	Reading,
+	Moving,
+	Recreating,
 }
 
 // waivers are the faults with which the user gives up the guarantee of the profile, or that break one of its
