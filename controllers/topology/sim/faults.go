@@ -155,6 +155,8 @@ func (w *World) strikeByKind(f Fault) (repair func()) {
 		return w.offerBinary(f)
 	case changeClass, revertClass:
 		w.editClass(f)
+	case loseAtRetirement:
+		return w.loseAtRetirement(f.A)
 	case acceptLoss:
 		return w.acceptLoss(f.A)
 	case Hibernate:

@@ -219,8 +219,7 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 			w.roll.failovers++
 		}
 	}
-	w.volumeCases.stops += oneIf(after.RestartsAll() && after.Hibernated() && !before.Hibernated())
-	w.addMachines(int(b.LatestGeneratedNode))
+	w.moveWritten(before, after)
 	w.rolloutWritten(before, after)
 	if w.cfg.Source != NoSource {
 		w.replicaWritten(a, b)

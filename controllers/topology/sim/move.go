@@ -15,8 +15,11 @@ const (
 	revertClass FaultKind = "the user reverts the storage class"
 )
 
-// volumeKinds are the user's actions that can cost data. They are not in Kinds.
-var volumeKinds = []FaultKind{changeClass, revertClass, acceptLoss}
+// loseAtRetirement waits until a move removes an instance, and then loses every member's machine but that of instance A.
+const loseAtRetirement FaultKind = "the other machines are lost once a move removes an instance"
+
+// volumeKinds are the faults of moves and of accepted losses. They are not in Kinds.
+var volumeKinds = []FaultKind{changeClass, revertClass, loseAtRetirement, acceptLoss}
 
 // moves is what the world knows of moves to other volumes.
 type moves struct {
@@ -24,6 +27,8 @@ type moves struct {
 	edits int
 	// nodes is how many Pods can be scheduled with Config.NoSpareNode. It grows with spec.instances.
 	nodes int
+	// atRetirement is a fault that waits for the removal of an instance.
+	atRetirement func()
 }
 
 // classOf returns the storage class of a spec. It is empty before the first edit.
@@ -63,6 +68,28 @@ func (w *World) wakeOperator() {
 		op.sawCluster(w.api.cluster)
 		op.wake()
 	})
+}
+
+// loseAtRetirement injects the fault of that name. The returned function ends its wait.
+func (w *World) loseAtRetirement(survivor int) (repair func()) {
+	w.moves.atRetirement = func() {
+		for n := range w.inst {
+			if n != survivor && w.member(n) {
+				w.strike(Fault{Kind: LoseMachine, A: n})
+			}
+		}
+	}
+	return func() { w.moves.atRetirement = nil }
+}
+
+// moveWritten follows each write of the status.
+func (w *World) moveWritten(before, after *api.Cluster) {
+	w.addMachines(int(after.Status.LatestGeneratedNode))
+	w.volumeCases.stops += oneIf(after.RestartsAll() && after.Hibernated() && !before.Hibernated())
+	if strike := w.moves.atRetirement; strike != nil && stepOf(&after.Status) != nil && len(after.Status.InstanceNames) < len(before.Status.InstanceNames) {
+		w.moves.atRetirement = nil
+		w.after(nil, 0, strike)
+	}
 }
 
 // hasOldClass reports whether an instance has a PVC of another class than this spec.

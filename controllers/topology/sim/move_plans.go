@@ -35,6 +35,10 @@ func Moving(seed uint64, rules *Rules) Plan {
 	if r.IntN(4) == 0 {
 		p = p.with(Fault{Kind: []FaultKind{revertClass, changeClass}[r.IntN(2)], At: change.At + upTo(r, 20*time.Second)})
 	}
+	if r.IntN(8) == 0 {
+		survivor, at := c.Instances-r.IntN(2), change.At+500*time.Millisecond // the successor, or the newest replica
+		p = p.with(Fault{Kind: SlowReceiver, A: survivor, At: at, For: 20 * time.Second}, Fault{Kind: loseAtRetirement, A: survivor, At: at, For: 20 * time.Second})
+	}
 	return p.with(change)
 }
 

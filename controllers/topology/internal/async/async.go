@@ -30,7 +30,8 @@ func Judge(p *plan.Plan) plan.Judge {
 // exited.
 func Finish(p *plan.Plan) {
 	durability.RecordMayLapse(p)
-	if divergence.TimelineRecorded(p.View) || p.Status.AutoReinit != nil {
+	movesVolumes := p.Status.Storage != nil && p.Status.Storage.Step != nil
+	if divergence.TimelineRecorded(p.View) || p.Status.AutoReinit != nil || movesVolumes {
 		transition.Classify(p)
 	}
 	replicacluster.Advance(p)

@@ -26,6 +26,23 @@ func RecordStorage(p *plan.Plan) {
 	if s := p.Snapshot.Storage; s != nil {
 		p.Status.Storage = &api.StorageStatus{Data: s.Data, Binlog: s.Binlog, Step: storageStep(p)}
 	}
+	keepRetiredAfterLoss(p)
+}
+
+// keepRetiredAfterLoss gives up the deletion of a removed instance's PVCs if the stored transition may lose commits. No
+// election reads that instance, so its volumes may have the only copy of them.
+func keepRetiredAfterLoss(p *plan.Plan) {
+	s, t := storageStep(p), p.Cluster.Status.PrimaryTransition
+	if s == nil || len(s.ClaimUIDs) == 0 || p.IsMember(s.Retiring) || t == nil || t.To == "" {
+		return
+	}
+	electedByGroup := p.Judge.Traits().Quorum && t.Kind == api.TransitionFailover
+	if t.Lossless || t.Kind == api.TransitionSwitchover || electedByGroup {
+		return
+	}
+	s.ClaimUIDs = nil
+	p.Warn(api.EventInstanceReplaced, "the PVCs of %[2]s are kept, because they may have commits that the new primary %[3]s lacks; "+
+		"delete them with kubectl cnmsql destroy %[1]s %[2]s", p.Cluster.Name, s.Retiring, t.To)
 }
 
 func storageStep(p *plan.Plan) *api.StorageStep {

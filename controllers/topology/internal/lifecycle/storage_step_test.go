@@ -26,7 +26,8 @@ func retired() *World {
 
 // acknowledging makes commits wait for this many replicas, and has every running replica acknowledge.
 func acknowledging(w *World, ackers int32) *World {
-	w.SemiSync(ackers, api.DurabilityRequired)
+	w.SemiSync(ackers, api.DurabilityRequired).Cluster.Status.SemiSync.Active = true
+	w.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = api.DefaultSemiSyncTimeout
 	for _, i := range w.Instances {
 		if i.Running() {
 			i.Report.MySQL.SemiSync.ReplicaActive = i.Name != w.Cluster.Status.CurrentPrimary
@@ -39,7 +40,7 @@ func acknowledging(w *World, ackers int32) *World {
 func endsFailover(w *World) {
 	w.Pin, w.Inst(3).Report = &snapshot.Pin{}, nil
 	w.Cluster.Status.PrimaryTransition = &api.PrimaryTransition{
-		Kind: api.TransitionFailover, From: "c1-3", To: "c1-1", Generation: 3, Revocation: &api.Revocation{},
+		Kind: api.TransitionFailover, From: "c1-3", To: "c1-1", Generation: 3, Lossless: true, Revocation: &api.Revocation{},
 	}
 }
 
@@ -204,5 +205,43 @@ func TestWhenAMoveDeletesARetiredPVC(t *testing.T) {
 				t.Errorf("the move %s, want: %s; %s", got, tc.want, Condition(d, api.ConditionUpToDate).Message)
 			}
 		})
+	}
+}
+
+func TestARetiredPVCIsKeptAfterAFailoverThatMayLoseCommits(t *testing.T) {
+	for name, tc := range map[string]struct {
+		w     *World
+		keeps bool
+	}{
+		"without semi-sync":     {retired().Crash(1).ExpireLease(), true},
+		"with an accepted loss": {acknowledging(retired(), 1).Crash(1).Crash(3).ExpireLease().AcceptLoss("c1-4", ""), true},
+		"a lossless failover":   {acknowledging(retired(), 1).Crash(1).ExpireLease(), false},
+		"a switchover":          {retired().Prefer("c1-3"), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tc.w.Commit(tc.w.Decide())
+			if tr := tc.w.Cluster.Status.PrimaryTransition; tr == nil || tr.To == "" {
+				t.Fatalf("no instance is being promoted: %s", tc.w.Cluster.Status.PhaseReason)
+			}
+			d := tc.w.Decide()
+			if kept := d.Status.Storage.Step == nil; kept != tc.keeps || HasAction(d, core.DeleteVolume) {
+				t.Errorf("step %+v, actions %q; want the step to end and keep the PVC: %t", d.Status.Storage.Step, Actions(d), tc.keeps)
+			}
+			if tc.keeps {
+				Want(t, d, HasEvent(api.EventInstanceReplaced, "kubectl cnmsql destroy c1 c1-2"))
+			}
+		})
+	}
+}
+
+func TestAGroupKeepsARetiredPVCOnlyIfItIsBootstrappedAgain(t *testing.T) {
+	for kind, keeps := range map[api.TransitionKind]bool{api.TransitionFailover: false, api.TransitionSwitchover: false, api.TransitionBootstrap: true} {
+		w := Group(3)
+		w.Storage = &snapshot.Storage{}
+		w.Cluster.Status.Storage = &api.StorageStatus{Step: &api.StorageStep{Instance: "c1-9", Successor: "c1-3", Retiring: "c1-9", ClaimUIDs: []string{"claim"}}}
+		w.Cluster.Status.PrimaryTransition = &api.PrimaryTransition{Kind: kind, To: "c1-1", Generation: 3}
+		if kept := HasEvent(api.EventInstanceReplaced, "c1-9")(w.Decide()) == nil; kept != keeps {
+			t.Errorf("after a %s, the PVC is kept: %t, want %t", kind, kept, keeps)
+		}
 	}
 }
