@@ -209,3 +209,37 @@ func TestAForkedMariaDBArchive(t *testing.T) {
 		t.Errorf("a target on the dead branch: %v", err)
 	}
 }
+
+func TestABackupCountsIfThePrimaryMovedAwayAndBackBeforeItsCopy(t *testing.T) {
+	mysqltest.OnlyMariaDB(t, "timeline")
+	a := newSource(t, protocol.Store{Directory: t.TempDir()}, nil)
+	b := a.sibling(t, "second")
+	a.createShop(t)
+	b.catchUp(t, a)
+	job := a.backupJob(t, "late")
+
+	timeline := b.promote(t, a.timeline)
+	b.session(t, insert("'on the second'"))
+	for _, q := range mysqltest.Dialect(t).DataTools().SetPosition(executed(t, a.db).String()) {
+		check(t, a.SQL.Execute(t.Context(), q))
+	}
+	a.catchUp(t, b)
+	check(t, a.SQL.Execute(t.Context(), "RESET SLAVE ALL"))
+	a.db = a.DB(t)
+	timeline = a.promote(t, timeline)
+	a.session(t, insert("'on the first again'"))
+
+	donor := donorOf(t, a.Server)
+	donor.Timeline = func() branch.Timeline { return timeline }
+	job.Backup.Donor.ControlPort = serve(t, a.Server, donor)
+	if r := runJob(t.Context(), t, job); r.Failure != nil {
+		t.Fatalf("the backup failed: %+v", r.Failure)
+	}
+	a.session(t, insert("'after the backup'"))
+	want := a.point(t, "at the end")
+	if state := a.archiveAll(t, timeline, nil); state.Forked || !state.Recoverable || state.Bases != 1 {
+		t.Fatalf("the archive is %+v, want one usable backup and no fork", state)
+	}
+	db, outcome := newTarget(t, a.request(protocol.Target{Kind: protocol.TargetLatest}), nil).recover(t, 0)
+	requirePoint(t, db, outcome, want)
+}

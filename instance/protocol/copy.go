@@ -16,4 +16,7 @@ const (
 	CopyOK     = "0"
 	// CopySHA256 is the trailer with the checksum of the body, in hexadecimal.
 	CopySHA256 = "Cnmsql-Copy-Sha256"
+	// CopyTimeline is the optional trailer with the last entries of the timeline that the donor followed when the copy
+	// ended, as JSON.
+	CopyTimeline = "Cnmsql-Copy-Timeline"
 )

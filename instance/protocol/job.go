@@ -49,7 +49,7 @@ type BackupJob struct {
 	Differential bool `json:"differential,omitempty"`
 	// Snapshot is set for method volumeSnapshot. Donor then has only its Instance.
 	Snapshot *SnapshotBackup `json:"snapshot,omitempty"`
-	// Timeline is that of a MariaDB Cluster.
+	// Timeline is that of a MariaDB Cluster when the Job was created. The donor sends later entries with the copy.
 	Timeline []gtid.TimelineEntry `json:"timeline,omitempty"`
 	// DonorChosenAt is set with Group Replication. It is by the operator's clock, like the times of the group's recoveries.
 	DonorChosenAt time.Time `json:"donorChosenAt,omitzero"`

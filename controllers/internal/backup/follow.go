@@ -49,6 +49,8 @@ func (r *reconciler) follow(ctx context.Context, b *api.Backup) error {
 		return r.cancel(ctx, b, api.ReasonBackupCanceled, fmt.Sprintf("Cluster %s was deleted", b.Spec.Cluster.Name))
 	case state.Superseded(c):
 		return r.announceRetry(ctx, b, fmt.Sprintf("the Cluster's settings changed before Job %s started", b.Status.JobName))
+	case state.Overtaken(r.epoch(b, c)):
+		return r.announceRetry(ctx, b, fmt.Sprintf("the primary changed or restarted before Job %s began its copy", b.Status.JobName))
 	case c != nil && starting(b):
 		return r.createJob(ctx, b, c)
 	case !state.Exists:

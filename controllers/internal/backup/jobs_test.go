@@ -158,6 +158,27 @@ func correctedTemplate(w *world) {
 	w.Consistently(w.jobs, "500ms").Should(ConsistOf(HaveField("Name", b.Status.JobName)), "a running Job stays")
 }
 
+func changedPrimary(w *world) {
+	promote := func(instance string) {
+		c := &api.Cluster{}
+		w.Expect(w.get(w.cluster.Name, c)).To(Succeed())
+		s := &c.Status
+		next := s.CurrentPrimaryGeneration + 1
+		s.PrimaryTransition = &api.PrimaryTransition{
+			Attempt: "a", Kind: api.TransitionSwitchover, To: instance, Generation: next, StartedAt: metav1.NowMicro(),
+		}
+		w.Expect(w.Client.Status().Update(w.t.Context(), c)).To(Succeed())
+		s.CurrentPrimary, s.CurrentPrimaryGeneration, s.PrimaryTransition = instance, next, nil
+		w.Expect(w.Client.Status().Update(w.t.Context(), c)).To(Succeed())
+	}
+	b := w.backup("b1", nil)
+	w.await(b, api.ReasonBackupJobPending)
+	first := b.Status.JobName
+	promote("c1-2")
+	promote("c1-1")
+	w.Eventually(func() string { w.await(b, api.ReasonBackupJobPending); return b.Status.JobName }).ShouldNot(Equal(first))
+}
+
 func deleteWithWrongTemplate(w *world) {
 	b := w.backup("b1", func(s *api.BackupSpec) {
 		s.ReclaimPolicy, s.JobTemplate = api.ReclaimDelete, &api.JobTemplate{NodeSelector: map[string]string{"pool": "absent"}}

@@ -40,6 +40,7 @@ func TestOnAnAPIServer(t *testing.T) {
 		"an evicted backup is retried a limited number of times": {nil, evicted},
 		"a backup whose donor is down chooses another":           {nil, donorDown},
 		"a Job that has not started follows a correction":        {nil, correctedTemplate},
+		"a Job that has not started follows a change of primary": {nil, changedPrimary},
 		"a Backup's wrong template does not block its deletion":  {nil, deleteWithWrongTemplate},
 		"an evicted backup ends with its Cluster":                {nil, evictedWithoutCluster},
 		"the scratch volume fits the donor and is not retained":  {retainedScratch, scratchVolume},

@@ -205,6 +205,7 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 	return addSnapshot(jobs.Spec{
 		Name: b.Status.JobName, Owner: b, Cluster: c, Current: current, Store: b.Status.Store, Template: template(b, c),
 		Source: jobs.Source{Instance: donor.Instance, Volumes: report.Volumes}, Architecture: cpuarch.ToClone(c, &report),
+		Epoch: r.epoch(b, c),
 		Job: protocol.Job{Destination: destination, Backup: &protocol.BackupJob{
 			ID: b.Status.BackupID, Name: b.Name, Donor: donor, Server: jobs.ServerSettings(c),
 			Logical:   dumped(b),
@@ -213,6 +214,18 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 			Differential: b.Spec.Type == api.BackupDifferential && b.Status.FullBecause == "",
 		}},
 	}, b), nil
+}
+
+// epoch returns the current primary's. It is empty without a Cluster, and for a snapshot, which is cut before its Job exists.
+func (r *reconciler) epoch(b *api.Backup, c *api.Cluster) jobs.Epoch {
+	if c == nil || usesSnapshot(b) {
+		return jobs.Epoch{}
+	}
+	e := jobs.Epoch{Generation: c.Status.CurrentPrimaryGeneration}
+	if report, _, _ := r.instances.Report(clusterKey(b), c.Status.CurrentPrimary); report.MySQL != nil && report.MySQL.Origins != nil {
+		e.History, e.Open = report.MySQL.Origins.History, report.MySQL.Origins.Open
+	}
+	return e
 }
 
 // origins returns the primary's if it is the donor or the donor's source, and otherwise nil. donor may be nil.

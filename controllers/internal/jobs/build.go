@@ -65,6 +65,8 @@ type Spec struct {
 	Source Source
 	// Architecture is that of the instance that the Job clones, if it matters.
 	Architecture cpuarch.Name
+	// Epoch is set for a Job that copies an instance.
+	Epoch Epoch
 	// Store selects the claim to mount, if any.
 	Store    api.Store
 	Template *api.JobTemplate
@@ -191,6 +193,9 @@ func (b builder) job() *batchv1.Job {
 	}
 	metav1.SetMetaDataAnnotation(&job.ObjectMeta, annotationCopyPassword, "true")
 	job.Annotations[annotationSettings] = settingsDigest(cmp.Or(b.Current, b.cluster))
+	if b.Epoch != (Epoch{}) {
+		job.Annotations[annotationEpoch] = b.Epoch.encode()
+	}
 	job.Annotations[annotationTTL] = strconv.Itoa(int(seconds(ttl)))
 	return job
 }

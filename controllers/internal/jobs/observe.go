@@ -38,6 +38,7 @@ type State struct {
 	FailureSeen time.Time
 
 	settings string
+	epoch    Epoch
 }
 
 // placedWithin keeps errors and remedies out of the status of a healthy Job, whose Pod briefly waits for its scratch volume.
@@ -66,6 +67,7 @@ func (r *Runner) Observe(ctx context.Context, namespace, name string) (State, er
 		return State{}, err
 	}
 	state := State{Exists: true, Created: job.CreationTimestamp.Time, Result: result, settings: job.Annotations[annotationSettings]}
+	state.epoch = decodeEpoch(job.Annotations[annotationEpoch])
 	state.FailureSeen, _ = time.Parse(time.RFC3339Nano, job.Annotations[annotationFailureSeen]) // zero if absent or invalid
 	switch {
 	case state.Result != nil:

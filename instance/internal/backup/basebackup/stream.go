@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/mariabackup"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
@@ -43,7 +44,7 @@ func (b *taker) stream(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	b.manifest.Method, b.manifest.Timeline = format.MethodMariaDBBackup, b.job.Timeline
+	b.manifest.Method = format.MethodMariaDBBackup
 	backoff := clock.Backoff(time.Second, maxClonePause)
 	for failures := 1; ; failures++ {
 		err := b.streamOnce(ctx, client, version)
@@ -86,6 +87,8 @@ func (b *taker) streamOnce(ctx context.Context, client *http.Client, version fla
 		return err
 	}
 	b.manifest.ConsistentAt = time.Now().UTC()
+	// The primary may have changed since the Job was created.
+	b.manifest.Timeline = branch.Timeline(b.job.Timeline).Extend(download.Timeline())
 	b.progress.Start(protocol.StepRestarting, 0)
 	b.manifest.GTIDs, err = b.tools.Prepare(ctx, b.copyDir)
 	return err

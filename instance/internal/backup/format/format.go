@@ -55,7 +55,7 @@ type Manifest struct {
 	Method   string `json:"method"`
 	Server   Server `json:"server"`
 	// GTIDs is exactly what the backup holds, without the heartbeat. On MariaDB it is stored as a position, and
-	// Timeline is the Cluster's when the backup began. A Catalog moves it to Position and puts the named set here.
+	// Timeline is the one that the donor followed. A Catalog moves it to Position and puts the named set here.
 	GTIDs    gtid.Set        `json:"gtids"`
 	Timeline branch.Timeline `json:"timeline,omitempty"`
 	Position gtid.Set        `json:"-"`

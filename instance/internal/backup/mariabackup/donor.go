@@ -18,6 +18,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -40,7 +41,9 @@ type Donor struct {
 	Size   func() int64
 	// Waiting reports whether commits wait for a semi-sync acknowledgement.
 	Waiting func() bool
-	Log     logr.Logger
+	// Timeline returns the result of FollowedTimeline. It may be nil.
+	Timeline func() branch.Timeline
+	Log      logr.Logger
 
 	running sync.Mutex
 
@@ -91,14 +94,16 @@ func (d *Donor) send(ctx context.Context, w http.ResponseWriter) {
 	h := w.Header()
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set(protocol.CopySize, strconv.FormatInt(d.Size(), 10))
-	h["Trailer"] = []string{protocol.CopyStatus, protocol.CopySHA256}
+	h["Trailer"] = []string{protocol.CopyStatus, protocol.CopySHA256, protocol.CopyTimeline}
 	out := &response{w: w, control: http.NewResponseController(w)}
 	out.meter.add(0)
 	if err := errors.Join(out.extend(), out.control.Flush()); err != nil {
 		return
 	}
 	started, sum := time.Now(), sha256.New()
+	timeline := d.timelineOr(nil)
 	stop := every(watchEvery, func() {
+		timeline = d.timelineOr(timeline)
 		if d.Blocked() || out.meter.idle() >= stallAfter && d.Waiting() {
 			d.blockUntil(time.Now().Add(retryWithin))
 		}
@@ -114,6 +119,7 @@ func (d *Donor) send(ctx context.Context, w http.ResponseWriter) {
 	d.blockUntil(time.Time{})
 	h.Set(protocol.CopyStatus, protocol.CopyOK)
 	h.Set(protocol.CopySHA256, hex.EncodeToString(sum.Sum(nil)))
+	h.Set(protocol.CopyTimeline, encodeTimeline(d.timelineOr(timeline)))
 	d.Log.Info("sent a copy of the data", "bytes", out.meter.bytes.Load(), "took", time.Since(started).Round(time.Millisecond).String())
 }
 

@@ -12,6 +12,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/mariabackup"
 	"cnmsql.co/operator/instance/internal/mariadb/program"
 	"cnmsql.co/operator/instance/mysql"
@@ -42,7 +43,7 @@ func newCopies(o Options) *Copies {
 	c := &Copies{o: o, client: o.Peers.HTTP(), Tools: mariabackup.Tools{Dialect: o.Dialect, Reaper: o.Reaper, Program: o.Program, Log: log}}
 	c.Tools.DataDir = func() string { return o.Layout.Data }
 	c.Donor = mariabackup.Donor{
-		Version: c.runningVersion, Stream: c.stream, Log: log,
+		Version: c.runningVersion, Stream: c.stream, Timeline: c.timeline, Log: log,
 		Size: func() int64 { return mariabackup.Size(o.Layout.Data) },
 		Waiting: func() bool {
 			state := o.Reports.Report().MySQL
@@ -50,6 +51,15 @@ func newCopies(o Options) *Copies {
 		},
 	}
 	return c
+}
+
+// timeline is for mariabackup.Donor.Timeline.
+func (c *Copies) timeline() branch.Timeline {
+	cluster, report := c.o.Cluster(), c.o.Reports.Report()
+	if cluster == nil {
+		return nil
+	}
+	return mariabackup.FollowedTimeline(&cluster.Status, &report)
 }
 
 // handler is for server.Control.
