@@ -30,7 +30,8 @@ func (w *World) finishRepairs(p Plan) {
 func (w *World) needsRepair(n int) bool {
 	held := w.inst[n].srv.contents()
 	errant := held.minus(&w.led.lineage)
-	return w.member(n) && !w.dead(n) && n != w.primaryNow() && (!errant.empty() || w.ruined(n))
+	stays := w.member(n) && !w.api.cluster.c.Status.Leaves(name(n))
+	return stays && !w.dead(n) && n != w.primaryNow() && (!errant.empty() || w.ruined(n))
 }
 
 // repairExcuse returns why a replica need not be re-cloned, if there is a reason.
@@ -49,17 +50,26 @@ func (w *World) repairExcuse(p Plan, n int) excuse {
 		return repairAfterEdits
 	case w.inst[n].srv.damaged && st.Rollout.Open():
 		return repairAwaitsRollout
-	case w.dead(primary) || w.cutOff(primary) || w.cutOff(n) || !w.net.both(n, primary):
+	case w.dead(primary) || w.cutOff(primary) || w.cutOff(n) || !w.net.both(n, primary), w.cloneIsStuck():
 		return repairAwaitsCluster
 	}
 	return noExcuse
 }
 
+// cloneIsStuck reports whether an instance has failed or been partitioned while it gets its data.
+func (w *World) cloneIsStuck() bool {
+	return slices.ContainsFunc(w.inst, func(i *instance) bool {
+		r := w.api.cluster.c.Status.Repair(name(i.n))
+		cloning := i.srv.blank || r != nil && r.State == api.RepairRecloning
+		return w.member(i.n) && cloning && (w.dead(i.n) || w.cutOff(i.n))
+	})
+}
+
 // losesNothing reports whether every promotion of a plan must be known to be lossless. With two acknowledgements, a primary
 // may lack a commit that its predecessor was promoted with and that never completed, which the operator cannot tell from a
-// loss.
+// loss. Nor can it rely on replicas that have not yet followed a change of relayLogFlush.
 func (p Plan) losesNothing() bool {
 	c := p.Config
 	return c.SemiSync == 1 && !c.Preferred && !c.Unwaited && c.AckTimeout == 0 &&
-		!slices.ContainsFunc(p.Faults, func(f Fault) bool { return slices.Contains(waivers, f.Kind) })
+		!slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Kind == ChangeFlush || slices.Contains(waivers, f.Kind) })
 }

@@ -40,6 +40,10 @@ func (w *World) deleting(n int, uid string, why deletion) {
 	if pod := w.api.pods[n]; !why.due || pod == nil || pod.uid != uid || pod.terminating {
 		return
 	}
+	if step := w.api.cluster.c.RecreateStep(name(n)); step == nil || step.PodUID != uid {
+		w.excuse(lateDeletion) // the rollout has given up that step since the request was sent
+		return
+	}
 	st := &w.api.cluster.c.Status
 	for other, away := range w.roll.away {
 		neverReturns := w.nodes[other].lost && st.Down(name(other))
