@@ -47,6 +47,7 @@ const (
 
 	// A rollout or a repair may be disturbed, and need not finish.
 	lateDeletion
+	downSkipped
 	rolloutAwaitsInstance
 	rolloutAwaitsTarget
 	moveAwaitsUser
@@ -104,6 +105,7 @@ var limits = [excuseCount]limit{
 	nodeNotDeleted:  {"a failover on MariaDB waits for a lost replica whose Node exists", failoverPage, "MariaDB cannot wait for two"},
 
 	lateDeletion:          {"a late request deletes a Pod for a step that the rollout has given up", guaranteesPage, "A delayed request can also restart an instance"},
+	downSkipped:           {"a rollout continues without a replica that is down", updatesPage, "[already down]"},
 	rolloutAwaitsInstance: {"a rollout waits for an instance that is down or partitioned", guaranteesPage, "A rollout may not finish while an instance is down or partitioned"},
 	rolloutAwaitsTarget:   {"a rollout waits for a replica that could take over", updatesPage, "`NoSwitchoverTarget`"},
 	moveAwaitsUser:        {"a move waits for an instance, a node or a halted rollout", guaranteesPage, "A move to other volumes waits too"},

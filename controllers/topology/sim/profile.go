@@ -12,7 +12,9 @@ import (
 const profileInstances = 3
 
 // profileCapabilities are all that the model's manager has. They are never modified.
-var profileCapabilities = slices.Concat(revokes, capabilities, []protocol.Capability{protocol.CapabilityProfile})
+var profileCapabilities = slices.Concat(revokes, capabilities, []protocol.Capability{
+	protocol.CapabilityProfile, protocol.CapabilityTuning, protocol.CapabilityTuningV2,
+})
 
 // leftToProfile returns the configuration without the settings that the profile chooses.
 func (c Config) leftToProfile() Config {

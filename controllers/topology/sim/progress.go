@@ -98,11 +98,14 @@ func (w *World) lost() int {
 	return n
 }
 
-// anyDown reports whether an instance cannot run its server or is partitioned, even if it is excluded.
+// staysDown reports whether an instance cannot run its server or is partitioned.
+func (w *World) staysDown(n int) bool {
+	return w.dead(n) || w.inst[n].srv.damaged || w.cutOff(n) || !w.net.both(n, w.primaryNow())
+}
+
+// anyDown reports whether that is so for any member, even an excluded one.
 func (w *World) anyDown() bool {
-	return slices.ContainsFunc(w.inst, func(i *instance) bool {
-		return w.member(i.n) && (w.dead(i.n) || i.srv.damaged || w.cutOff(i.n) || !w.net.both(i.n, w.primaryNow()))
-	})
+	return slices.ContainsFunc(w.inst, func(i *instance) bool { return w.member(i.n) && w.staysDown(i.n) })
 }
 
 func (w *World) unknown(i int) bool {

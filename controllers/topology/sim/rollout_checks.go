@@ -35,7 +35,7 @@ func deletionOf(i *snapshot.Instance) deletion {
 // deleting is called before a Pod's deletion begins.
 //
 // R1: a rollout takes down no serving instance until the one that it took down before is back. The exception is
-// one whose node is lost for good, once the status lists it as down.
+// one that cannot return, once the status lists it as down.
 func (w *World) deleting(n int, uid string, why deletion) {
 	if pod := w.api.pods[n]; !why.due || pod == nil || pod.uid != uid || pod.terminating {
 		return
@@ -46,8 +46,11 @@ func (w *World) deleting(n int, uid string, why deletion) {
 	}
 	st := &w.api.cluster.c.Status
 	for other, away := range w.roll.away {
-		neverReturns := w.nodes[other].lost && st.Down(name(other))
-		if away != "" && other != n && why.serving && !outOfService(st, other) && !neverReturns {
+		switch {
+		case away == "" || other == n || !why.serving || outOfService(st, other):
+		case st.Down(name(other)) && w.staysDown(other):
+			w.excuse(downSkipped)
+		default:
 			w.violate("R1", "the rollout takes %s down while %s is not back", name(n), name(other))
 		}
 	}
