@@ -24,7 +24,7 @@ import (
 //
 // The first row that applies counts. A primary that steps down finishes its waiting commits after it has disconnected
 // their clients, so in a failover its executed set is no longer a useful bound. A lapse stays recorded while the primary
-// has too few ackers, even if its commits wait again.
+// has too few ackers, even if its commits wait again. One that the primary has stored on its volume counts as recorded.
 func CoversLapse(view *plan.View, i *snapshot.Instance) bool {
 	bound, known := unackedBound(view)
 	return known && i.Report.MySQL.Held().Contains(bound)
@@ -36,10 +36,10 @@ func unackedBound(view *plan.View) (bound gtid.Set, known bool) {
 	switch {
 	case externalAckers(view):
 		return bound, false
-	case lapsed(view) && primary == nil:
+	case inLapse(view) && primary == nil:
 		return bound, false
-	case lapsed(view):
-		bound = view.ParseOrEmpty(view.Status.SemiSync.Lapse.Executed)
+	case inLapse(view):
+		bound = lapseExecuted(view)
 	case commitsWithoutWaiting(primary):
 		return bound, false
 	case alwaysWaited(view):

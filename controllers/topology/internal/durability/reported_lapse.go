@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -18,6 +19,17 @@ func reportedLapse(view *plan.View) *protocol.Lapse {
 
 // inLapse reports whether the status or the primary's manager shows a lapse.
 func inLapse(view *plan.View) bool { return lapsed(view) || reportedLapse(view) != nil }
+
+// lapseExecuted returns the primary's executed set according to the recorded and the reported lapse.
+func lapseExecuted(view *plan.View) (executed gtid.Set) {
+	if lapsed(view) {
+		executed = view.ParseOrEmpty(view.Status.SemiSync.Lapse.Executed)
+	}
+	if l := reportedLapse(view); l != nil {
+		executed = executed.Union(view.ParseOrEmpty(l.Executed))
+	}
+	return executed
+}
 
 // HoldsLapse reports whether an instance may have the only copy of a commit that it confirmed to a client without an
 // acknowledgement. A partitioned primary reports that only after the election, which may have counted as lossless.
