@@ -145,14 +145,14 @@ func (g *Guard) check(ctx context.Context) error {
 
 // trackStall updates the stall, and runs the probe that it calls for.
 func (g *Guard) trackStall(ctx context.Context, now mysql.AckCounters) {
-	before := g.stall
+	before, earlier := g.stall, g.probe
 	g.stall = before.Observe(cancel.Reading(now), g.probe.found())
 	if g.probe != nil && !g.stall.Probes() {
 		g.probe.stop()
 		g.probe = nil
 	}
 	if g.stall.StartsProbe() {
-		g.probe = g.startProbe(ctx)
+		g.probe = g.startProbe(ctx, earlier)
 	}
 	switch {
 	case g.stall.Limited && !before.Limited:

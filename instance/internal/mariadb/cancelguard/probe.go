@@ -25,7 +25,7 @@ const (
 // probe finds out whether a replica could acknowledge commits. The primary cannot tell by itself: it counts a
 // partitioned replica as connected, and gets no acknowledgement while it sends a large transaction.
 type probe struct {
-	replicas []*evidence
+	replicas map[string]*evidence
 	stop     context.CancelFunc
 }
 
@@ -35,13 +35,19 @@ type evidence struct {
 	connected, greeted atomic.Bool
 	// managerRuns is set after managerPings.
 	managerRuns atomic.Bool
-	// noAcker is set if its report shows that it does not acknowledge this primary's commits.
+	report      *peerReport
+}
+
+// peerReport is what a replica's manager has reported in this stall. A query may outlast several probes.
+type peerReport struct {
+	asking atomic.Bool
+	// noAcker is true if the last report showed that the replica does not acknowledge this primary's commits.
 	noAcker atomic.Bool
 }
 
 func (e *evidence) contact() cancel.Contact {
 	switch {
-	case e.noAcker.Load() || !e.connected.Load():
+	case e.report.noAcker.Load() || !e.connected.Load():
 		return cancel.NoContact
 	case e.greeted.Load():
 		return cancel.Answered
@@ -62,10 +68,11 @@ func (p *probe) found() cancel.Contact {
 	return best
 }
 
-// startProbe probes the other instances in the background, until ctx is done or the probe is stopped.
-func (g *Guard) startProbe(ctx context.Context) *probe {
-	ctx, stop := context.WithCancel(ctx)
-	p := &probe{stop: stop}
+// startProbe probes the other instances in the background, until ctx is done or the probe is stopped. earlier is the
+// previous probe of this stall, or nil.
+func (g *Guard) startProbe(ctx context.Context, earlier *probe) *probe {
+	connecting, stop := context.WithCancel(ctx)
+	p := &probe{replicas: map[string]*evidence{}, stop: stop}
 	c := g.o.Contact.Cluster()
 	if c == nil {
 		return p
@@ -74,12 +81,22 @@ func (g *Guard) startProbe(ctx context.Context) *probe {
 		if instance == g.o.Contact.Instance {
 			continue
 		}
-		e := &evidence{}
-		p.replicas = append(p.replicas, e)
-		go g.connect(ctx, instance, e)
-		go func() { e.noAcker.Store(slices.ContainsFunc(g.o.Peers.Ask(ctx, []string{instance}), g.noAcker)) }()
+		e := &evidence{report: &peerReport{}}
+		if earlier != nil && earlier.replicas[instance] != nil {
+			e.report = earlier.replicas[instance].report
+		}
+		p.replicas[instance] = e
+		go g.connect(connecting, instance, e)
+		if !e.report.asking.Swap(true) {
+			go g.ask(ctx, instance, e.report)
+		}
 	}
 	return p
+}
+
+func (g *Guard) ask(ctx context.Context, instance string, r *peerReport) {
+	defer r.asking.Store(false)
+	r.noAcker.Store(slices.ContainsFunc(g.o.Peers.Ask(ctx, []string{instance}), g.noAcker))
 }
 
 // noAcker reports whether a peer is known not to acknowledge this instance's commits.

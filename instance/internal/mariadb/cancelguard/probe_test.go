@@ -19,12 +19,12 @@ func TestAReplicaAnswersOnlyIfItRunsAndAcknowledges(t *testing.T) {
 		"its manager is slow":     {connected: true, greeted: true, want: cancel.Answered},
 		"its receiver is stopped": {connected: true, greeted: true, noAcker: true, want: cancel.NoContact},
 	} {
-		e := &evidence{}
+		e := &evidence{report: &peerReport{}}
 		e.connected.Store(tc.connected)
 		e.greeted.Store(tc.greeted)
 		e.managerRuns.Store(tc.managerRuns)
-		e.noAcker.Store(tc.noAcker)
-		if got := (&probe{replicas: []*evidence{{}, e}}).found(); got != tc.want {
+		e.report.noAcker.Store(tc.noAcker)
+		if got := (&probe{replicas: map[string]*evidence{"c-2": {report: &peerReport{}}, "c-3": e}}).found(); got != tc.want {
 			t.Errorf("%s: the contact is %d, want %d", name, got, tc.want)
 		}
 	}
