@@ -35,7 +35,7 @@ type SemiSyncStatus struct {
 	Ackers []string `json:"ackers,omitempty"`
 	// Active is the semi-sync status that the primary reports: false while it commits without acknowledgements.
 	Active bool `json:"active"`
-	// Lapse is set if the primary committed without acknowledgements after timeoutMillis, or accepted acknowledgements
+	// Lapse is set if the primary committed without acknowledgements after a timeout or KILL, or accepted acknowledgements
 	// from external replicas. It is cleared once the required number of replicas have all commits from that period.
 	// +optional
 	Lapse *SemiSyncLapse `json:"lapse,omitempty"`

@@ -67,6 +67,9 @@ func (f Facts) primaryCondition(primary *protocol.Report, ackers []string, want 
 			"replicas are ready; replicas that can acknowledge: %s", primary.Instance, listOrNone(ackers))
 	case !s.SourceEnabled:
 		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncOff, "semi-sync is switched off on %s, so commits are not acknowledged", primary.Instance)
+	case primary.Lapse != nil && s.TimeoutMillis >= api.LongestSemiSyncTimeout:
+		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncOff, "%s confirmed commits without an acknowledgement, as "+
+			"MariaDB does after KILL QUERY; no replica is known to have them yet (%d of %d acknowledge)", primary.Instance, len(ackers), want)
 	case !s.SourceActive:
 		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncOff, "%s fell back to asynchronous replication and commits "+
 			"without acknowledgements until enough replicas catch up (%d of %d acknowledge)",

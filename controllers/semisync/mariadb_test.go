@@ -1,11 +1,13 @@
 package semisync
 
 import (
+	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 func TestMariaDBWaitsForOneAcknowledgementWhateverIsConfigured(t *testing.T) {
@@ -20,5 +22,14 @@ func TestMariaDBWaitsForOneAcknowledgementWhateverIsConfigured(t *testing.T) {
 		if f.Cluster.Status.SemiSync = nil; f.Cluster.AckCount() != 1 {
 			t.Errorf("%s: a new primary waits for %d", durability, f.Cluster.AckCount())
 		}
+	}
+}
+
+func TestACancelledCommitIsRecordedAsALapse(t *testing.T) {
+	f := healthy(t)
+	primary := f.Reports["c1-1"]
+	primary.Lapse, primary.MySQL.SemiSync.SourceActive, primary.MySQL.SemiSync.TimeoutMillis = &protocol.Lapse{}, false, api.LongestSemiSyncTimeout
+	if d := Decide(f); d.Status.Lapse == nil || d.Condition.Reason != api.ReasonSemiSyncOff || !strings.Contains(d.Condition.Message, "KILL QUERY") {
+		t.Errorf("the lapse is %+v and the condition %+v, want both to show the cancel", d.Status.Lapse, d.Condition)
 	}
 }
