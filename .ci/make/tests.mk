@@ -169,7 +169,7 @@ sim-flags = -flavor $(FLAVOR) -seed $(SEED) $(if $(REPLAY),-replay) $(if $(FILE)
   $(if $(RAISING),-raising) $(if $(REVOKING),-revoking) $(if $(ROLLING),-rolling) $(if $(FLUSHING),-flushing) $(if $(REWINDING),-rewinding) \
   $(if $(RECLONING),-recloning) $(if $(LISTING),-listing) $(if $(FOLLOWING),-following) $(if $(UPGRADING),-upgrading) \
   $(if $(RANDOM),-random) $(if $(STOPPING),-stopping) $(if $(LIMITING),-limiting) $(if $(SURGING),-surging) $(if $(READING),-reading) \
-  $(if $(MOVING),-moving) $(if $(RECREATING),-recreating) $(if $(ACCEPTING),-accepting) \
+  $(if $(MOVING),-moving) $(if $(RECREATING),-recreating) $(if $(ACCEPTING),-accepting) $(if $(CANCELLING),-cancelling) \
   $(if $(BACKGROUND),-background) $(if $(MUTANT),-mutant "$(MUTANT)")
 sim: bin/sim ## Simulate faults under the production profile (SEED= SCHEDULES= DURATION=)
 	@bin/sim $(sim-flags) -mode $(MODE) -schedules $(SCHEDULES) -duration $(DURATION)

@@ -28,6 +28,7 @@ func (s *server) await() {
 	s.waiting++
 	s.clients++
 	s.pod.mgr.watchCommits()
+	s.mayCancel()
 	if s.timeout >= unseen {
 		return
 	}
@@ -57,6 +58,7 @@ func (s *server) release() {
 // commit completes the commits that enough replicas have acknowledged.
 func (s *server) commit() {
 	for s.waiting > 0 && s.acks(len(s.log)-s.waiting) >= s.waitFor {
+		s.guard.acknowledge()
 		s.commitOne(s.answer(len(s.log) - s.waiting))
 	}
 	if s.lapsed && s.sourceOn && s.acks(len(s.log)-1) >= s.waitFor {

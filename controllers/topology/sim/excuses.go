@@ -19,6 +19,9 @@ const (
 	ackTimedOut
 	pluginMissing
 	shutdownConfirmed
+	cancelledOnOpen
+	cancelledBeforeLimit
+	cancelUnnoticed
 	externalAcker
 	lossReported
 	userAcceptedLoss
@@ -69,21 +72,25 @@ const (
 	guaranteesPage = "docs/reference/guarantees.md"
 	failoverPage   = "docs/topics/failover.md"
 	updatesPage    = "docs/topics/updates.md"
+	mariadbPage    = "docs/topics/mariadb.md"
 	reinitPage     = "docs/topics/fencing-and-reinit.md"
 )
 
 // limits has an entry for each excuse. TestTheManualStatesEveryExcuse looks each one up.
 var limits = [excuseCount]limit{
-	asynchronous:        {"a commit without semi-sync is lost", guaranteesPage, "unreplicated commits"},
-	semiSyncTurnedOff:   {"a commit is lost after semi-sync was turned off", guaranteesPage, "Turning semi-sync off ends the protection of earlier commits too"},
-	semiSyncNotInEffect: {"a commit from before semi-sync took effect is lost", guaranteesPage, "unprotected until semi-sync [takes effect]"},
-	ackTimedOut:         {"a commit whose acknowledgement timed out is lost", guaranteesPage, "Commits [timed out]"},
-	pluginMissing:       {"a commit of a server without the semi-sync plugin is lost", guaranteesPage, "on a server that lacks the semi-sync plugin"},
-	shutdownConfirmed:   {"a commit that SHUTDOWN confirmed is lost", guaranteesPage, "The operator misses such a `SHUTDOWN` during a change of primary"},
-	externalAcker:       {"a commit that an external replica acknowledged is lost", guaranteesPage, "An [external replica]"},
-	lossReported:        {"dataDurability is preferred, and a failover reported the loss", guaranteesPage, "fails over and reports a possible loss"},
-	userAcceptedLoss:    {"the user accepted the loss of a commit", failoverPage, "## Accept a loss"},
-	promotionForced:     {"a commit is lost in a forced promotion", guaranteesPage, "unless you force the promotion"},
+	asynchronous:         {"a commit without semi-sync is lost", guaranteesPage, "unreplicated commits"},
+	semiSyncTurnedOff:    {"a commit is lost after semi-sync was turned off", guaranteesPage, "Turning semi-sync off ends the protection of earlier commits too"},
+	semiSyncNotInEffect:  {"a commit from before semi-sync took effect is lost", guaranteesPage, "unprotected until semi-sync [takes effect]"},
+	ackTimedOut:          {"a commit whose acknowledgement timed out is lost", guaranteesPage, "Commits [timed out]"},
+	pluginMissing:        {"a commit of a server without the semi-sync plugin is lost", guaranteesPage, "on a server that lacks the semi-sync plugin"},
+	shutdownConfirmed:    {"a commit that SHUTDOWN confirmed is lost", guaranteesPage, "The operator misses such a `SHUTDOWN` during a change of primary"},
+	cancelledOnOpen:      {"a commit that was cancelled on an open connection is lost", mariadbPage, "on a connection that was already open"},
+	cancelledBeforeLimit: {"a commit is lost that was cancelled while a replica answered or the manager did not run", mariadbPage, "or while a replica answers"},
+	cancelUnnoticed:      {"a cancelled commit is discarded before its manager noticed it", guaranteesPage, "unless it crashes before its manager has noticed them"},
+	externalAcker:        {"a commit that an external replica acknowledged is lost", guaranteesPage, "An [external replica]"},
+	lossReported:         {"dataDurability is preferred, and a failover reported the loss", guaranteesPage, "fails over and reports a possible loss"},
+	userAcceptedLoss:     {"the user accepted the loss of a commit", failoverPage, "## Accept a loss"},
+	promotionForced:      {"a commit is lost in a forced promotion", guaranteesPage, "unless you force the promotion"},
 
 	revokedWritable:    {"a revoked primary is still writable", guaranteesPage, "replaced primary can stay writable"},
 	justResumed:        {"a replaced primary is writable just after its machine resumed", guaranteesPage, "until its watchdog or manager runs"},

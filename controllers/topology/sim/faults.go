@@ -128,6 +128,8 @@ func (w *World) strikeByKind(f Fault) (repair func()) {
 		i.serverDied()
 	case runShutdown:
 		i.runShutdown()
+	case cancelOnNew, cancelOnOpen:
+		return w.startCancelling(f.Kind)
 	case DamageFiles:
 		i.damageFiles()
 	case DamageRelayLog:

@@ -80,6 +80,8 @@ type mariadbVolume struct {
 	tail    int
 	// truncation is the manager's record of the last truncation, until the instance has caught up.
 	truncation *truncation
+	// storedLapse is the manager's record of cancelled commits that no replica is known to have.
+	storedLapse *protocol.Lapse
 }
 
 // serverID is what identifies the server of an instance in GTIDs.

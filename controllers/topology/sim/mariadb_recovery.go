@@ -30,6 +30,7 @@ func (m *manager) recoverThen(waited time.Duration, live bool, start func()) {
 		return
 	case role.TruncateTail:
 		m.say("truncates the last %d transactions of the binary log", s.tail)
+		m.w.checkTruncation(s, s.log[len(s.log)-min(s.tail, len(s.log)):])
 		s.log = s.log[:len(s.log)-min(s.tail, len(s.log))]
 		if next := crash.LastTenure() + 1; next > 0 && next < len(crash.Tenures) {
 			handoff := unresolved(m.cluster.c.Status.MariaDBTimeline[next].Handoff).Position()
@@ -46,5 +47,6 @@ func (m *manager) recoverThen(waited time.Duration, live bool, start func()) {
 
 // crash is what the manager knows before it starts the server.
 func (m *manager) crash(waited time.Duration) role.Crash {
-	return role.Crash{Instance: m.me(), Unclean: m.srv().unclean, Replica: m.srv().configured, Waited: waited}.WithCluster(m.cluster.cluster())
+	s := m.srv()
+	return role.Crash{Instance: m.me(), Unclean: s.unclean, Replica: s.configured, Lapsed: s.storedLapse != nil, Waited: waited}.WithCluster(m.cluster.cluster())
 }

@@ -44,7 +44,7 @@ func FindMutant(name string) (Mutant, bool) {
 
 // Mutants lists all mutants.
 var Mutants = slices.Concat(sharedMutants, slowMutants, hangMutants, mariadbMutants, flushMutants, noDataMutants, rolloutMutants, rewindMutants, revocationMutants, recloneMutants, neverPromoteMutants, faultyReplicaMutants, sourceMutants, execMutants,
-	staleMutants, shutdownMutants, limitMutants, moveMutants)
+	staleMutants, shutdownMutants, cancelMutants, limitMutants, moveMutants)
 
 var sharedMutants = []Mutant{
 	{Name: "elections compare received transactions too", change: executedOnly, scene: unapplied},

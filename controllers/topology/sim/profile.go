@@ -58,13 +58,13 @@ func (c Config) expanded() Config {
 // checkSuccesses runs after every event of a Cluster with the profile.
 //
 // P1: the server that was last made writable has in its binary log every commit that a client saw succeed, on any server.
-// This check has no excuse, and reads nothing that the operator or a manager has concluded.
+// Its only excuse is a cancel that gets through on MariaDB. It reads nothing that the operator or a manager has concluded.
 func (w *World) checkSuccesses() {
 	s := w.led.newest
 	if s == nil || w.led.verified == w.led.succeeded || !s.accepting() {
 		return
 	}
-	if lost := w.led.succeeded.minus(new(contentOf(s.log))); !lost.empty() {
+	if lost := w.excuseCancelled(w.led.succeeded.minus(new(contentOf(s.log)))); !lost.empty() {
 		w.violate("P1", "%s is writable without transactions that clients saw succeed: %v", name(s.n), lost.list())
 	}
 	w.led.verified = w.led.succeeded

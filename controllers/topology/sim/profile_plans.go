@@ -24,6 +24,7 @@ var overlays = []func(uint64, *Rules) Plan{
 	Reading,
 	Moving,
 	Recreating,
+	Cancelling,
 }
 
 // waivers are the faults with which the user gives up the guarantee of the profile, or that break one of its

@@ -166,7 +166,7 @@ func (e *execution) checkDiscard(a core.Action) {
 		only = only.minus(new(w.shutdown.confirmed.minus(&w.led.acked)))
 	}
 	unconfirmed := only.minus(&w.led.succeeded)
-	if lost := only.minus(&unconfirmed); !lost.empty() {
+	if lost := w.excuseUnnoticed(only.minus(&unconfirmed)); !lost.empty() {
 		w.violate("I6", "the operator deletes the PVC of %s, with acknowledged transactions that the primary %s lacks: %v", a.Instance, name(primary), lost.list())
 	}
 }

@@ -44,7 +44,7 @@ func (w *World) repairExcuse(p Plan, n int) excuse {
 		return repairGaveUp
 	case refused && !w.pvcs[n].compared:
 		return repairNeverCompared
-	case refused && !p.losesNothing():
+	case refused && (!p.losesNothing() || !w.cancels.through.empty()):
 		return repairAfterLoss
 	case refused && w.led.missedEdits:
 		return repairAfterEdits

@@ -34,6 +34,7 @@ type outline struct {
 	hang                          protocol.Hang
 	partition                     *protocol.Partition
 	errantSaved, shutDown         bool
+	lapse                         *protocol.Lapse
 	cloneFailed                   bool
 	// These are set only with fencing by acknowledgements.
 	revoked                      api.RevocationID
@@ -94,7 +95,7 @@ func (m *manager) draft() protocol.Report {
 		r.Role.Name = role.None
 	}
 	r.Role.Attempt, r.Capabilities, r.PrimaryContact = noAttempt, revokes, m.probe.contact()
-	r.Volumes = s.volumes()
+	r.Volumes, r.Lapse = s.volumes(), m.reportedLapse()
 	r.Stopping, r.Rewind, r.Server.ShutDown = m.stopping, s.rewind, m.reportsShutdown()
 	if m.cluster != nil {
 		errantcopy.AddTo(&r, &m.cluster.c.Status)
@@ -150,6 +151,7 @@ func outlineOf(r *protocol.Report) outline {
 		following: followingOutlineOf(r), hang: r.Server.Hang, partition: r.Partition, errantSaved: r.ErrantCopy != nil, shutDown: r.Server.ShutDown,
 	}
 	o.cloneFailed = r.Provision == cloneFails
+	o.lapse = r.Lapse
 	if c := r.PrimaryContact; c != nil {
 		o.silentMillis = c.SilentMillis
 	}
@@ -239,7 +241,7 @@ func (m *manager) addFacts(r *protocol.Report) {
 		m.watchAcks(r.MySQL)
 		r.MySQL = m.timeouts.InForce(r.MySQL)
 		r.MySQL.SemiSync.Stalled, r.MySQL.SemiSync.Blocked = m.stalled, m.blocked
-		r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.lapseUnrecorded()
+		r.MySQL.SemiSync.SourceActive = r.MySQL.SemiSync.SourceActive && !m.lapseUnrecorded() && r.Lapse == nil
 	}
 }
 

@@ -76,6 +76,8 @@ type Rules struct {
 	skipDownPeers bool
 	// readmitFenced admits readers after self-fencing. ignoreHeartbeat counts only clients' commits as blocked.
 	readmitFenced, ignoreHeartbeat bool
+	// noLoginLimit admits the connection that cancels a commit. hideLapse does not report a cancelled commit.
+	noLoginLimit, hideLapse bool
 	// actFirst runs all actions before the status is committed.
 	actFirst bool
 	// atExec changes what survives an exec.

@@ -114,6 +114,7 @@ type server struct {
 	// On MariaDB: replaying is set while the applier runs alone on the relay log, and wrote counts this run's commits.
 	replaying       bool
 	sqlErrno, wrote int
+	guard           cancelGuard
 }
 
 // established puts the server in the state after a normal start.
@@ -267,7 +268,7 @@ func (s *server) boot(ready func()) {
 	s.p.start()
 	s.readOnly, s.offline = true, true
 	s.io, s.sql, s.sourceOn, s.replicaOn = false, false, false, s.w.cfg.MariaDB
-	s.replaying, s.sqlErrno, s.wrote = false, 0, 0
+	s.replaying, s.sqlErrno, s.wrote, s.guard = false, 0, 0, cancelGuard{}
 	s.waitFor, s.timeout, s.lapsed = 1, time.Duration(api.DefaultSemiSyncTimeout)*time.Millisecond, false
 	s.bare = s.w.nodes[s.n].unplugged
 	s.ioErrno, s.heard = 0, -1

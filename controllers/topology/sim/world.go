@@ -112,6 +112,8 @@ type World struct {
 	sets  *Sets
 	tell  func(at time.Duration, who, what string)
 
+	cancels cancels
+
 	// nodes are the machines of the instances by number, then the operator's.
 	nodes [MaxInstances + 1]node
 	// inst has the current Pod of each instance. all has those, followed by the former Pods whose processes still run;

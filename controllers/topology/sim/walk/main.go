@@ -91,6 +91,7 @@ var generators = []generator{
 	{"listing", sim.Listing, "list instances in failoverPolicy.neverPromote in each schedule"},
 	{"upgrading", sim.Upgrading, "make managers exec a new binary in each schedule"},
 	{"stopping", sim.Stopping, "run SHUTDOWN on the primary in each schedule while its commits wait"},
+	{"cancelling", sim.Cancelling, "cancel statements in each schedule while commits wait; it matters only on MariaDB"},
 	{"limiting", sim.Limiting, "set maxTransactionsBehind or maxReplicationLag in each schedule"},
 	{"surging", sim.Surging, "postpone status writes in each schedule, as while many Clusters fail over"},
 	{"moving", sim.Moving, "change the storage class in each schedule, so that a move to other volumes meets the faults"},
