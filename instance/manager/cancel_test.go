@@ -205,10 +205,10 @@ func TestACancelledCommitIsALapseUntilAReplicaHasIt(t *testing.T) {
 // The operator did not learn of the lapse, as in a partition.
 func TestCrashRecoveryKeepsACancelledCommitAfterALosslessFailover(t *testing.T) {
 	g, one, two := cancelPair(t)
-	c, handoff := one.c, one.reporter.Fresh(t.Context()).MySQL.Executed
+	c, handoff, later := one.c, one.reporter.Fresh(t.Context()).MySQL.Executed, one.session()
 	cancelOnOpenConnection(g, one, two)
 	// Truncation is certain to remove this one, so its survival shows that there was none.
-	one.session().begin(t.Context(), "INSERT INTO t VALUES ()")
+	later.begin(t.Context(), "INSERT INTO t VALUES ()")
 	logged := one.await("waiting", cancelTimeout, func(r protocol.Report) bool {
 		return commitWaits(r) && r.MySQL.Executed.String() != r.Lapse.Executed
 	}).MySQL.Executed
