@@ -10,21 +10,26 @@ import (
 // failedOnEarlierTarget reports whether a replica is down with the target of an earlier, unfinished rollout, and was not
 // before it got that. The present target may have the same fault, so the replica must prove it before any other gets it.
 func (p *pass) failedOnEarlierTarget(i *Instance) bool {
+	return !p.isPrimary(i) && p.downOnEarlierTarget(i)
+}
+
+// downOnEarlierTarget is failedOnEarlierTarget for any instance. The method recreate gives the primary an unproven target too.
+func (p *pass) downOnEarlierTarget(i *Instance) bool {
 	down := i.failing() || p.Cluster.Status.Down(i.Name)
 	otherCause := p.outOfService(i) || p.onLostNode(i) || i.repelled() || slices.Contains(p.r.Unproven, i.Name)
-	if !down || otherCause || i.Pod == nil || i.Revision == p.target || p.isPrimary(i) {
+	if !down || otherCause || i.Pod == nil || i.Revision == p.target {
 		return false
 	}
 	stable, ok := p.Cluster.WithInputs(p.r.Stable)
 	return ok && stable.Revision() != i.Revision && stable.Revision() != p.target
 }
 
-// restoreEarlierFailure returns a replica that fails on an earlier target to the stable revision, once the present
+// restoreEarlierFailure returns an instance that fails on an earlier target to the stable revision, once the present
 // rollout has halted and will not reach it.
 func (p *pass) restoreEarlierFailure() {
 	at := slices.IndexFunc(p.members, func(i *Instance) bool {
 		want := p.want(i.Name)
-		return i.failing() && p.failedOnEarlierTarget(i) && want != i.Revision && want != p.target
+		return i.failing() && p.downOnEarlierTarget(i) && want != i.Revision && want != p.target
 	})
 	if at >= 0 {
 		p.r.Step = p.newStep(p.members[at])

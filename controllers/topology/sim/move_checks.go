@@ -67,14 +67,14 @@ func (w *World) moveLacks() string {
 	return ""
 }
 
-// moveNeedsUser reports whether a move rightly waits: a node is lost, an instance needs a re-clone, a rollout has halted,
-// or a node must be added.
+// moveNeedsUser reports whether a move rightly waits: a fault lasts, a node is lost, an instance needs a re-clone, a
+// rollout has halted, or a node must be added.
 func (w *World) moveNeedsUser() bool {
 	broken := func(i *instance) bool {
 		return w.nodes[i.n].lost && w.api.pods[i.n] != nil || w.member(i.n) && !w.intact(i.n) && !w.cloningAgain(i.n)
 	}
 	r := w.api.cluster.c.Status.Rollout
-	return slices.ContainsFunc(w.inst, broken) || r != nil && r.State == api.RolloutHalted || w.moveNeedsNode()
+	return w.lasting || slices.ContainsFunc(w.inst, broken) || r != nil && r.State == api.RolloutHalted || w.moveNeedsNode()
 }
 
 // moveNeedsNode reports whether an instance has no node, and no other can give up its own.
