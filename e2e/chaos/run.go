@@ -121,6 +121,7 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 	if err := r.e.Install(ctx, r.archive); err != nil {
 		return err
 	}
+	r.say("the operator is installed")
 	if err := r.e.LoadServer(ctx, r.flavor); err != nil {
 		return err
 	}
@@ -128,6 +129,7 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 	if err := r.e.ScaleDNS(ctx, instances); err != nil {
 		return err
 	}
+	r.say("recreating the namespace %s", namespace)
 	if err := r.e.FreshNamespace(ctx, namespace, nil); err != nil {
 		return err
 	}
