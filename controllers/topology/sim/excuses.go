@@ -108,7 +108,7 @@ var limits = [excuseCount]limit{
 	ackersHidden:    {"dataDurability is required, and too many potential ackers cannot be read", failoverPage, "## Unreachable ackers"},
 	shutdownAwaited: {"dataDurability is required, and the primary is lost after a SHUTDOWN", guaranteesPage, "and mysqld does not return"},
 	bootAwaited:     {"an election waits for nodes that may be booting", failoverPage, "10 minutes after a power failure"},
-	stopAwaited:     {"a restart of all instances waits for a lost node", updatesPage, "not back within ten minutes"},
+	stopAwaited:     {"a restart of all instances waits for a node that has failed", updatesPage, "not back within ten minutes"},
 	nodeNotDeleted:  {"a failover on MariaDB waits for a lost replica whose Node exists", failoverPage, "MariaDB cannot wait for two"},
 
 	lateDeletion:          {"a late request deletes a Pod for a step that the rollout has given up", guaranteesPage, "A delayed request can also restart an instance"},

@@ -42,8 +42,14 @@ func (w *World) forceDelete(n int) (end func()) {
 func (w *World) collect(f Fault) (repair func()) {
 	reconnect := w.strikeNetwork(Fault{Kind: Isolate, A: f.A})
 	var end func()
-	w.after(nil, w.between(0, f.For/2), func() { end = w.forceDelete(f.A) })
+	repaired := false // the final repair may come first
+	w.after(nil, w.between(0, f.For/2), func() {
+		if !repaired {
+			end = w.forceDelete(f.A)
+		}
+	})
 	return func() {
+		repaired = true
 		reconnect()
 		if end != nil {
 			end()

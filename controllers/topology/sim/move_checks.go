@@ -97,7 +97,8 @@ func (w *World) moveNeedsNode() bool {
 // its Pod to go, and ten for the primary to return. The return to the last good revision repeats both.
 const stopWait = 2 * 15 * time.Minute
 
-// mayAwaitStop reports whether a rollout has stopped all instances while a node is lost.
+// mayAwaitStop reports whether a rollout has stopped all instances while a node is lost or a fault lasts.
 func (w *World) mayAwaitStop() bool {
-	return w.volumeCases.stops > 0 && slices.ContainsFunc(w.inst, func(i *instance) bool { return w.nodes[i.n].lost && w.api.pods[i.n] != nil })
+	lost := slices.ContainsFunc(w.inst, func(i *instance) bool { return w.nodes[i.n].lost && w.api.pods[i.n] != nil })
+	return w.volumeCases.stops > 0 && (lost || w.lasting)
 }
