@@ -30,6 +30,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 		Fenced:         slices.Contains(s.FencedInstances, instance),
 		FenceAsked:     slices.Contains(api.ParseFencing(c.Annotations[api.AnnotationFencing]), instance),
 		AckCount:       c.AckCount(),
+		Ackers:         role.AckersOf(c, instance),
 		NonAcker:       s.NonAcker(instance).Generation,
 		Replica:        role.ReplicaIntentOf(c),
 		RelayLogChosen: !relaylog.PolicyOf(c).EveryEvent,

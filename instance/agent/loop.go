@@ -61,6 +61,8 @@ type LoopOptions struct {
 	Proxies func() rolestream.Progress
 	// Follower follows the source of a replica cluster. Without it, the primary of one only stays read-only.
 	Follower *follower.Follower
+	// OpenOffline makes the server writable and refuses clients. Without it, Server.OpenWrites admits them at once.
+	OpenOffline func(ctx context.Context) error
 	// BeforeStep is called before each step; it may be nil.
 	BeforeStep func()
 	Log        logr.Logger
@@ -88,6 +90,7 @@ type Loop struct {
 	unresponsive  clock.Since // mysqld runs but does not respond
 	stillWritable clock.Since // a fenced server is not read-only
 	killed        clock.Since // the server was killed and has not exited
+	offline       clock.Since // a writable server refuses clients
 	handover      clock.Since // a fenced primary is read-only and has released the lease
 	leaving       clock.Since // scaling down takes this instance out
 	attempt       attempt     // of the current primary transition

@@ -420,7 +420,7 @@ func TestExpiringLeaseKeepsServerReadOnly(t *testing.T) {
 		w.server.mu.Lock()
 		delete(w.server.errs, "open writes")
 		w.server.mu.Unlock()
-		if err := w.loop.open(context.Background()); !errors.Is(err, errStale) {
+		if err := w.loop.open(context.Background(), false); !errors.Is(err, errStale) {
 			t.Errorf("error %v", err)
 		}
 		time.Sleep(10 * time.Second)

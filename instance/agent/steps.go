@@ -85,7 +85,7 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 		// The peers must be queried before the server is made writable. In a switchover that has not happened yet.
 		return l.withPeerQuery(ctx, m, func() error { return l.claim(ctx, m, d) })
 	case role.OpenWrites:
-		return l.open(ctx)
+		return l.open(ctx, d.Step.Offline)
 	case role.RecordReassert:
 		return l.o.Keeper.Record(ctx, api.AnnotationReasserted, time.Now().UTC().Format(time.RFC3339))
 	case role.AdmitClients:
@@ -207,13 +207,16 @@ func (l *Loop) follow(ctx context.Context, d role.Decision) error {
 }
 
 // open makes the server writable, but only if the statement will finish before the self-fencing deadline.
-func (l *Loop) open(ctx context.Context) error {
+func (l *Loop) open(ctx context.Context, offline bool) error {
 	left := l.o.Keeper.Remaining()
 	if left <= pace.OpenTimeout {
 		return fmt.Errorf("%w: the primary lease is valid for only %s", errStale, left.Round(time.Millisecond))
 	}
 	ctx, cancel := context.WithTimeout(ctx, pace.OpenTimeout)
 	defer cancel()
+	if offline && l.o.OpenOffline != nil {
+		return l.o.OpenOffline(ctx)
+	}
 	return l.o.Server.OpenWrites(ctx)
 }
 

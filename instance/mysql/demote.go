@@ -17,7 +17,7 @@ type DemoteOptions struct {
 	// are killed. A lock cycle cuts it short; see drain.
 	DrainAfter time.Duration
 	// Admit lets clients reconnect after their sessions are killed. They can then read while no other instance is going
-	// to take their writes.
+	// to take their writes. It has no effect if waiting commits must be released.
 	Admit bool
 	// KillIfBlocked kills the server instead of releasing client commits whose acknowledgements do not come. They then
 	// stay prepared in InnoDB, and a rewind can roll them back. It needs Options.Kill.
@@ -153,6 +153,10 @@ func (c *readOnlySwitch) releaseWaiters(ctx context.Context) (bool, error) {
 	}
 	if m.SemiSync.Waiting == 0 {
 		return false, nil
+	}
+	// The released commits become readable although no replica may have them, so DemoteOptions.Admit no longer applies.
+	if err := c.s.refuseClients(ctx); err != nil {
+		return false, err
 	}
 	c.s.o.Log.Info("all clients are disconnected; releasing commits that are waiting for a semi-sync acknowledgement", "waiting", m.SemiSync.Waiting)
 	return true, c.awaitAcknowledgements(ctx, false) // the statement may have taken effect despite an error

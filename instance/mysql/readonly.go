@@ -31,6 +31,26 @@ func (s *Server) OpenWrites(ctx context.Context) error {
 	defer s.opening.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
+	if err := s.makeWritable(ctx); err != nil {
+		return err
+	}
+	// Admit clients last, so that no session finds the server read-only.
+	return s.AdmitClients(ctx)
+}
+
+// OpenOffline makes the server writable as OpenWrites does, but refuses clients until AdmitClients.
+func (s *Server) OpenOffline(ctx context.Context) error {
+	s.opening.Lock()
+	defer s.opening.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	if err := s.refuseClients(ctx); err != nil {
+		return err
+	}
+	return s.makeWritable(ctx)
+}
+
+func (s *Server) makeWritable(ctx context.Context) error {
 	if err := s.ordered.send(ctx, s.db, s.d.Writes.Open, s.o.MayOpen); err != nil {
 		return fmt.Errorf("making the server writable: %w", err)
 	}
@@ -41,8 +61,7 @@ func (s *Server) OpenWrites(ctx context.Context) error {
 	if ro || sro {
 		return errors.New("making the server writable: it became read-only again")
 	}
-	// Admit clients last, so that no session finds the server read-only.
-	return s.AdmitClients(ctx)
+	return nil
 }
 
 // AdmitClients lets clients connect again.

@@ -38,6 +38,9 @@ const (
 	// ApplierBound is how long the next primary's applier may make no progress before the manager checks whether
 	// clients block it.
 	ApplierBound = 10 * time.Second
+	// AdmitBound is how long a primary with dataDurability: preferred refuses clients while too few replicas hold its
+	// transactions.
+	AdmitBound = 5 * time.Second
 	// RoutesLag is how long clients may be routed to a former primary after the operator has finished the transition. The
 	// endpoints and each node's kube-proxy must follow, and by default kube-proxy syncs once a second.
 	RoutesLag = 3 * time.Second

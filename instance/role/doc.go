@@ -7,6 +7,7 @@
 // Invariants, for any facts:
 //   - Only the Cluster's currentPrimary enables writes. It must hold the primary lease, and must first reread the
 //     Cluster and the Lease from the API server.
+//   - With required semi-sync, a primary admits clients only once enough ackers hold its transactions.
 //   - The lease is released only when the server is provably not writable.
 //   - A relay log with unapplied transactions is never discarded while its source is gone or the primary is changing.
 //   - A replica confirms a revocation only with its receiver stopped, and does not start it while that is pending.

@@ -64,6 +64,8 @@ type Facts struct {
 	Proxies rolestream.Progress `json:",omitzero"`
 	// AcksOverdue is true if commits have waited for acknowledgements for longer than Intent.AckTimeoutMillis.
 	AcksOverdue bool
+	// OfflineFor is how long the server has been writable while it refuses clients.
+	OfflineFor time.Duration `json:",omitzero"`
 	// Closed is set if this manager made the running server writable and something else then made it read-only.
 	Closed *Closed
 	// Refusal is this manager's recent refusal. It stands until the operator makes another attempt or, for a resume,
@@ -165,6 +167,8 @@ type Peer struct {
 	WithoutData gtid.Set
 	// Excluded is true if no acknowledged commit depends on the peer. It blocks no promotion.
 	Excluded bool
+	// NonAcker is true if the peer has confirmed that it no longer acknowledges commits.
+	NonAcker bool `json:",omitzero"`
 	// Source is what the primary of a replica cluster last read of its source, or nil.
 	Source *protocol.SourceState
 }
@@ -179,6 +183,7 @@ func PeerOf(r *protocol.Report, errant gtid.Set) (p Peer, ok bool) {
 	p = Peer{
 		Instance: r.Instance, ServerUUID: m.ServerUUID, Generation: r.Role.Generation,
 		Executed: m.Executed, Held: m.Held(), ReadOnly: m.Closed(), Errant: errant, WithoutData: m.WithoutData,
+		NonAcker: r.Role.NonAcker != 0,
 	}
 	if m.Replication != nil {
 		p.Received, p.SourceUUID = m.Replication.Received, m.Replication.SourceUUID
@@ -255,6 +260,8 @@ type Intent struct {
 	// AcksBeginWith is how many replicas must be able to acknowledge before a writable primary first enables semi-sync.
 	// It is 0 once commits have waited for acknowledgements; from then on they always wait.
 	AcksBeginWith int
+	// Ackers must hold the primary's transactions before it admits clients. It is nil if none must; see AckersOf.
+	Ackers *Ackers `json:",omitempty"`
 	// Timeline interprets the GTID sets of this Cluster. The sets in Facts and Intent are resolved by it.
 	Timeline gtid.Timeline `json:"-"`
 	// NonAcker is the generation of this instance's entry in status.neverPromote, or 0. With one, it must not

@@ -69,7 +69,7 @@ func openWrites(f Facts, i Intent) Decision {
 	if !i.Live {
 		return do(Replica, Confirm, "rereading the Cluster and the Lease")
 	}
-	return do(Replica, OpenWrites, "making the server writable")
+	return makeWritable(f, i)
 }
 
 // stopReplicating stops replication on a primary that is about to become writable.
@@ -156,7 +156,7 @@ func keepPrimary(f Facts, i Intent) Decision {
 		return do(Primary, Demote, fmt.Sprintf("disconnecting clients to release %d commits that are waiting for a semi-sync acknowledgement that cannot come", s.Waiting))
 	}
 	if f.MySQL.Offline {
-		return do(Primary, AdmitClients, "admitting clients")
+		return admitClients(f, i)
 	}
 	if !f.SemiSync && s.SourceEnabled {
 		return disableSourceWhenConfirmed(i) // after everything that clients wait for, because it needs the API server

@@ -62,7 +62,8 @@ const (
 	StopServer  StepKind = "stop server"
 	KillServer  StepKind = "kill server"
 	StartServer StepKind = "start server"
-	// AdmitClients admits the clients that a starting or demoted server refuses. OpenWrites does so too.
+	// AdmitClients admits the clients that a starting or demoted server refuses. OpenWrites does so too, unless
+	// Step.Offline is set.
 	AdmitClients StepKind = "admit clients"
 	// EndMisled kills the sessions of clients whose writes were refused, so that they reconnect.
 	EndMisled StepKind = "end misled sessions"
@@ -98,6 +99,8 @@ type Step struct {
 	Attempt string
 	// Reads makes Demote readmit clients for reading, because no other instance is about to serve them.
 	Reads bool
+	// Offline makes OpenWrites refuse clients. AdmitClients follows later.
+	Offline bool `json:",omitzero"`
 	// LeaseVersion makes AcquireLease take over this version of a lease that has not expired.
 	LeaseVersion string
 	// Discard makes StartSource delete the relay log, because the source lacks some of its transactions.

@@ -65,6 +65,7 @@ func (w *World) check() {
 	}
 	w.record()
 	w.checkReaders()
+	w.noteReadable()
 	if w.cfg.Profile {
 		w.checkSuccesses()
 	}

@@ -67,6 +67,8 @@ type manager struct {
 	silentAt, unclosedAt, steppedAt time.Duration
 	// killedAt is the time since which a killed server has not exited.
 	killedAt time.Duration
+	// offlineAt is the time since which a writable server has refused clients.
+	offlineAt time.Duration
 	// leavingAt is when it learned that it is being removed. waitsAt is the time since which commits have waited
 	// without any completing, and ended is how many had completed by then.
 	leavingAt, waitsAt time.Duration
@@ -121,7 +123,7 @@ type moment struct {
 // boot starts a new manager process.
 func (m *manager) boot() {
 	p, w := m.p, m.w
-	*m = manager{w: w, n: m.n, pod: m.pod, p: p, stale: m.stale, startedAt: m.now(), backoff: pace.FirstRestart, silentAt: -1, unclosedAt: -1, steppedAt: -1, killedAt: -1, leavingAt: -1, waitsAt: -1}
+	*m = manager{w: w, n: m.n, pod: m.pod, p: p, stale: m.stale, startedAt: m.now(), backoff: pace.FirstRestart, silentAt: -1, unclosedAt: -1, steppedAt: -1, killedAt: -1, offlineAt: -1, leavingAt: -1, waitsAt: -1}
 	p.start()
 	m.leaseHolder = leaseHolder{m: m, state: lease.New(m.pod.holder(), w.rules.Times)}
 	m.leaseHolder.reportPromiseEnd()
@@ -255,6 +257,7 @@ func (m *manager) moment(facts *protocol.MySQL) moment {
 		lasts(&m.unclosedAt, role.Unclosed(f, mo.intent), now) >= pace.CloseBound(s.noRoom())
 	f.HandoverOverdue = lasts(&m.steppedAt, role.HandingOver(f, mo.intent), now) >= pace.HandoffBound
 	f.LeavingOverdue = lasts(&m.leavingAt, mo.intent.Leaving, now) >= pace.LeaveBound
+	f.OfflineFor = lasts(&m.offlineAt, facts.Writable() && facts.Offline, now)
 	f.AcksOverdue = m.acksOverdue(facts, mo.intent.AckTimeoutMillis, now)
 	if mo.intent.MayRouteTo(m.me()) {
 		m.wasOne, m.primaryAt = true, now
@@ -313,7 +316,7 @@ func (m *manager) intentOf(c *stored) role.Intent {
 	i := role.Intent{
 		Known: true, CurrentPrimary: s.CurrentPrimary, Generation: s.CurrentPrimaryGeneration,
 		Diverged: slices.Contains(s.DivergedInstances, m.me()), Leaving: s.Leaves(m.me()), Fenced: slices.Contains(s.FencedInstances, m.me()), AckCount: c.c.AckCount(),
-		NonAcker: s.NonAcker(m.me()).Generation, Replica: c.replica,
+		NonAcker: s.NonAcker(m.me()).Generation, Replica: c.replica, Ackers: role.AckersOf(c.c, m.me()),
 	}
 	if s := c.c.Spec.MySQL.SemiSync; s != nil {
 		i.AckTimeoutMillis, i.AcksBeginWith = s.TimeoutMillis, c.c.AcksBeginWith()

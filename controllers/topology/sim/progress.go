@@ -27,7 +27,7 @@ func (w *World) lacksAlone() string {
 	switch {
 	case !s.accepting():
 		return name(n) + " is the current primary and not writable"
-	case w.unrouted(n) != "":
+	case w.unrouted(n) != "" && !w.awaitsAckers(n):
 		return name(n) + " is writable and " + w.unrouted(n)
 	case st.PrimaryTransition != nil && st.PrimaryTransition.Generation == st.CurrentPrimaryGeneration+1:
 		return "a transition is pending: " + transitionText(st)

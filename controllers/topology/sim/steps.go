@@ -79,7 +79,7 @@ func (m *manager) take(mo *moment, d role.Decision) {
 		m.w.claims(&mo.facts, mo.intent.Transition)
 		m.claim(mo, d, 0)
 	case role.OpenWrites:
-		m.open(done)
+		m.open(d.Step.Offline, done)
 	case role.AdmitClients:
 		m.statement(pace.StepTimeout, func() bool { s.offline = false; return true }, done)
 	default:
@@ -238,7 +238,7 @@ func (m *manager) confirmReadOnly(timeout time.Duration, done func(bool)) {
 }
 
 // open makes the server writable, if enough of the lease is left.
-func (m *manager) open(done func(bool)) {
+func (m *manager) open(offline bool, done func(bool)) {
 	if m.leaseHolder.state.Remaining(m.now()) <= pace.OpenTimeout {
 		m.staleState()
 		return
@@ -250,7 +250,7 @@ func (m *manager) open(done func(bool)) {
 	}
 	m.statement(pace.OpenTimeout, func() bool {
 		m.w.opened(m.n)
-		s.readOnly, s.offline = false, false
+		s.readOnly, s.offline = false, offline
 		return true
 	}, done)
 }

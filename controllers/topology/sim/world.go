@@ -123,6 +123,7 @@ type World struct {
 	op          *operator
 	net         network
 	led         ledger
+	readable    readable
 	archive     archive
 	roll        rollouts
 	pvcs        [MaxInstances]claim

@@ -158,3 +158,13 @@ func (i *Instance) KubeletSilent() bool {
 
 // Delayed reports whether a replica applies with a configured delay.
 func (i *Instance) Delayed() bool { return i.Running() && i.Report.MySQL.Replication.Delayed() }
+
+// RefusesClients reports whether the instance is a writable primary that refuses clients until replicas hold its
+// transactions.
+func (i *Instance) RefusesClients() bool {
+	if !i.Running() {
+		return false
+	}
+	m := i.Report.MySQL
+	return m.Writable() && m.Offline && m.SemiSync.SourceEnabled
+}

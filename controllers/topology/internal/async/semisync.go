@@ -17,6 +17,9 @@ func blockedWrites(p *plan.Plan) (reason, text string) {
 	if !i.Writable(p.Status.CurrentPrimaryGeneration) || i.StorageProblem() != "" {
 		return "", ""
 	}
+	if i.RefusesClients() && !i.Pod.Ready {
+		return api.ReasonSemiSyncStalled, i.Name + " refuses clients: " + i.Report.Role.Doing
+	}
 	if i.Report.CommitsWait() {
 		return api.ReasonCommitsWait, "commits on " + i.Name + " do not complete, and none waits for an acknowledgement " +
 			"(check SHOW PROCESSLIST for a lock, and the disk; after a full volume mysqld retries once a minute)"

@@ -58,9 +58,10 @@ func scaleUp(p *plan.Plan) {
 	}
 	for n, name := range p.Status.InstanceNames {
 		// An instance that failed after being healthy does not block a new one, unless it is the last: the new one
-		// would probably fail the same way. That does not apply to faults in its own data or node, or to a delay.
+		// would probably fail the same way. That does not apply to faults in its own data or node, or to a delay,
+		// or to a primary that waits for a replica.
 		i := p.Instance(name)
-		if last := n == len(p.Status.InstanceNames)-1; last && !i.Ready() && !badData(p, name) && !onLostNode(p, name) && !i.Delayed() {
+		if last := n == len(p.Status.InstanceNames)-1; last && !i.Ready() && !i.RefusesClients() && !badData(p, name) && !onLostNode(p, name) && !i.Delayed() {
 			return
 		}
 		if _, seen := p.Status.GTIDExecutedByInstance[name]; !seen || i != nil && i.Report != nil && i.Report.Provision != nil {

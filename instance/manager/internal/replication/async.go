@@ -68,7 +68,7 @@ func newAsync(o *Options, events *scheduler.Scheduler, eventSwitch *scheduler.Sw
 		Keeper: a.Holder, Peers: o.Control.Peers, API: o.API, Clock: clock.Boot{}, Stopping: &o.Server.Stopping,
 		Source: o.Credentials.Source, StaleLogin: keyring.StaleLogin, Publish: a.publish, Dialect: o.Dialect,
 		NoRoom: o.Reports.NoRoom, Follower: a.follower, BeforeStep: o.Backup.Pauser.Interrupt, Proxies: o.Proxies.Progress,
-		Log: o.Log.WithName("role"),
+		OpenOffline: a.tracked.openOffline, Log: o.Log.WithName("role"),
 	})
 	acks := o.ackOptions(a.Loop)
 	a.acks, a.reconnect = ackrequest.New(acks), ackrequest.NewReconnector(acks)

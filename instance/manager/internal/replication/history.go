@@ -51,14 +51,21 @@ func (s trackedServer) Read(ctx context.Context) (*protocol.MySQL, error) { retu
 
 // OpenWrites implements agent.Server. The role loop keeps a primary read-only that is behind a reachable replica. One
 // that is behind an unreachable replica, as after a restore from a snapshot, starts a new history first.
-func (s trackedServer) OpenWrites(ctx context.Context) error {
+func (s trackedServer) OpenWrites(ctx context.Context) error { return s.open(ctx, s.Server.OpenWrites) }
+
+// openOffline implements agent.LoopOptions.OpenOffline.
+func (s trackedServer) openOffline(ctx context.Context) error {
+	return s.open(ctx, s.o.Server.SQL.OpenOffline)
+}
+
+func (s trackedServer) open(ctx context.Context, makeWritable func(context.Context) error) error {
 	if c := s.o.Cluster(); c != nil {
 		if err := s.recordLoss(ctx, &c.Status); err != nil {
 			return fmt.Errorf("checking for lost transactions: %w", err)
 		}
 	}
 	s.readers.BeforeWrites(ctx)
-	return s.Server.OpenWrites(ctx)
+	return makeWritable(ctx)
 }
 
 // Follow implements agent.Server.
