@@ -31,6 +31,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 		FenceAsked:     slices.Contains(api.ParseFencing(c.Annotations[api.AnnotationFencing]), instance),
 		AckCount:       c.AckCount(),
 		Ackers:         role.AckersOf(c, instance),
+		RolledBack:     role.RolledBack(s),
 		NonAcker:       s.NonAcker(instance).Generation,
 		Replica:        role.ReplicaIntentOf(c),
 		RelayLogChosen: !relaylog.PolicyOf(c).EveryEvent,

@@ -2,8 +2,6 @@ package manager
 
 import (
 	"net/http"
-	"os"
-	"path/filepath"
 	"testing"
 
 	. "github.com/onsi/gomega"
@@ -30,24 +28,19 @@ func TestARecoveredCommitIsNotReadableBeforeAReplicaHoldsIt(t *testing.T) {
 	executed := one.commit("CREATE TABLE app.t (id INT PRIMARY KEY, v TEXT)")
 	c.api.Change(func(o *api.Cluster) {
 		o.Spec.FailoverDelay, o.Spec.MySQL.SemiSync.DataDurability = 300, api.DurabilityRequired
+		o.Spec.Replication.Heartbeat = &api.HeartbeatConfiguration{Enabled: new(false)} // only the insert may be blocked
 		o.Status.SemiSync = &api.SemiSyncStatus{Configured: 1, Effective: 1}
 		o.Status.GTIDExecutedByInstance = map[string]string{"c-2": executed.String()}
 	})
 	two.stop()
 
-	t.Log("an idle primary does not wait for its replica, although a heartbeat write was blocked")
-	one.await("blocked", rewindTimeout, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.SemiSync.Waiting > 0 })
-	// The next heartbeat write would keep the insert out of the binary log.
-	c.api.Change(func(o *api.Cluster) { o.Spec.Replication.Heartbeat = &api.HeartbeatConfiguration{Enabled: new(false)} })
+	t.Log("an idle primary does not wait for its replica")
 	g.Expect(resumeAfterKill(one).MySQL.Offline).To(BeFalse())
 
 	t.Log("one whose crash recovery finishes a commit does")
 	writer := one.client()
 	go func() { _, _ = writer.ExecContext(t.Context(), "INSERT INTO t VALUES (1, 'never confirmed')") }()
-	g.Eventually(func() ([]byte, error) {
-		logs, _ := filepath.Glob(filepath.Join(one.paths().Layout().Binlog, "binlog.0*"))
-		return os.ReadFile(logs[len(logs)-1])
-	}, rewindTimeout).Should(ContainSubstring("never confirmed"))
+	one.await("blocked", rewindTimeout, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.SemiSync.Waiting > 0 })
 	g.Expect(resumeAfterKill(one).MySQL.Offline).To(BeTrue())
 	g.Eventually(func() string {
 		code, body := one.probe("/readyz")

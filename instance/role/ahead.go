@@ -11,6 +11,9 @@ import (
 // source is known to lack too. ahead is true if the instance holds more than the primary, and none of it is errant.
 func errantOf(f Facts, i Intent, primary Peer) (errant gtid.Set, ahead bool) {
 	extra := f.MySQL.ErrantIn(i.Timeline, primary.Executed, primary.ServerUUID)
+	// A receiver that has reconnected to a rewound server counts what that server rolled back as sent by it.
+	rolledBack := i.RolledBack.Union(primary.RolledBack).Intersect(f.MySQL.Held())
+	extra = extra.Union(rolledBack.Minus(primary.Executed).Minus(f.MySQL.WithoutData))
 	if extra.IsEmpty() || !i.Replica.FollowsSource() || !f.MySQL.ReusedIn(i.Timeline).IsEmpty() {
 		return extra, false
 	}

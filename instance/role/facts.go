@@ -167,6 +167,8 @@ type Peer struct {
 	WithoutData gtid.Set
 	// Excluded is true if no acknowledged commit depends on the peer. It blocks no promotion.
 	Excluded bool
+	// RolledBack is what the peer's last rewind removed. The operator may not have recorded it yet.
+	RolledBack gtid.Set `json:",omitzero"`
 	// NonAcker is true if the peer has confirmed that it no longer acknowledges commits.
 	NonAcker bool `json:",omitzero"`
 	// Source is what the primary of a replica cluster last read of its source, or nil.
@@ -187,6 +189,9 @@ func PeerOf(r *protocol.Report, errant gtid.Set) (p Peer, ok bool) {
 	}
 	if m.Replication != nil {
 		p.Received, p.SourceUUID = m.Replication.Received, m.Replication.SourceUUID
+	}
+	if r.Rewind != nil {
+		p.RolledBack = r.Rewind.Removed
 	}
 	if r.Following != nil {
 		p.Source = r.Following.Source
@@ -244,6 +249,8 @@ type Intent struct {
 	Diverged bool
 	// Rewound is true if this instance was rewound as a former primary, which gave it a new server UUID.
 	Rewound bool
+	// RolledBack is what the recorded rewinds of all instances removed.
+	RolledBack gtid.Set `json:",omitzero"`
 	// Leaving is true if a scale-down is removing or has removed this instance. Its held set must stop growing.
 	Leaving bool
 	// Awaited is set while a requested switchover or a stopping primary waits for this instance to catch up.

@@ -6,6 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
 )
 
 // PromotionWait is how long a crashed MySQL primary delays its start while its successor applies a backlog.
@@ -43,6 +44,17 @@ func progressOf(c *api.Cluster) Progress {
 		return AwaitsLease
 	}
 	return NotBegun
+}
+
+// RolledBack returns what the rewinds in a status removed. A set that does not parse counts as empty.
+func RolledBack(s *api.ClusterStatus) gtid.Set {
+	var removed gtid.Set
+	for _, r := range s.Rewinds {
+		if set, err := gtid.Parse(r.GTIDSet); err == nil {
+			removed = removed.Union(set)
+		}
+	}
+	return removed
 }
 
 // Rewind is how a MySQL server starts, and why.

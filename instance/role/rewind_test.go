@@ -236,3 +236,37 @@ func TestRewoundReplicaMayStillHaveThePrimarysClients(t *testing.T) {
 		}
 	}
 }
+
+func TestAReplicaWithRewoundCommitsIsNotAttached(t *testing.T) {
+	// Its receiver has reconnected to the rewound server, which is the primary again.
+	reconnected := func(s *scenario) {
+		const renamed = "cccccccc-0000-0000-0000-000000000003"
+		r := s.f.MySQL.Replication
+		r.IORunning, r.SourceUUID = false, renamed
+		s.f.Peers = &role.Peers{Answers: []role.Peer{{Instance: "a", ServerUUID: renamed, Generation: 3, Executed: s.set(uuidA + ":1-98")}}}
+	}
+	recorded := func(s *scenario) {
+		reconnected(s)
+		s.i.RolledBack = role.RolledBack(&api.ClusterStatus{Rewinds: []api.RewindStatus{{GTIDSet: uuidA + ":99-101"}}})
+	}
+	errant := func(t *testing.T, s *scenario, d role.Decision) {
+		if want := s.set(uuidA + ":99-100"); !d.Errant.Equal(want) {
+			t.Errorf("it reports %s as errant, want %s", d.Errant, want)
+		}
+	}
+	runCases(t, []ruleCase{
+		{"the status records the rewind", healthyReplica, recorded, role.Wait, errant},
+		{"only the primary reports it", healthyReplica, func(s *scenario) {
+			reconnected(s)
+			s.f.Peers.Answers[0].RolledBack = s.set(uuidA + ":99-101")
+		}, role.Wait, errant},
+		{"nor does it keep the rewound server read-only", promoted, func(s *scenario) {
+			p := &s.f.Peers.Answers[0]
+			p.SourceUUID, p.Received, s.i.RolledBack = uuidB, s.set(uuidA+":1-102"), s.set(uuidA+":101-102")
+		}, role.OpenWrites, nil},
+		{"unless the user has replayed them", healthyReplica, func(s *scenario) {
+			recorded(s)
+			s.f.Peers.Answers[0].Executed = s.set(uuidA + ":1-101")
+		}, role.StartReplica, nil},
+	})
+}

@@ -43,7 +43,7 @@ func FindMutant(name string) (Mutant, bool) {
 }
 
 // Mutants lists all mutants.
-var Mutants = slices.Concat(sharedMutants, readableMutants, slowMutants, hangMutants, mariadbMutants, flushMutants, noDataMutants, rolloutMutants, rewindMutants, revocationMutants, recloneMutants, neverPromoteMutants, faultyReplicaMutants, sourceMutants, execMutants,
+var Mutants = slices.Concat(sharedMutants, readableMutants, historyMutants, slowMutants, hangMutants, mariadbMutants, flushMutants, noDataMutants, rolloutMutants, rewindMutants, revocationMutants, recloneMutants, neverPromoteMutants, faultyReplicaMutants, sourceMutants, execMutants,
 	staleMutants, shutdownMutants, cancelMutants, limitMutants, moveMutants)
 
 var sharedMutants = []Mutant{

@@ -52,6 +52,7 @@ func (s *server) connect() {
 	s.connected, s.upstream, s.pos, s.heard, s.met = s.connections, source, 0, w.t, true
 	s.metID, s.upstreamBoot = source.id(), source.p.boot
 	w.attachedTo(s)
+	s.compareLater()
 	s.pod.mgr.noticed()
 	s.receive()
 }

@@ -28,6 +28,8 @@ type Rules struct {
 	Timeline func(*api.ClusterStatus) gtid.Timeline
 	Recovery func(role.Crash) role.Recovery
 
+	// AttachUncompared attaches a replica without looking for reused GTIDs.
+	AttachUncompared bool
 	// Vouch makes a lease holder that cannot renew ask its peers to confirm the lease.
 	Vouch bool
 	// NoFence leaves the server writable when the lease holder cannot renew. NoWatchdog does so when its manager hangs.

@@ -38,6 +38,8 @@ type volume struct {
 	hangs bool
 	// ever is every transaction that this log has ever held, unless a rewind removed it.
 	ever content
+	// leftHistory is true once it has found that the primary has another transaction under one of its GTIDs.
+	leftHistory bool
 	mariadbVolume
 	flushVolume
 	rewindVolume
@@ -287,7 +289,7 @@ func (s *server) facts() *protocol.MySQL {
 	w := s.w
 	m := &protocol.MySQL{
 		ServerUUID: uuid[s.id()], ReadOnly: s.readOnly, SuperReadOnly: s.readOnly, Offline: s.offline,
-		Executed: w.sets.of(s.executed()), WithoutData: s.withoutData(),
+		Executed: w.sets.of(s.executed()), WithoutData: s.withoutData(), History: s.history(),
 		SemiSync: protocol.SemiSync{
 			SourceEnabled: s.sourceOn, ReplicaEnabled: s.replicaOn, SourceActive: s.sourceOn && !s.lapsed,
 			ReplicaActive: s.replicaOn && s.connected > 0, WaitFor: s.waitFor, Outsiders: s.externalReplicas(), Clients: len(s.externalReplicas()), TimeoutMillis: s.timeout.Milliseconds(),

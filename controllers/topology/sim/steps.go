@@ -57,7 +57,7 @@ func (m *manager) take(mo *moment, d role.Decision) {
 	case role.StopReplica:
 		m.statement(pace.StepTimeout, func() bool { s.stopReceiver(); s.sql = false; return true }, done)
 	case role.StartReplica:
-		m.statement(pace.StepTimeout, func() bool { return s.startReplica(true) }, done)
+		m.statement(pace.StepTimeout, func() bool { return s.mayAttach() && s.startReplica(true) }, done)
 	case role.StartApplier:
 		m.statement(pace.StepTimeout, func() bool { return s.startReplica(false) }, done)
 	case role.ResetReplica:
@@ -144,7 +144,7 @@ func (m *manager) follow(d role.Decision, done func(bool)) {
 	known := *d.Step.Executed
 	moved := true
 	m.statement(pace.StepTimeout, func() bool {
-		if s.truncatedAt() != nil {
+		if s.truncatedAt() != nil || !s.mayAttach() {
 			return false
 		}
 		held := s.held()
@@ -250,7 +250,7 @@ func (m *manager) open(offline bool, done func(bool)) {
 	}
 	m.statement(pace.OpenTimeout, func() bool {
 		m.w.opened(m.n)
-		s.readOnly, s.offline = false, offline
+		s.readOnly, s.offline, s.leftHistory = false, offline, false
 		return true
 	}, done)
 }

@@ -80,7 +80,7 @@ func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) 
 	if p.Status.FollowsSource() && !errant.IsEmpty() {
 		errant, ahead = sourceLacks(p.View, i, errant), true
 	}
-	errant = errant.Union(p.Errant(i.Name).Union(rolledBack(p)).Intersect(i.Report.MySQL.Held()).Minus(executed).Minus(i.Report.MySQL.WithoutData))
+	errant = errant.Union(p.Errant(i.Name).Union(rolledBack(p.View)).Intersect(i.Report.MySQL.Held()).Minus(executed).Minus(i.Report.MySQL.WithoutData))
 	switch {
 	case errant.IsEmpty() && ahead:
 		p.Ahead = append(p.Ahead, i.Name)
@@ -104,10 +104,10 @@ func mayBeTruncated(p *plan.Plan, i *snapshot.Instance) bool {
 
 // rolledBack returns what the recorded rewinds removed. A replica that has reconnected to a rewound server still has these
 // transactions in its received set, although that server lacks them.
-func rolledBack(p *plan.Plan) gtid.Set {
+func rolledBack(view *plan.View) gtid.Set {
 	var removed gtid.Set
-	for _, r := range p.Cluster.Status.Rewinds {
-		removed = removed.Union(p.ParseOrEmpty(r.GTIDSet))
+	for _, r := range view.Cluster.Status.Rewinds {
+		removed = removed.Union(view.ParseOrEmpty(r.GTIDSet))
 	}
 	return removed
 }

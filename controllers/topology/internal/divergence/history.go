@@ -47,6 +47,7 @@ func SentByPrimary(view *plan.View) gtid.Set {
 
 // UnknownToPrimary returns, by instance, the transactions that a failed primary is not known to have had, given its history.
 func UnknownToPrimary(view *plan.View, known gtid.Set) map[string]gtid.Set {
+	removed := rolledBack(view).Minus(known)
 	known = known.Union(SentByPrimary(view))
 	found := map[string]gtid.Set{}
 	for n := range view.Snapshot.Instances {
@@ -58,7 +59,8 @@ func UnknownToPrimary(view *plan.View, known gtid.Set) map[string]gtid.Set {
 		if view.Status.FollowsSource() {
 			errant = writtenLocally(view, i, errant)
 		}
-		if !errant.IsEmpty() {
+		// The user may have replayed what a rewind removed, so it counts only if the manager saw the primary without it.
+		if errant = errant.Union(removed.Intersect(i.Report.Role.Errant)); !errant.IsEmpty() {
 			found[i.Name] = errant
 		}
 	}

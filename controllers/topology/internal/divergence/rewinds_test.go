@@ -67,3 +67,14 @@ func TestRewindInAnEarlierClusterIsNotReported(t *testing.T) {
 		t.Errorf("status %+v, events %+v", d.Status.Rewinds, d.Events)
 	}
 }
+
+func TestAReplicaWithRewoundCommitsIsNotElected(t *testing.T) {
+	for errant, want := range map[string]string{"4:1": "c1-2", "": "c1-3"} {
+		w := Healthy().Holds(3, "1:1-100, 4:1", "1:90-100, 4:1").LosePod(1).ExpireLease()
+		w.Cluster.Status.Rewinds = []api.RewindStatus{{Instance: "c1-1", GTIDSet: GTIDs("4:1").String()}}
+		w.Inst(3).Report.Role.Errant = GTIDs(errant)
+		if got := w.Decide().Status.TargetPrimary; got != want {
+			t.Errorf("c1-3 reports %q as errant, and the target is %q; want %q", errant, got, want)
+		}
+	}
+}

@@ -45,28 +45,63 @@ func (t *Tracker) RunComparisons(ctx context.Context) error {
 	return nil
 }
 
-func (t *Tracker) compare(ctx context.Context) error {
+// comparison is the input of one comparison of a replica with its primary.
+type comparison struct {
+	// before and resumed are those of the Tracker when the comparison began.
+	before       *protocol.Origins
+	resumed      gtid.Set
+	own, primary *protocol.MySQL
+}
+
+func (t *Tracker) beginComparison() comparison {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return comparison{before: t.origins, resumed: t.resumed}
+}
+
+// inOneHistory reports whether the primary has responded, has origins, and is of the replica's history.
+func (c comparison) inOneHistory() bool {
+	return c.primary != nil && c.primary.Origins != nil && c.own.History == c.primary.History
+}
+
+// attached reports whether the replica is connected to the primary.
+func (c comparison) attached() bool {
+	r := c.own.Replication
+	return r != nil && r.Connected && r.SourceUUID == c.primary.ServerUUID
+}
+
+// known returns the origins of what the replica has executed.
+func (c comparison) known() *protocol.Origins { return gtidorigin.Inherit(c.before, c.own.Executed) }
+
+// suspects returns the replica's transactions at the start of the primary's epochs whose origin differs or is unknown.
+func (c comparison) suspects() gtid.Set {
+	known, primary := c.known(), c.primary.Origins
+	return starts(gtidorigin.Reused(known, primary)).Union(unconfirmedStarts(known, primary)).Intersect(branch.Numbers(c.own.Executed))
+}
+
+func (t *Tracker) compare(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
-	t.mu.Lock()
-	before, resumed := t.origins, t.resumed
-	t.mu.Unlock()
-	if primary, _ := t.o.Role(); primary || before == nil {
+	c := t.beginComparison()
+	if primary, _ := t.o.Role(); primary || c.before == nil {
 		return nil
 	}
-	own, err := t.Read(ctx)
-	if err != nil {
+	if c.own, err = t.Read(ctx); err != nil {
 		return err
 	}
 	// The primary is read last, so its origins cover all that the replica has from it.
-	primary := t.o.Primary(ctx)
-	if !attached(own, primary) {
+	if c.primary = t.o.Primary(ctx); !c.inOneHistory() || !c.attached() {
 		return nil
 	}
+	return t.finishComparison(ctx, c)
+}
+
+// finishComparison compares the binary logs. The replica then takes the primary's origins, or leaves its history.
+func (t *Tracker) finishComparison(ctx context.Context, c comparison) error {
+	before, resumed, own, primary := c.before, c.resumed, c.own, c.primary
 	executed := branch.Numbers(own.Executed)
-	known := gtidorigin.Inherit(before, executed)
-	twice := gtidorigin.Reused(known, primary.Origins)
-	want := starts(twice).Union(resumed.Intersect(primary.Origins.Start)).Union(unconfirmedStarts(known, primary.Origins)).Intersect(executed)
+	twice := gtidorigin.Reused(c.known(), primary.Origins)
+	want := c.suspects().Union(resumed.Intersect(primary.Origins.Start).Intersect(executed))
 	same, different, err := t.compareLogs(ctx, want.Minus(own.Purged).Minus(primary.Purged))
 	if err != nil {
 		return err
@@ -89,12 +124,6 @@ func (t *Tracker) compare(ctx context.Context) error {
 		t.record.History = -before.History
 	}
 	return t.save()
-}
-
-// attached reports whether a replica is connected to a primary of its history that has origins. primary may be nil.
-func attached(own, primary *protocol.MySQL) bool {
-	r := own.Replication
-	return primary != nil && primary.Origins != nil && own.History == primary.History && r != nil && r.Connected && r.SourceUUID == primary.ServerUUID
 }
 
 // compareLogs sorts those of the wanted transactions that both logs have.

@@ -107,7 +107,7 @@ func (p *pair) diverged(r *Tracker) bool {
 
 func TestAReplicaFindsThatARestoredPrimaryHasReusedItsGTIDs(t *testing.T) {
 	p, snapshot := newPair(t), t.TempDir()
-	current, behind := p.replica(), p.replica()
+	current, behind, attaching, healthy := p.replica(), p.replica(), p.replica(), p.replica()
 	p.restartCopying(p.a.Dir, snapshot)
 	p.a.Exec(t, "SET timestamp = 1700000000", "INSERT INTO app.t VALUES (1)", "CREATE TABLE app.u (id INT PRIMARY KEY, v LONGTEXT)",
 		"INSERT INTO app.u VALUES (1, REPEAT('x', 200000))", "SET binlog_row_image = MINIMAL", "UPDATE app.u SET id = 2",
@@ -127,12 +127,16 @@ func TestAReplicaFindsThatARestoredPrimaryHasReusedItsGTIDs(t *testing.T) {
 		return at
 	}
 	p.Expect(times(p.b)).To(gomega.And(gomega.HaveLen(8), gomega.Equal(times(p.a))))
+	p.Expect(healthy.BeforeAttach(t.Context(), p.read(p.primary).ServerUUID)).To(gomega.Succeed())
 	p.Expect(p.diverged(current)).To(gomega.BeFalse())
 	p.Expect(p.read(current).Origins.Epochs).To(gomega.HaveLen(2))
 
 	p.restartCopying(snapshot, p.a.Dir)
 	for n := range 10 {
 		p.a.Exec(t, fmt.Sprintf("INSERT INTO app.t VALUES (%d)", 100+n))
+	}
+	for range 2 {
+		p.Expect(attaching.BeforeAttach(t.Context(), p.read(p.primary).ServerUUID)).To(gomega.MatchError(ErrOtherHistory))
 	}
 	p.catchUp()
 	p.Expect(p.b.rows(t)).To(gomega.BeNumerically("<", p.a.rows(t)), "the server skips reused GTIDs without an error")

@@ -73,7 +73,26 @@ func (s trackedServer) Follow(ctx context.Context, source mysql.Source, known gt
 	if err := s.history.BeforeFollow(ctx); err != nil {
 		return fmt.Errorf("recording the origins of transactions: %w", err)
 	}
+	if err := s.beforeAttach(ctx); err != nil {
+		return err
+	}
 	return s.Server.Follow(ctx, source, known)
+}
+
+// StartReplica implements agent.Server.
+func (s trackedServer) StartReplica(ctx context.Context) error {
+	if err := s.beforeAttach(ctx); err != nil {
+		return err
+	}
+	return s.Server.StartReplica(ctx)
+}
+
+func (s trackedServer) beforeAttach(ctx context.Context) error {
+	c := s.o.Cluster()
+	if c == nil || c.Status.FollowsSource() {
+		return nil
+	}
+	return s.history.BeforeAttach(ctx, c.Status.CurrentPrimaryServerUUID)
 }
 
 func (s trackedServer) recordLoss(ctx context.Context, status *api.ClusterStatus) error {
