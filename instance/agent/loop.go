@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -93,6 +94,7 @@ type Loop struct {
 	offline       clock.Since // a writable server refuses clients
 	handover      clock.Since // a fenced primary is read-only and has released the lease
 	leaving       clock.Since // scaling down takes this instance out
+	succession    role.Succession
 	attempt       attempt     // of the current primary transition
 	acks          clock.Stall // commits wait for acknowledgements
 	applier       applierStall
@@ -248,7 +250,9 @@ func (l *Loop) queryPeers(ctx context.Context, m *moment) error {
 
 // ask queries the peers that the next decision depends on.
 func (l *Loop) ask(ctx context.Context, m *moment) *role.Peers {
-	names := peersToQuery(m.cluster, m.intent, l.o.Name)
+	names := slices.DeleteFunc(peersToQuery(m.cluster, m.intent, l.o.Name), func(peer string) bool {
+		return !role.WorthAsking(m.facts, m.intent, peer)
+	})
 	p := &role.Peers{Answers: peersOf(l.o.Peers.Ask(ctx, names), m.cluster.Status.Divergence, m.intent.Timeline)}
 	for n := range p.Answers {
 		p.Answers[n].Excluded = m.cluster.Status.Excluded(p.Answers[n].Instance)

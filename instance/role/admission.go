@@ -6,7 +6,6 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/pace"
 )
 
@@ -29,8 +28,23 @@ type Acker struct {
 	Instance string
 	// Executed is its last recorded GTID set, and Errant its marked errant transactions. Both are unparsed.
 	Executed, Errant string
-	// Predecessor is true if it was the primary before the current one.
-	Predecessor bool
+	// Predecessor is true if it was the primary before the current one. Down is true if status.downInstances has it.
+	Predecessor, Down bool
+}
+
+// Succession is the last transition that a manager has seen. The status may forget the former primary before its
+// successor is writable.
+type Succession struct {
+	Generation int64
+	From       string
+}
+
+// Observe returns the succession after the Cluster was read as i.
+func (s Succession) Observe(instance string, i Intent) Succession {
+	if t := i.Transition; t != nil && t.To == instance {
+		return Succession{Generation: t.Generation, From: t.From}
+	}
+	return s
 }
 
 // AckersOf returns the ackers of an instance. It returns nil unless that is the primary, has replicas, and its commits have
@@ -45,7 +59,7 @@ func AckersOf(c *api.Cluster, instance string) *Ackers {
 		if name == instance || s.Leaves(name) || s.NonAcker(name).Generation != 0 {
 			continue
 		}
-		a := Acker{Instance: name, Executed: s.GTIDExecutedByInstance[name], Predecessor: name == former}
+		a := Acker{Instance: name, Executed: s.GTIDExecutedByInstance[name], Predecessor: name == former, Down: s.Down(name)}
 		if n := slices.IndexFunc(s.Divergence, func(d api.Divergence) bool { return d.Instance == name }); n >= 0 {
 			a.Errant = s.Divergence[n].GTIDSet
 		}
@@ -72,20 +86,21 @@ func predecessor(s *api.ClusterStatus) string {
 	return ""
 }
 
-// holds reports whether the acker holds a set. If it did not respond, what it is known to have held counts, as an earlier
-// acknowledgement would: no election disregards it until others hold as much. A predecessor held all that the primary was
-// promoted with, so a failover usually needs no further copy.
-func (a Acker) holds(set gtid.Set, peers *Peers, i Intent) bool {
-	if p, answered := peers.find(a.Instance); answered {
-		return !p.NonAcker && p.Held.Minus(p.Errant).Contains(set)
-	}
+// holds reports whether the acker holds all that the primary has executed. What it is known to have held counts, as an
+// earlier acknowledgement would: no election disregards it until others hold as much. A predecessor held all that the
+// primary was promoted with, so a failover usually needs no further copy.
+func (a Acker) holds(f Facts, i Intent) bool {
 	// A set that does not parse is empty, and proves nothing.
 	held, _ := i.Timeline.Parse(a.Executed)
 	errant, _ := i.Timeline.Parse(a.Errant)
-	if a.Predecessor && i.PromotionExecuted != nil {
+	preceded := a.Predecessor || f.Succession == Succession{Generation: i.Generation, From: a.Instance}
+	if preceded && i.PromotionExecuted != nil {
 		held = held.Union(*i.PromotionExecuted)
 	}
-	return held.Minus(errant).Contains(set)
+	if p, answered := f.Peers.find(a.Instance); answered && !p.NonAcker {
+		held = held.Union(p.Held)
+	}
+	return held.Minus(errant).Contains(f.MySQL.Executed.Minus(f.MySQL.WithoutData))
 }
 
 // missingAckers returns how many more ackers must hold the primary's transactions before it admits clients.
@@ -93,9 +108,9 @@ func missingAckers(f Facts, i Intent) int {
 	if !awaitsAckers(f, i) {
 		return 0
 	}
-	readable, missing := f.MySQL.Executed.Minus(f.MySQL.WithoutData), i.AckCount
+	missing := i.AckCount
 	for _, a := range i.Ackers.Replicas {
-		if a.holds(readable, f.Peers, i) {
+		if a.holds(f, i) {
 			missing--
 		}
 	}
@@ -114,19 +129,28 @@ func awaitsAckers(f Facts, i Intent) bool {
 
 // admitClients decides for a writable primary that refuses clients.
 func admitClients(f Facts, i Intent) Decision {
-	if awaitsAckers(f, i) && f.Peers == nil {
+	switch {
+	case missingAckers(f, i) == 0:
+		return do(Primary, AdmitClients, "admitting clients")
+	case f.Peers == nil:
 		return do(Primary, AskPeers, "checking that the replicas hold the primary's transactions before admitting clients")
 	}
-	if missingAckers(f, i) > 0 {
-		d := wait(Primary, fmt.Sprintf("waiting until %s its last transactions, so that a failover cannot lose what clients read", ackersHold(i.AckCount)))
-		if f.OfflineFor < pace.AdmitBound {
-			d.Again = pace.FirstWait
-		} else {
-			d.Again = pace.LastWait
-		}
-		return d
+	d := wait(Primary, fmt.Sprintf("waiting until %s its last transactions, so that a failover cannot lose what clients read", ackersHold(i.AckCount)))
+	if d.Again = pace.LastWait; f.OfflineFor < pace.AdmitBound {
+		d.Again = pace.FirstWait
 	}
-	return do(Primary, AdmitClients, "admitting clients")
+	return d
+}
+
+// WorthAsking reports whether a query should include a peer. A lost node delays each round, so a primary that waits for
+// ackers leaves out those that cannot end the wait, and at first those that are down.
+func WorthAsking(f Facts, i Intent, peer string) bool {
+	if !f.MySQL.Writable() || i.Ackers == nil {
+		return true
+	}
+	return slices.ContainsFunc(i.Ackers.Replicas, func(a Acker) bool {
+		return a.Instance == peer && !a.holds(f, i) && (!a.Down || f.OfflineFor >= pace.AdmitBound)
+	})
 }
 
 func ackersHold(n int) string {

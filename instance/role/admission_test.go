@@ -48,17 +48,21 @@ func TestClientsAreAdmittedOnceAckersHoldWhatTheyCouldRead(t *testing.T) {
 			c.Status.NeverPromote = []api.NonAcker{{Instance: "c", Generation: 1}}
 		}},
 		{"the holder is being removed", false, func(s *scenario, c *api.Cluster) { s.answer("c", recovered); c.Status.LeavingInstance = "c" }},
-		{"the holder's copy is errant", false, func(s *scenario, _ *api.Cluster) { s.answer("c", recovered).Errant = s.set(uuidB + ":1") }},
+		{"the holder's copy is errant", false, func(s *scenario, c *api.Cluster) {
+			s.answer("c", recovered)
+			c.Status.Divergence = []api.Divergence{{Instance: "c", GTIDSet: uuidB + ":1"}}
+		}},
 		{"the status records it for a replica", true, func(_ *scenario, c *api.Cluster) { c.Status.GTIDExecutedByInstance["c"] = recovered }},
 		{"the recorded copy is errant", false, func(_ *scenario, c *api.Cluster) {
 			c.Status.GTIDExecutedByInstance["c"], c.Status.Divergence = recovered, []api.Divergence{{Instance: "c", GTIDSet: uuidB + ":1"}}
 		}},
-		{"the replica has less than is recorded", false, func(s *scenario, c *api.Cluster) {
-			c.Status.GTIDExecutedByInstance["c"] = recovered
-			s.answer("c", inherited)
-		}},
 		{"all came from the former primary", true, func(s *scenario, _ *api.Cluster) { justPromoted(s) }},
 		{"all came from the former primary, and two must hold it", false, func(s *scenario, _ *api.Cluster) { justPromoted(s); s.i.AckCount = 2 }},
+		{"the status has forgotten the former primary", false, func(s *scenario, c *api.Cluster) { justPromoted(s); c.Status.Promotions = nil }},
+		{"the manager remembers the former primary", true, func(s *scenario, c *api.Cluster) {
+			justPromoted(s)
+			s.f.Succession, c.Status.Promotions = s.f.Succession.Observe("b", s.i), nil
+		}},
 		{"the primary has succeeded itself", false, func(s *scenario, c *api.Cluster) {
 			justPromoted(s)
 			c.Status.PrimaryTransition = &api.PrimaryTransition{From: "b", To: "b", Generation: 4}

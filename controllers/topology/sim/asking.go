@@ -83,7 +83,7 @@ func (m *manager) peersToAsk(mo *moment) []int {
 	if i.CurrentPrimary == m.me() || t != nil && t.To == m.me() {
 		var all []int
 		for _, instance := range i.WithoutRevoked(mo.cluster.c.Status.InstanceNames) {
-			if instance != m.me() && !mo.cluster.c.Status.Dispensable(instance) {
+			if instance != m.me() && !mo.cluster.c.Status.Dispensable(instance) && role.WorthAsking(mo.facts, i, instance) {
 				all = append(all, ordinal(instance))
 			}
 		}

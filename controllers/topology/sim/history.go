@@ -82,6 +82,7 @@ func forgetRewinds(r *Rules) {
 var reusedAfterTruncation = []Fault{
 	{Kind: KillServer, At: 4 * time.Second}, {Kind: IsolatePod, At: 4240 * time.Millisecond, For: 11 * time.Second},
 	{Kind: CrashMachine, A: 1, At: 4300 * time.Millisecond, For: 26 * time.Second}, {Kind: SwitchAcksOff, At: 20 * time.Second, For: time.Second},
+	runsUntil(45 * time.Second),
 }
 
 // In rewoundOnAReplica, a replica with commits that the successor lacks reconnects to their rewound source without its

@@ -34,8 +34,8 @@ func (w *World) noteReadable() {
 			continue
 		}
 		r.seen.add(e.id)
-		// The ledger has judged each success already.
-		unjudged := !e.noData && !w.led.succeeded.has(e.id) && !w.led.acked.has(e.id)
+		// The ledger has judged each success already. A replica's own write never went through a primary.
+		unjudged := !e.noData && w.led.strays[e.id] == 0 && !w.led.succeeded.has(e.id) && !w.led.acked.has(e.id)
 		if unjudged && w.protectsReads(s) {
 			w.say(name(s.n), "transaction %d, which no client saw succeed, is readable", e.id)
 			w.led.acked.add(e.id)
