@@ -34,7 +34,7 @@ func (w *world) bruteForce(winner int) (l losses) {
 			case w.mode != alwaysWaited:
 				l.unacknowledged, l.external = true, w.mode == externalAckers
 				l.inShutdown = l.inShutdown || w.mode == shutDownUnrecorded || w.mode == shutDown && commit <= w.recorded
-				l.inLapse = l.inLapse || (w.mode == lapsed || w.mode == externalAckers) && w.isOnRecord(commit)
+				l.inLapse = l.inLapse || (w.mode == lapsed || w.mode == cancelled || w.mode == externalAckers) && w.isOnRecord(commit)
 			}
 		}
 	}
@@ -63,7 +63,7 @@ func (w *world) isOnRecord(commit int) bool {
 
 // winners hold all that the other candidates hold.
 func (w *world) winners() (all []int) {
-	candidate := func(s server) bool { return !s.excluded && (s.state == read || s.state == relayLogLost) }
+	candidate := func(s server) bool { return !s.excluded && s.passesOn() }
 	for n, s := range w.servers {
 		if candidate(s) && !slices.ContainsFunc(w.servers, func(o server) bool { return candidate(o) && o.holds > s.holds }) {
 			all = append(all, n)
@@ -93,12 +93,7 @@ func TestAssessmentAgreesWithBruteForce(t *testing.T) {
 			continue
 		}
 		views++
-		view, isolated := w.view()
-		history, problem := durability.PrimaryHistory(view)
-		if problem != "" {
-			t.Fatal(problem)
-		}
-		a := durability.Assess(view, history, isolated)
+		_, a := w.assess(t)
 		for _, winner := range winners {
 			got, want := assessed(a, winner), w.bruteForce(winner)
 			if got != want {

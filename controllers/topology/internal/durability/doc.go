@@ -28,7 +28,8 @@
 //
 // Read assessment.go, loss.go and doubt.go. The other files apply the same rule before an election (revocation.go,
 // isolation.go), to a replica that leaves (ackers.go) and to accept-loss (forced.go), or keep its records in the status
-// (record.go, shutdown.go). TestAssessmentAgreesWithBruteForce checks it against every possible set of ackers.
+// (record.go, shutdown.go). The bruteforce tests compare its answers with a naive second implementation, which tries
+// every possible commit, set of ackers and sequence of promotions.
 //
 // The package is pure. No other rule reads the fields that its answer rests on; see TestSafetyFieldsHaveOneOwner.
 package durability

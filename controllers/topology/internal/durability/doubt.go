@@ -10,6 +10,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // Doubt says why a commit that the primary confirmed to a client may be on no replica. It is empty if that is ruled out.
@@ -35,6 +36,8 @@ func doubt(view *plan.View) Doubt {
 		return doubtf("%s committed without acknowledgements", primary)
 	case !view.Status.AcksBegan() || !view.Status.SemiSync.Active:
 		return doubtf("%s was not last seen waiting for acknowledgements", primary)
+	case commitsWithoutWaiting(lastPrimaryReport(view)), reportsExternalAckers(view):
+		return doubtf("%s was last seen committing without the acknowledgement of an instance", primary)
 	case ackTimeout(view) > 0:
 		return Doubt(fmt.Sprintf("%s may have fallen back to asynchronous commits after its semi-sync timeout (%s)", primary, ackTimeout(view)))
 	case mayHaveLapsed(view):
@@ -72,8 +75,7 @@ func mayHaveLapsed(view *plan.View) bool {
 // keeps its timeout when the spec drops it.
 func ackTimeout(view *plan.View) time.Duration {
 	var reported int64
-	old := view.InstanceOrEmpty(view.Status.CurrentPrimary)
-	if r := cmp.Or(old.Report, old.LastReport); r != nil && r.MySQL != nil {
+	if r := lastPrimaryReport(view); r != nil && r.MySQL != nil {
 		reported = r.MySQL.SemiSync.TimeoutMillis
 	}
 	for _, millis := range []int64{reported, view.Cluster.Spec.MySQL.SemiSync.TimeoutMillis} {
@@ -89,6 +91,24 @@ func ackTimeout(view *plan.View) time.Duration {
 func lapsed(view *plan.View) bool {
 	s := view.Status.SemiSync
 	return view.SemiSync() && s != nil && s.Lapse != nil && s.Lapse.Generation == view.Status.CurrentPrimaryGeneration
+}
+
+// commitsWithoutWaiting reports whether a report shows a writable primary whose semi-sync is off, or has fallen back to
+// asynchronous. The status records that lapse later, and never if the primary fails first.
+func commitsWithoutWaiting(r *protocol.Report) bool {
+	return r != nil && r.MySQL.Writable() && (!r.MySQL.SemiSync.SourceEnabled || !r.MySQL.SemiSync.SourceActive)
+}
+
+// reportsExternalAckers is externalAckers according to the primary's last report.
+func reportsExternalAckers(view *plan.View) bool {
+	r := lastPrimaryReport(view)
+	return r != nil && r.MySQL != nil && len(r.MySQL.SemiSync.Outsiders) > 0
+}
+
+// lastPrimaryReport returns the primary's latest report, even if it is unreachable now; nil if there is none.
+func lastPrimaryReport(view *plan.View) *protocol.Report {
+	i := view.InstanceOrEmpty(view.Status.CurrentPrimary)
+	return cmp.Or(i.Report, i.LastReport)
 }
 
 // limitsWait reports whether commits stop waiting after this semi-sync timeout.

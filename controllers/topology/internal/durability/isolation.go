@@ -4,7 +4,6 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
 )
 
 // CoversLapse reports whether a running replica holds every commit that a partitioned primary confirmed to a client
@@ -18,13 +17,16 @@ import (
 //	it lapsed, and is unreachable                      none: the lapse may continue
 //	it is in a lapse that is not recorded yet          none: the lapse continues
 //	every commit has waited                            the empty set
-//	it may have lapsed, and its commits now wait       its executed set, and that of a recorded lapse
 //	it may have lapsed, and a failover is stopping it  the set of a recorded lapse
+//	it may have lapsed, and its commits now block      its executed set, and that of a recorded lapse
 //	it may have lapsed, and neither is so              none
 //
 // The first row that applies counts. A primary that steps down finishes its waiting commits after it has disconnected
 // their clients, so in a failover its executed set is no longer a useful bound. A lapse stays recorded while the primary
 // has too few ackers, even if its commits wait again. One that the primary has stored on its volume counts as recorded.
+//
+// Two cases are left to the election, which has a Doubt in both: the row of a failover is no proof, and unacked omits the
+// commits that a SHUTDOWN confirmed.
 func CoversLapse(view *plan.View, i *snapshot.Instance) bool {
 	bound, known := unackedBound(view)
 	return known && i.Report.MySQL.Held().Contains(bound)
@@ -34,13 +36,13 @@ func CoversLapse(view *plan.View, i *snapshot.Instance) bool {
 func unackedBound(view *plan.View) (bound gtid.Set, known bool) {
 	primary := view.InstanceOrEmpty(view.Status.CurrentPrimary).Report
 	switch {
-	case externalAckers(view):
+	case externalAckers(view), reportsExternalAckers(view):
 		return bound, false
 	case inLapse(view) && primary == nil:
 		return bound, false
 	case inLapse(view):
 		bound = lapseExecuted(view)
-	case commitsWithoutWaiting(primary):
+	case commitsWithoutWaiting(lastPrimaryReport(view)):
 		return bound, false
 	case alwaysWaited(view):
 		return bound, true
@@ -52,11 +54,6 @@ func unackedBound(view *plan.View) (bound gtid.Set, known bool) {
 		return bound.Union(primary.MySQL.Executed), true
 	}
 	return bound, false
-}
-
-// commitsWithoutWaiting reports whether a report shows a writable primary whose semi-sync has fallen back to asynchronous.
-func commitsWithoutWaiting(r *protocol.Report) bool {
-	return r != nil && r.MySQL.Writable() && r.MySQL.SemiSync.SourceEnabled && !r.MySQL.SemiSync.SourceActive
 }
 
 // alwaysWaited reports whether every commit of a primary without a known lapse has waited for acknowledgements. If the

@@ -40,6 +40,13 @@ const (
 	timeout
 	earlierTimeout
 	missedSpec
+	unflushed
+	// cancelled is a lapse that the primary has stored on its volume, and the status lacks.
+	cancelled
+	// In these three, only the primary's last report shows it.
+	reportedFallback
+	reportedOff
+	reportedExternal
 )
 
 type server struct {
@@ -57,15 +64,15 @@ type world struct {
 	servers []server
 	mode    mode
 	// needed is the number of acknowledgements, and recorded the primary's last commit in the status.
-	needed, recorded int
-	leaseFree        bool
+	needed, recorded    int
+	leaseFree, required bool
 }
 
 func randomWorld(r *rand.Rand) *world {
 	commit := func() int { return 1 + r.IntN(lastCommit-1) }
 	// Half of the modes and states are the healthy one.
 	upTo := func(last int) int { return r.IntN(2) * (1 + r.IntN(last)) }
-	w := &world{mode: mode(upTo(int(missedSpec))), recorded: commit(), leaseFree: r.IntN(3) > 0}
+	w := &world{mode: mode(upTo(int(reportedExternal))), recorded: commit(), leaseFree: r.IntN(3) > 0, required: r.IntN(2) == 0}
 	if w.mode != asynchronous {
 		w.needed = 1 + r.IntN(3)
 	}
@@ -78,6 +85,19 @@ func randomWorld(r *rand.Rand) *world {
 
 func commits(last int) gtid.Set { return ruletest.GTIDs(fmt.Sprintf("1:1-%d", last)) }
 
+func running(name string, m *protocol.MySQL) snapshot.Instance {
+	return snapshot.Instance{Name: name, Report: &protocol.Report{Instance: name, Server: protocol.Server{State: protocol.ServerRunning}, MySQL: m}}
+}
+
+// reported is what the primary's last report shows of semi-sync.
+func (m mode) reported() protocol.SemiSync {
+	s := protocol.SemiSync{SourceEnabled: m != asynchronous && m != reportedOff, SourceActive: m != asynchronous && m != reportedFallback}
+	if m == reportedExternal {
+		s.Outsiders = []string{"repl@elsewhere"}
+	}
+	return s
+}
+
 // view is the world as the operator sees it.
 func (w *world) view() (view *plan.View, isolatedNames []string) {
 	c := w.cluster()
@@ -86,13 +106,16 @@ func (w *world) view() (view *plan.View, isolatedNames []string) {
 		s.Lease.Holder = api.LeaseHolder(names[0], "pod")
 	}
 	for n, server := range w.servers {
-		i := snapshot.Instance{Name: names[n], Report: &protocol.Report{
-			Server: protocol.Server{State: protocol.ServerRunning},
-			MySQL:  &protocol.MySQL{Executed: commits(server.holds), RelayLogLost: server.state == relayLogLost},
-		}}
+		i := running(names[n], &protocol.MySQL{Executed: commits(server.holds), RelayLogLost: server.state == relayLogLost})
+		if n == 0 {
+			i.Report.MySQL.SemiSync = w.mode.reported()
+		}
+		if n == 0 && w.mode == cancelled {
+			i.Report.Lapse = &protocol.Lapse{Executed: commits(w.recorded).String()}
+		}
 		switch server.state {
 		case unreachable:
-			i.Report = nil
+			i.Report, i.LastReport = nil, i.Report
 		case isolated:
 			isolatedNames = append(isolatedNames, i.Name)
 		case cloning, neverJoined:
@@ -107,12 +130,19 @@ func (w *world) view() (view *plan.View, isolatedNames []string) {
 		}
 		s.Instances = append(s.Instances, i)
 	}
+	if w.mode == unflushed {
+		// An instance that is being removed, so that it is no candidate.
+		s.Instances = append(s.Instances, running("c-7", &protocol.MySQL{SemiSync: protocol.SemiSync{RelayLogUnsynced: true}}))
+	}
 	return &plan.View{Snapshot: s, Cluster: c, Status: &c.Status}, isolatedNames
 }
 
 func (w *world) cluster() *api.Cluster {
 	c, recorded := &api.Cluster{}, commits(w.recorded).String()
 	c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: w.mode != asynchronous}
+	if w.required {
+		c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
+	}
 	c.Spec.Instances, c.Spec.MinSyncReplicas = int32(len(w.servers)), int32(w.needed)
 	c.Status = api.ClusterStatus{
 		InstanceNames: names[:len(w.servers)], CurrentPrimary: names[0], CurrentPrimaryServerUUID: ruletest.UUIDs[0],
@@ -122,6 +152,8 @@ func (w *world) cluster() *api.Cluster {
 	switch w.mode {
 	case lapsed, externalAckers:
 		c.Status.SemiSync.Lapse = &api.SemiSyncLapse{Executed: recorded, Outsiders: w.mode == externalAckers}
+		clear(c.Status.GTIDExecutedByInstance)
+	case cancelled:
 		clear(c.Status.GTIDExecutedByInstance)
 	case shutDown:
 		c.Status.PrimaryShutdown = &api.PrimaryShutdown{Executed: recorded}
@@ -134,7 +166,7 @@ func (w *world) cluster() *api.Cluster {
 		c.Status.AutoReinit = &api.AutoReinitStatus{MayLapse: true}
 	case missedSpec:
 		c.Generation = 2
-	case alwaysWaited, asynchronous, notSeenWaiting:
+	case alwaysWaited, asynchronous, notSeenWaiting, unflushed, reportedFallback, reportedOff, reportedExternal:
 	}
 	return c
 }

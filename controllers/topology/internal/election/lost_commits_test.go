@@ -388,7 +388,7 @@ func TestFailoverWarnsUnlessALapseIsRuledOut(t *testing.T) {
 		"no timeout": {func(*World) {}, ""},
 		"a timeout":  {timeout, "semi-sync timeout (1s)"},
 		"a timeout that the spec dropped during the partition": {func(w *World) {
-			last := &protocol.Report{MySQL: &protocol.MySQL{SemiSync: protocol.SemiSync{TimeoutMillis: 1000}}}
+			last := &protocol.Report{MySQL: &protocol.MySQL{SemiSync: protocol.SemiSync{SourceEnabled: true, SourceActive: true, TimeoutMillis: 1000}}}
 			w.UnreachableFor(1, time.Minute).Inst(1).LastReport = last
 		}, "semi-sync timeout (1s)"},
 		"a timeout, and the primary was read": {func(w *World) {
