@@ -44,3 +44,29 @@ func TestTheLabelsMoveAfterThePin(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheEndOfATransitionWaitsForTheLabels(t *testing.T) {
+	promoted := func(w *World) { w.StepDown("1:1-100").RecordPromotion().MakeWritable() }
+	for name, tc := range map[string]struct {
+		change func(*World)
+		waits  bool
+	}{
+		"the promotion is recorded": {change: promoted, waits: true},
+		"the transition has ended":  {change: func(w *World) { promoted(w); w.Cluster.Status.PrimaryTransition = nil }},
+		"a replica has diverged": {change: func(w *World) {
+			promoted(w)
+			w.Inst(3).Pod.Routable, w.Inst(3).Report.MySQL.Executed = false, GTIDs("1:1-100,3:1")
+		}},
+		// The pin then follows the status write, so it would never be made.
+		"the switchover is cancelled": {change: func(w *World) { w.Cluster.Status.TargetPrimary = "c1-1" }},
+	} {
+		w := Healthy()
+		w.StartTransition(api.TransitionSwitchover, "c1-2")
+		w.Pin, w.Inst(1).Pod.Routable = &snapshot.Pin{}, true
+		tc.change(w)
+		d := w.Decide()
+		if !HasAction(d, plan.PinServices) || d.FirstOnly != tc.waits {
+			t.Errorf("%s: the actions are %q and the status write waits: %t, want a pin and %t", name, Actions(d), d.FirstOnly, tc.waits)
+		}
+	}
+}
