@@ -72,7 +72,7 @@ func retirementWait(p *plan.Plan, goes string) plan.Move {
 		return moving("a primary change is in progress")
 	}
 	primary := goes == p.Status.CurrentPrimary
-	pending := awaitsNodeOf(p, goes)
+	pending := awaitsNode(p)
 	others := slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return name == goes || name == pending })
 	switch why := notCaughtUp(p, others...); {
 	case why != "":
@@ -103,11 +103,11 @@ func switchoverWait(p *plan.Plan) plan.Move {
 	return awaitWindow(p)
 }
 
-// awaitsNodeOf returns the instance that can be scheduled only once another has gone, or "". That is usually the
+// awaitsNode returns the instance that can be scheduled only once another has gone, or "". That is usually the
 // successor, but it can take the node of any instance whose Pod is recreated. A successor that ran has had its own node.
-func awaitsNodeOf(p *plan.Plan, goes string) string {
+func awaitsNode(p *plan.Plan) string {
 	for _, name := range p.Snapshot.Storage.Crowded {
-		if name != goes && (name != storageStep(p).Successor || neverHadData(p, name)) {
+		if name != storageStep(p).Successor || neverHadData(p, name) {
 			return name
 		}
 	}

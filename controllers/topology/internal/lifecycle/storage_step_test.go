@@ -245,3 +245,22 @@ func TestAGroupKeepsARetiredPVCOnlyIfItIsBootstrappedAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestNoRetiredPVCIsGivenUpEarlyOrTwice(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*api.ClusterStatus)
+		warns  bool
+	}{
+		"a replica is being promoted":    {func(*api.ClusterStatus) {}, true},
+		"no replica is elected yet":      {func(s *api.ClusterStatus) { s.PrimaryTransition.To = "" }, false},
+		"the instance is still a member": {func(s *api.ClusterStatus) { s.InstanceNames = append(s.InstanceNames, "c1-2") }, false},
+		"the step lists no PVC":          {func(s *api.ClusterStatus) { s.Storage.Step.ClaimUIDs = nil }, false},
+	} {
+		w := retired().Crash(1).ExpireLease()
+		w.StartTransition(api.TransitionFailover, "c1-3")
+		tc.change(&w.Cluster.Status)
+		if warns := HasEvent(api.EventInstanceReplaced, "are kept")(w.Decide()) == nil; warns != tc.warns {
+			t.Errorf("%s: the PVC is reported as kept: %t, want %t", name, warns, tc.warns)
+		}
+	}
+}
