@@ -168,7 +168,7 @@ test-scaffold: ## Add a kind with kubebuilder in a copy, and run its operator
 sim-flags = -flavor $(FLAVOR) -seed $(SEED) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) \
   $(if $(RAISING),-raising) $(if $(REVOKING),-revoking) $(if $(ROLLING),-rolling) $(if $(FLUSHING),-flushing) $(if $(REWINDING),-rewinding) \
   $(if $(RECLONING),-recloning) $(if $(LISTING),-listing) $(if $(FOLLOWING),-following) $(if $(UPGRADING),-upgrading) \
-  $(if $(RANDOM),-random) $(if $(STOPPING),-stopping) $(if $(LIMITING),-limiting) $(if $(SURGING),-surging) $(if $(READING),-reading) \
+  $(if $(RANDOM),-random) $(if $(STOPPING),-stopping) $(if $(LIMITING),-limiting) $(if $(SURGING),-surging) $(if $(READING),-reading) $(if $(RETURNING),-returning) \
   $(if $(MOVING),-moving) $(if $(RECREATING),-recreating) $(if $(ACCEPTING),-accepting) $(if $(CANCELLING),-cancelling) \
   $(if $(BACKGROUND),-background) $(if $(MUTANT),-mutant "$(MUTANT)")
 sim: bin/sim ## Simulate faults under the production profile (SEED= SCHEDULES= DURATION=)

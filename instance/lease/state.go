@@ -50,6 +50,9 @@ type State struct {
 
 	alone bool // no successor can exist
 
+	skipped   bool          // a round that skips a peer began after the last renewal
+	skippedAt time.Duration // start of the last such round
+
 	blocked   bool          // commits get no acknowledgements
 	blockedAt time.Duration // when that was noticed
 
@@ -102,6 +105,7 @@ func (s State) Acquired(started, now time.Duration) State {
 	s.holding, s.lost = true, ""
 	s.renewed, s.vouched, s.failing, s.roundFailed = started, started, false, false
 	s.tried, s.asked = started, started
+	s.skipped = s.skipped && started < s.skippedAt
 	s.fenced = false
 	return s
 }
@@ -113,6 +117,7 @@ func (s State) Renewed(started time.Duration) State {
 	}
 	s.renewed, s.tried = max(s.renewed, started), max(s.tried, started)
 	s.failing, s.fenced = false, false
+	s.skipped = s.skipped && started < s.skippedAt
 	return s
 }
 

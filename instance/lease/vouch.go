@@ -31,6 +31,9 @@ type View struct {
 	Kept bool
 	// Only is the result of OnlyInstance.
 	Only bool
+	// Skipped lists the instances whose confirmation this one does not need, and PeersID is status.primaryKnowsID.
+	Skipped []string
+	PeersID int64
 }
 
 // Answer is a peer's response to a Question.
@@ -126,13 +129,19 @@ type Verdict struct {
 // lists the instances that replicate from its server. An attached instance that is in no list proves that the lists are
 // too stale to trust.
 func Tally(self string, known, attached []string, answers []Answer) Verdict {
+	return TallySkipping(self, known, attached, answers, nil)
+}
+
+// TallySkipping is Tally without the skipped instances, whoever lists them. The operator elects none of those while this
+// holder may be writable.
+func TallySkipping(self string, known, attached []string, answers []Answer, skipped []string) Verdict {
 	listed := slices.Clone(known)
 	for _, a := range answers {
 		listed = append(listed, a.Instances...)
 	}
 	peers := slices.Concat(listed, attached)
 	slices.Sort(peers)
-	peers = slices.DeleteFunc(slices.Compact(peers), func(n string) bool { return n == "" || n == self })
+	peers = slices.DeleteFunc(slices.Compact(peers), func(n string) bool { return n == "" || n == self || slices.Contains(skipped, n) })
 	v := Verdict{Peers: peers, Uninformed: slices.ContainsFunc(answers, func(a Answer) bool { return len(a.Instances) == 0 })}
 	if !slices.Contains(known, self) {
 		v.Why = "the lease holder is not in status.instanceNames"

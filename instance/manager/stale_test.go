@@ -45,8 +45,11 @@ func TestPartitionedPrimaryRefusesReadersUntilItsLeaseIsBack(t *testing.T) {
 	t.Logf("the session was closed %s after the partition", time.Since(cut))
 	one.await("self-fenced", time.Minute, func(r protocol.Report) bool { return r.Lease.Fenced && r.MySQL.Closed() })
 	g.Expect(logIn()).NotTo(gomega.Succeed(), "a login after self-fencing")
-	one.crash()
-	one.await("trying to acquire the lease", time.Minute, func(r protocol.Report) bool { return r.Role.Name == "replica" && r.MySQL.Closed() })
+	one.supervisor.Kill()
+	// A server that may have to be rewound does not even start before its manager has read the Cluster.
+	one.await("restarted", time.Minute, func(r protocol.Report) bool {
+		return r.Server.Restarts > 0 && (r.MySQL.Closed() || r.Server.StartDelay != "")
+	})
 	g.Expect(logIn()).NotTo(gomega.Succeed(), "a login after a restart of mysqld")
 
 	resume()

@@ -38,15 +38,14 @@ func (k *leaseHolder) ask(q lease.Question, done func(lease.Verdict)) {
 	known, attached := m.cluster.c.Status.InstanceNames, m.attached()
 	var asked []string
 	var answers []lease.Answer
-	for _, instance := range known {
-		if w.rules.skipDownPeers && m.cluster.c.Status.Down(instance) {
-			answers = append(answers, lease.Answer{From: instance, Vouches: true, Instances: known})
-		}
+	skipped := k.skipped()
+	if len(skipped) > 0 {
+		k.state, k.skippedAt = k.state.Skipping(m.now()), m.now()
 	}
 	waiting := 0
 	var tally func()
 	tally = func() {
-		v := lease.Tally(m.me(), known, attached, answers)
+		v := lease.TallySkipping(m.me(), known, attached, answers, skipped)
 		for _, instance := range v.Ask {
 			if slices.Contains(asked, instance) {
 				continue

@@ -23,6 +23,8 @@ type leaseHolder struct {
 	asking bool
 	// peers are the instances that last confirmed the lease.
 	peers []string
+	// skippedAt is the start of the last round that skipped a peer; 0 for none.
+	skippedAt time.Duration
 	// fence counts the fences, so that a later one cancels the retries of an earlier one.
 	fence int
 }

@@ -1,12 +1,10 @@
 package sim
 
 import (
-	"slices"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/sim/internal/errantcopy"
-	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
@@ -71,9 +69,7 @@ func (m *manager) report() *protocol.Report { return m.complete(m.draft()) }
 
 // complete adds the fields that only others read to a draft.
 func (m *manager) complete(r protocol.Report) *protocol.Report {
-	if s := m.leaseHolder.state; s.Holding() && !s.Overdue(m.now()) && m.cluster != nil {
-		r.Lease.Peers = lease.Tally(m.me(), slices.Concat(m.cluster.c.Status.InstanceNames, m.leaseHolder.peers), nil, nil).Peers
-	}
+	m.leaseHolder.reportPeers(&r.Lease)
 	return m.w.withTestWrite(&r, m.n, 0)
 }
 

@@ -74,8 +74,9 @@ type Rules struct {
 	StaleFirstRead bool
 	// killDue decides when a manager kills a hung server.
 	killDue func(hang.Verdict, *api.Cluster, string, int) bool
-	// skipDownPeers lets a lease holder do without the confirmation of the instances that it last saw as down.
-	skipDownPeers bool
+	// askEveryPeer makes lease holders act as those of an earlier release. reportWhileSkipping lets one report its peers
+	// although it relies on a round that skipped one.
+	askEveryPeer, reportWhileSkipping bool
 	// readmitFenced admits readers after self-fencing. ignoreHeartbeat counts only clients' commits as blocked.
 	readmitFenced, ignoreHeartbeat bool
 	// noLoginLimit admits the connection that cancels a commit. hideLapse does not report a cancelled commit.

@@ -95,8 +95,8 @@ var noHandoffChecks = []Bar{
 		}
 		return ""
 	}},
-	{unknownPeer, "the primary's lease is released, or it has expired and the primary's Node is deleted", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
-		if !UnknownPeer(view, i.Name) || health.HolderNodeDeleted(view) {
+	{unknownPeer, "the primary's lease is released, or it has expired and either a peer shows that the primary has stopped, or its Node is deleted", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+		if !UnknownPeer(view, i.Name) || health.HolderNodeDeleted(view) || holderStopped(view) {
 			return ""
 		}
 		node := health.HolderNode(view)
@@ -239,10 +239,10 @@ func knows(i *snapshot.Instance, t *api.PrimaryTransition) bool {
 }
 
 // unknownPeer is why an instance that the primary does not know is not promoted.
-const unknownPeer = "was created after the last contact with the primary, which can stay writable on lease confirmations from the peers it knows until it releases its lease"
+const unknownPeer = "was created after the last contact with the primary, or was down then; the primary can stay writable on lease confirmations from the peers it knows until it releases its lease"
 
-// UnknownPeer reports whether an instance was created after the primary is last known to have read the Cluster. That no
-// longer matters once the lease is released.
+// UnknownPeer reports whether the primary may not ask an instance to confirm its lease. The instance was down, or did not
+// exist, when the primary is last known to have read the Cluster. That no longer matters once the lease is released.
 func UnknownPeer(view *plan.View, name string) bool {
 	return len(view.Status.PrimaryKnows) > 0 && view.Snapshot.Lease.Holder != "" && !slices.Contains(view.Status.PrimaryKnows, name)
 }

@@ -106,7 +106,7 @@ func Elect(p *plan.Plan, why string) {
 	if e.Waits {
 		p.Recheck(e.Recheck)
 	}
-	if e.Winner != "" && PeersConfirmLease(p) {
+	if mustStopFirst(p, e) {
 		// The primary may still commit, so this result may soon be stale. Having a winner is enough to stop the
 		// primary.
 		StopBeforeElection(p, failoverCause(p), why)
@@ -137,6 +137,14 @@ func Elect(p *plan.Plan, why string) {
 		return
 	}
 	promoteWinner(p, e, why)
+}
+
+// mustStopFirst reports whether an election has a winner only once the primary is known to have stopped.
+func mustStopFirst(p *plan.Plan, e election.Result) bool {
+	if e.Winner == "" {
+		return election.WinsOnceHolderStops(p.View)
+	}
+	return PeersConfirmLease(p)
 }
 
 // promoteWinner writes the transition to the winner of an election.

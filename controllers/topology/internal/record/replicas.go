@@ -25,10 +25,10 @@ const Interval = 30 * time.Second
 // Replicas updates what is known of every instance's data and replication.
 func Replicas(p *plan.Plan) {
 	divergence.Record(p)
-	recordKnown(p)
 	divergence.RecordRewinds(p)
 	recordPlacements(p)
 	recordDown(p)
+	recordKnown(p)
 	recordNonAckers(p)
 	durability.RecordShutdown(p, ackersHolding)
 	p.Status.ReplicationBrokenInstances = p.Names(func(i *snapshot.Instance) bool { return health.Broken(p.View, i) })
@@ -89,18 +89,6 @@ func recordProvisioning(p *plan.Plan) {
 			Instance: i.Name, Step: pr.Step, Percent: health.Percent(pr), Attempts: pr.Attempts, LastError: pr.LastError,
 		})
 	}
-}
-
-// recordKnown records which instances the primary knows, according to its own reports.
-func recordKnown(p *plan.Plan) {
-	i := p.Primary()
-	if !i.Leads(p.Status) || len(i.Report.Lease.Peers) == 0 {
-		return
-	}
-	known := func(name string) bool {
-		return name == i.Name || slices.Contains(p.Status.PrimaryKnows, name) || slices.Contains(i.Report.Lease.Peers, name)
-	}
-	p.Status.PrimaryKnows = slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool { return !known(name) })
 }
 
 // recordExecuted records every instance's last observed executed GTID set. A failed primary's set is kept, because the

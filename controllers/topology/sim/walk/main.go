@@ -84,6 +84,7 @@ var generators = []generator{
 	{"raising", sim.Raising, "lower and raise the number of acknowledgements in each schedule"},
 	{"revoking", sim.Revoking, "silence the primary in each schedule, with fencing by acknowledgements"},
 	{"reading", sim.Reading, "cut the primary off in each schedule, with clients that only read"},
+	{"returning", sim.Returning, "let a replica that was down for a minute return during an outage or a partition in each schedule"},
 	{"rolling", sim.Rolling, "change the spec in each schedule, so that a rollout meets the faults"},
 	{"recloning", sim.Recloning, "make instances diverge or damage them in each schedule, with automatic re-clones"},
 	{"flushing", sim.Flushing, "crash nodes in each schedule while replicas have unflushed relay logs"},

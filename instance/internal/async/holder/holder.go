@@ -199,13 +199,15 @@ type State struct {
 	FencedFor time.Duration
 	// Peers are the instances that must confirm the lease when it cannot be renewed.
 	Peers []string
+	// PeersID is the status.primaryKnowsID that Peers is based on, or nil without Peers.
+	PeersID *int64
 	// Vouching reports that another instance may be writable because this one confirmed its lease.
 	Vouching bool
 }
 
 // State returns the current state of the lease.
 func (h *Holder) State() State {
-	peers := h.notePeers()
+	peers, id := h.notePeers()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := h.o.Clock.Now()
@@ -215,9 +217,9 @@ func (h *Holder) State() State {
 	}
 	if at, holding := h.state.RenewedAt(); holding {
 		out.RenewedAgo = now - at
-		if !h.state.Overdue(now) {
-			out.Peers = peers
-		}
+	}
+	if h.state.MayReportPeers(now) && len(peers) > 0 {
+		out.Peers, out.PeersID = peers, &id
 	}
 	if d, fenced := h.state.Fenced(now); fenced {
 		out.FencedFor = d
@@ -225,18 +227,18 @@ func (h *Holder) State() State {
 	return out
 }
 
-// notePeers returns the known peers, after it has suspended or restored the deadlines to match.
-func (h *Holder) notePeers() []string {
+// notePeers returns the known peers and the ID of that list, after it has suspended or restored the deadlines to match.
+func (h *Holder) notePeers() (peers []string, id int64) {
 	h.viewing.Lock()
 	defer h.viewing.Unlock()
 	view := h.view()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	peers := lease.Tally(h.o.Instance, append(view.Instances, h.peers...), nil, nil).Peers
+	peers = lease.TallySkipping(h.o.Instance, append(view.Instances, h.peers...), nil, nil, view.Skipped).Peers
 	if s := h.state.WithAlone(view.Only && len(peers) == 0); s != h.state {
 		h.setState(s)
 	}
-	return peers
+	return peers, view.PeersID
 }
 
 func (h *Holder) view() lease.View {
@@ -287,6 +289,6 @@ func (h *Holder) Report() protocol.Lease {
 	s := h.State()
 	return protocol.Lease{
 		Held: s.Held, RenewedAgoMillis: s.RenewedAgo.Milliseconds(), Fenced: s.FencedFor >= 0,
-		Vouched: s.Vouched, Peers: s.Peers, Vouching: s.Vouching, Surrendered: h.surrendered.Load(),
+		Vouched: s.Vouched, Peers: s.Peers, PeersID: s.PeersID, Vouching: s.Vouching, Surrendered: h.surrendered.Load(),
 	}
 }

@@ -18,6 +18,7 @@ func ViewOf(c *api.Cluster, instance string) lease.View {
 		Known: true, Generation: s.CurrentPrimaryGeneration, Primary: s.CurrentPrimary, Instances: kube.OtherInstances(c, instance), Fenced: s.FencedInstances,
 	}
 	v.Kept = len(v.Instances) == 0 && !c.LeaseEnabled()
+	v.Skipped, v.PeersID = lease.SkippedBy(s, instance), s.PrimaryKnowsID
 	v.Only = lease.OnlyInstance(s, instance)
 	if slices.Contains(s.InstanceNames, instance) {
 		v.Instances = append(v.Instances, instance)

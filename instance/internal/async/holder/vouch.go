@@ -94,7 +94,7 @@ func (h *Holder) confirmOnce(ctx context.Context) {
 
 // round queries every known instance, including those named in the responses, until all have responded or ctx is done.
 func (h *Holder) round(ctx context.Context) lease.Verdict {
-	view := h.view()
+	view := h.viewForRound()
 	attached, err := h.attached(ctx)
 	if err != nil {
 		return lease.Verdict{Why: fmt.Sprintf("cannot list the connected replicas: %v", err)}
@@ -108,7 +108,7 @@ func (h *Holder) round(ctx context.Context) lease.Verdict {
 	var asked []string
 	var answers []lease.Answer
 	for waiting := 0; ; waiting-- {
-		v := lease.Tally(h.o.Instance, view.Instances, attached, answers)
+		v := lease.TallySkipping(h.o.Instance, view.Instances, attached, answers, view.Skipped)
 		for _, name := range v.Ask {
 			if slices.Contains(asked, name) {
 				continue
@@ -136,6 +136,17 @@ func (h *Holder) round(ctx context.Context) lease.Verdict {
 			}
 		}
 	}
+}
+
+// viewForRound returns the view. If that skips a peer, it records so before a report can use a newer view.
+func (h *Holder) viewForRound() lease.View {
+	h.viewing.Lock()
+	defer h.viewing.Unlock()
+	view := h.view()
+	if len(view.Skipped) > 0 {
+		h.update(lease.State.Skipping)
+	}
+	return view
 }
 
 func (h *Holder) attached(ctx context.Context) ([]string, error) {
