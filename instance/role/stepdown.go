@@ -17,6 +17,15 @@ func stepDown(f Facts, t *Transition) Decision {
 	return standBy(f, fmt.Sprintf("stepped down; waiting for %s to become the primary", t.successor()))
 }
 
+// refuseReadersFirst puts Demote before the release of the lease by a primary that was made read-only outside the
+// operator. It has had no step-down, so its clients would read old values once a successor commits.
+func refuseReadersFirst(f Facts, d Decision) Decision {
+	if d.Step.Kind == ReleaseLease && f.Closed != nil && f.MySQL != nil && !f.MySQL.Offline {
+		return do(Replica, Demote, "refusing clients before releasing the primary lease")
+	}
+	return d
+}
+
 // MayRouteTo reports whether the -rw Service may select an instance. It selects a former primary until the operator has
 // finished the transition, however long the operator is down.
 func (i Intent) MayRouteTo(instance string) bool {
