@@ -18,7 +18,7 @@ import (
 func TestTheMySQLTableIsComplete(t *testing.T) {
 	onlyMariaDB := strings.Fields(`Facts.Positions RelayLog Sessions.Variables Sessions.BlockCommits Events.Identity Events.Writer
 		Events.StartScheduler Events.StopScheduler MetricNames.Alias MetricNames.Constants Heartbeat.AckRequest
-		Accounts.SetPasswords Replication.AckReceiver Sessions.KillSoftly`)
+		Accounts.SetPasswords Replication.AckReceiver Sessions.KillSoftly Writes.LimitLogins Writes.UnlimitLogins`)
 	var check func(name string, v reflect.Value)
 	check = func(name string, v reflect.Value) {
 		switch {
@@ -85,7 +85,7 @@ var capabilityUsers = map[string]string{
 	"ClonePlugin":    "instance/mycnf/",
 	"KeepsRelayLog": `controllers/topology/internal/switchover/catchup/ controllers/topology/sim/ instance/agent/ instance/mysql/
 		instance/internal/async/relaylog/ instance/internal/replicacluster/follower/connection`,
-	"KillEndsAckWait": "instance/internal/diskfull/lock.go instance/mysql/",
+	"KillEndsAckWait": "instance/internal/diskfull/lock.go instance/internal/mariadb/cancelguard/ instance/mysql/",
 	"OneAck":          "controllers/semisync/",
 	"EarlyStopHangs":  "instance/mysqld/",
 	"Stamps": `instance/internal/replicacluster/follower/heartbeats instance/manager/ instance/mysql/ instance/provision/
