@@ -32,6 +32,7 @@ const (
 	justResumed
 	lateLabel
 	lateLocalWrite
+	reconnectedToRewound
 	lostBeforeDemotion
 	forkedByForce
 
@@ -92,12 +93,13 @@ var limits = [excuseCount]limit{
 	userAcceptedLoss:     {"the user accepted the loss of a commit", failoverPage, "## Accept a loss"},
 	promotionForced:      {"a commit is lost in a forced promotion", guaranteesPage, "unless you force the promotion"},
 
-	revokedWritable:    {"a revoked primary is still writable", guaranteesPage, "replaced primary can stay writable"},
-	justResumed:        {"a replaced primary is writable just after its machine resumed", guaranteesPage, "until its watchdog or manager runs"},
-	lateLabel:          {"a late request labels a former primary", guaranteesPage, "A delayed request can label a former primary"},
-	lateLocalWrite:     {"a replica's own write just before its election or attachment is not noticed", guaranteesPage, "from about 3 s before its election"},
-	lostBeforeDemotion: {"a write that a failover lost before the demotion is errant", guaranteesPage, "that a failover lost before the demotion"},
-	forkedByForce:      {"a forced promotion on MariaDB leaves a replica diverged", guaranteesPage, "a replica that was ahead at a forced promotion"},
+	revokedWritable:      {"a revoked primary is still writable", guaranteesPage, "replaced primary can stay writable"},
+	justResumed:          {"a replaced primary is writable just after its machine resumed", guaranteesPage, "until its watchdog or manager runs"},
+	lateLabel:            {"a late request labels a former primary", guaranteesPage, "A delayed request can label a former primary"},
+	lateLocalWrite:       {"a replica's own write just before its election or attachment is not noticed", guaranteesPage, "from about 3 s before its election"},
+	reconnectedToRewound: {"a receiver with rolled-back commits reconnects by itself", guaranteesPage, "reconnects by itself to a rewound primary"},
+	lostBeforeDemotion:   {"a write that a failover lost before the demotion is errant", guaranteesPage, "that a failover lost before the demotion"},
+	forkedByForce:        {"a forced promotion on MariaDB leaves a replica diverged", guaranteesPage, "a replica that was ahead at a forced promotion"},
 
 	tooFew:          {"too few working instances reach each other and the API server", guaranteesPage, "too few instances to commit"},
 	needsReclone:    {"the instances that are needed have diverged or have no data", guaranteesPage, "have diverged or have no data"},

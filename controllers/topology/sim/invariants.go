@@ -331,7 +331,11 @@ func (w *World) attachedTo(s *server) {
 		return
 	}
 	held := s.contents()
-	if errant := w.withoutLateWrites(held.minus(&source.ever), s.attached); !errant.empty() {
+	switch errant := w.withoutLateWrites(held.minus(&source.ever), s.attached); {
+	case errant.empty():
+	case s.reconnectedAlone(errant):
+		w.excuse(reconnectedToRewound)
+	default:
 		w.violate("I4", "%s is attached to %s and holds transactions that it never had: %v", name(s.n), name(s.source), errant.list())
 	}
 }

@@ -35,6 +35,8 @@ func (w *World) lacksAlone() string {
 		return "no transaction was acknowledged although enough replicas could"
 	case w.indebted(n) != "":
 		return w.indebted(n) + " still reports that it may have lost its relay log"
+	case w.keepsRolledBack(s) != "":
+		return w.keepsRolledBack(s) + " still replicates with transactions that the primary rolled back"
 	case w.undrained(n):
 		return name(n) + " is the primary on a cordoned node, and another instance could be promoted"
 	case w.removable(n):

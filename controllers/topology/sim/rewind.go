@@ -117,16 +117,40 @@ func (m *manager) cut(keep gtid.Set, generation int64) {
 			continue
 		}
 		removed.add(e.id)
+		s.rolledBack.add(e.id)
 		if w.led.succeeded.has(e.id) {
 			w.violate("W1", "%s rolled back transaction %d, which a client saw succeed", m.me(), e.id)
 		}
 	}
 	m.say("rewinds: rolls back the last %d transactions of the binary log", len(s.log)-end)
-	s.log, s.ever = s.log[:end], s.ever.minus(&removed)
+	s.log, s.ever, s.rewoundAt = s.log[:end], s.ever.minus(&removed), w.t
 	s.rewind = &protocol.Rewind{Generation: generation, Removed: had.Minus(w.sets.of(s.numbers(s.log))), File: "rewound", At: w.date(m.p)}
 	if w.rewinds++; !w.rules.KeepUUID {
 		s.renamed = uint8(foreign + w.rewinds) // #nosec G115 -- at most spareUUIDs more
 	}
+}
+
+// reconnectedAlone reports whether a replica's receiver has run since before its source was rewound, and the errant
+// transactions are among those that the source rolled back. Its manager has then had no part in the connection.
+func (s *server) reconnectedAlone(errant content) bool {
+	others := errant.minus(&s.upstream.rolledBack)
+	return others.empty() && s.attached < s.upstream.rewoundAt
+}
+
+// keepsRolledBack returns a replica that still receives from the primary although it holds transactions that the primary
+// rolled back, or "". A lasting fault may keep the operator from detaching it.
+func (w *World) keepsRolledBack(primary *server) string {
+	for _, i := range w.inst {
+		s := i.srv
+		if w.lasting || primary.rolledBack.empty() || s.upstream != primary || !s.receives() {
+			continue
+		}
+		held := s.contents()
+		if errant := held.minus(&primary.ever); !errant.empty() && s.reconnectedAlone(errant) {
+			return name(s.n)
+		}
+	}
+	return ""
 }
 
 // killIfBlocked ends the drain of a step-down that leaves blocked commits to a rewind.

@@ -38,6 +38,9 @@ type volume struct {
 	hangs bool
 	// ever is every transaction that this log has ever held, unless a rewind removed it.
 	ever content
+	// rolledBack is what its rewinds removed, and rewoundAt the time of the last.
+	rolledBack content
+	rewoundAt  time.Duration
 	// leftHistory is true once it has found that the primary has another transaction under one of its GTIDs.
 	leftHistory bool
 	mariadbVolume
