@@ -47,7 +47,15 @@ func timeoutDisproved(view *plan.View) bool {
 // even with a Proof.
 func Lossless(view *plan.View, t *api.PrimaryTransition, risk plan.Risk) bool {
 	elected := t.From != "" && t.To != "" && t.Cause != api.CauseAcceptedLoss
-	return t.Kind == api.TransitionSwitchover || elected && risk == plan.Risk{} && !doubt(view).Exists()
+	return t.Kind == api.TransitionSwitchover || elected && risk == plan.Risk{} && !doubt(view).Exists() && !inheritsLoss(view)
+}
+
+// inheritsLoss reports whether an election replaces a failover that may have given up commits. Their holders may be marked
+// as diverged by now, so that this election does not count them.
+func inheritsLoss(view *plan.View) bool {
+	stored := &view.Cluster.Status
+	t := stored.PendingTransition()
+	return t != nil && t.Kind == api.TransitionFailover && t.To != "" && !t.Lossless && len(stored.DivergedInstances) > 0
 }
 
 // KeptCommits reports whether the primary has every confirmed commit of the earlier primary in this record. The stored
