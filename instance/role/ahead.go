@@ -12,7 +12,7 @@ import (
 func errantOf(f Facts, i Intent, primary Peer) (errant gtid.Set, ahead bool) {
 	extra := f.MySQL.ErrantIn(i.Timeline, primary.Executed, primary.ServerUUID)
 	// A receiver that has reconnected to a rewound server counts what that server rolled back as sent by it.
-	rolledBack := i.RolledBack.Union(primary.RolledBack).Intersect(f.MySQL.Held())
+	rolledBack := i.rolledBack().Union(primary.RolledBack).Intersect(f.MySQL.Held())
 	extra = extra.Union(rolledBack.Minus(primary.Executed).Minus(f.MySQL.WithoutData))
 	if extra.IsEmpty() || !i.Replica.FollowsSource() || !f.MySQL.ReusedIn(i.Timeline).IsEmpty() {
 		return extra, false

@@ -251,8 +251,9 @@ type Intent struct {
 	Diverged bool
 	// Rewound is true if this instance was rewound as a former primary, which gave it a new server UUID.
 	Rewound bool
-	// RolledBack is what the recorded rewinds of all instances removed.
-	RolledBack gtid.Set `json:",omitzero"`
+	// RolledBack is what the recorded rewinds of all instances removed, or nil. It is a pointer so that an Intent stays
+	// comparable.
+	RolledBack *gtid.Set `json:",omitempty"`
 	// Leaving is true if a scale-down is removing or has removed this instance. Its held set must stop growing.
 	Leaving bool
 	// Awaited is set while a requested switchover or a stopping primary waits for this instance to catch up.

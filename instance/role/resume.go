@@ -39,7 +39,7 @@ func resume(f Facts, i Intent) Decision {
 		// The server would reuse its lost GTIDs, and a replica that has the originals would skip the new transactions.
 		// Any other transaction that it sent and then lost would become errant on the replica without being detected;
 		// see protocol.MySQL.Errant. One that a rewind removed is detected, by errantOf.
-		sent := p.sentBy(m.ServerUUID).Minus(i.RolledBack)
+		sent := p.sentBy(m.ServerUUID).Minus(i.rolledBack())
 		if lost := i.Timeline.BySource(p.Held, m.ServerUUID).Union(sent).Minus(m.Executed); !lost.IsEmpty() {
 			return refuseResume(f, fmt.Sprintf("%s has %s that this server has lost: %s", p.Instance, transactions(lost), lost))
 		}

@@ -46,15 +46,26 @@ func progressOf(c *api.Cluster) Progress {
 	return NotBegun
 }
 
-// RolledBack returns what the rewinds in a status removed. A set that does not parse counts as empty.
-func RolledBack(s *api.ClusterStatus) gtid.Set {
+// RolledBack returns what the rewinds in a status removed, or nil if it has none. A set that does not parse counts as empty.
+func RolledBack(s *api.ClusterStatus) *gtid.Set {
+	if len(s.Rewinds) == 0 {
+		return nil
+	}
 	var removed gtid.Set
 	for _, r := range s.Rewinds {
 		if set, err := gtid.Parse(r.GTIDSet); err == nil {
 			removed = removed.Union(set)
 		}
 	}
-	return removed
+	return &removed
+}
+
+// rolledBack returns RolledBack, which is empty for nil.
+func (i Intent) rolledBack() gtid.Set {
+	if i.RolledBack == nil {
+		return gtid.Set{}
+	}
+	return *i.RolledBack
 }
 
 // Rewind is how a MySQL server starts, and why.

@@ -262,7 +262,7 @@ func TestAReplicaWithRewoundCommitsIsNotAttached(t *testing.T) {
 		}, role.Wait, errant},
 		{"nor does it keep the rewound server read-only", promoted, func(s *scenario) {
 			p := &s.f.Peers.Answers[0]
-			p.SourceUUID, p.Received, s.i.RolledBack = uuidB, s.set(uuidA+":1-102"), s.set(uuidA+":101-102")
+			p.SourceUUID, p.Received, s.i.RolledBack = uuidB, s.set(uuidA+":1-102"), new(s.set(uuidA+":101-102"))
 		}, role.OpenWrites, nil},
 		{"unless the user has replayed them", healthyReplica, func(s *scenario) {
 			recorded(s)

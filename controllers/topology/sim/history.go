@@ -73,7 +73,7 @@ var historyMutants = []Mutant{
 
 func forgetRewinds(r *Rules) {
 	r.Role = func(f role.Facts, i role.Intent) role.Decision {
-		i.RolledBack = gtid.Set{}
+		i.RolledBack = nil
 		return role.Decide(withPeers(f, func(p *role.Peer) { p.RolledBack = gtid.Set{} }), i)
 	}
 }
