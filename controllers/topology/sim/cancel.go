@@ -231,6 +231,20 @@ func (w *World) excuseCancelled(lost content) content {
 	return rest
 }
 
+// withoutKeptByLapse returns an instance's commits without those that a cancel made succeed on another instance, whose
+// volume still has them and records the lapse. Discarding a copy of those loses nothing.
+func (w *World) withoutKeptByLapse(commits content, n int) content {
+	for _, i := range w.inst {
+		if i.n == n || i.srv.storedLapse == nil {
+			continue
+		}
+		held := i.srv.contents()
+		kept := held.minus(new(held.minus(&w.cancels.through)))
+		commits = commits.minus(&kept)
+	}
+	return commits
+}
+
 // excuseUnnoticed returns the discarded commits without those that a cancel made succeed just before their server died.
 func (w *World) excuseUnnoticed(discarded content) content {
 	rest := discarded.minus(&w.cancels.unnoticed)

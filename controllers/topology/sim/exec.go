@@ -77,7 +77,8 @@ func (m *manager) renewThen(then func()) {
 // keep running. Requests and signals wait until the new binary has started.
 func (m *manager) exec(kind FaultKind) bool {
 	handover, ok := m.leaseHolder.state.Handover(m.now())
-	if !ok || !m.mayExec() {
+	replaced := m.w.inst[m.n].mgr != m // pauseManager would pause the manager of the next Pod
+	if !ok || replaced || !m.mayExec() {
 		return false
 	}
 	w, pod := m.w, m.pod

@@ -165,6 +165,7 @@ func (e *execution) checkDiscard(a core.Action) {
 	if r := e.decision.Status.Repair(a.Instance); r != nil && r.Errant != nil && r.Errant.File != "" && r.Errant.Problem == "" {
 		only = only.minus(new(w.shutdown.confirmed.minus(&w.led.acked)))
 	}
+	only = w.withoutKeptByLapse(only, n)
 	unconfirmed := only.minus(&w.led.succeeded)
 	if lost := w.excuseUnnoticed(only.minus(&unconfirmed)); !lost.empty() {
 		w.violate("I6", "the operator deletes the PVC of %s, with acknowledged transactions that the primary %s lacks: %v", a.Instance, name(primary), lost.list())
