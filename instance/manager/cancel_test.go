@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"syscall"
@@ -17,6 +18,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
@@ -225,4 +227,33 @@ func TestCrashRecoveryKeepsACancelledCommitAfterALosslessFailover(t *testing.T) 
 	r := c.start(1).await("running", cancelTimeout, func(r protocol.Report) bool { return r.MySQL != nil })
 	g.Expect(r.MySQL.Executed.String()).To(Equal(logged.String()))
 	g.Expect(r.Lapse).NotTo(BeNil())
+}
+
+// The replica answers the primary's probe, and reports that it is connected until its network timeout.
+func TestLoginsAreLimitedWhenOnlyTheReplicationStreamIsDropped(t *testing.T) {
+	if _, err := exec.LookPath("nft"); err != nil {
+		t.Skip("dropping packets needs nft")
+	}
+	g, one, two := cancelPair(t)
+	nft := func(rules string) {
+		out, err := exec.CommandContext(t.Context(), "nft", rules).CombinedOutput()
+		g.Expect(err).NotTo(HaveOccurred(), string(out))
+	}
+	ports, err := mysql.StreamPorts(t.Context(), one.server)
+	g.Expect(ports, err).To(HaveLen(1))
+	writer := one.session()
+	nft(fmt.Sprintf("add table ip stream; add chain ip stream in { type filter hook prerouting priority 0; }; "+
+		"add rule ip stream in ip saddr %s tcp dport %d drop", one.Listen, ports[0]))
+	began := time.Now()
+	result := writer.begin(t.Context(), "INSERT INTO t VALUES ()")
+	g.Eventually(func() bool {
+		g.Expect(result).NotTo(Receive(), "the replica has reconnected before any limit")
+		return sqlconn.Errno(one.onNewConnection("DO 0")) == errnoLoginLimit
+	}).Should(BeTrue())
+	t.Logf("logins are refused after %s", time.Since(began).Round(time.Millisecond))
+	g.Expect(two.reporter.Fresh(t.Context())).To(Satisfy(acknowledging("c-1")), "the replica has not noticed")
+
+	nft("delete table ip stream")
+	g.Eventually(result).Should(Receive(Succeed()))
+	g.Eventually(one.onNewConnection).WithArguments("DO 0").Should(Succeed())
 }

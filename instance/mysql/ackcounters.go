@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
+
+	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
 // AckCounters are the status variables of the semi-sync source. They are zero without the plugin.
@@ -48,4 +51,26 @@ func ReadAckCounters(ctx context.Context, s *Server) (AckCounters, error) {
 		return AckCounters{}, err
 	}
 	return c, nil
+}
+
+// StreamPorts returns the remote port of each TCP connection that reads the binary log.
+func StreamPorts(ctx context.Context, s *Server) ([]uint16, error) {
+	results, err := sqlconn.NamedResults(ctx, s.reader, s.d.Sessions.List)
+	if err != nil {
+		return nil, fmt.Errorf("listing the replication streams: %w", err)
+	}
+	var ports []uint16
+	for _, session := range results[0] {
+		host := session["Host"]
+		colon := strings.LastIndex(host, ":")
+		if colon < 0 || !strings.HasPrefix(session["Command"], "Binlog Dump") {
+			continue
+		}
+		port, err := strconv.ParseUint(host[colon+1:], 10, 16)
+		if err != nil {
+			return nil, fmt.Errorf("reading the port of a replication stream: %w", err)
+		}
+		ports = append(ports, uint16(port))
+	}
+	return ports, nil
 }

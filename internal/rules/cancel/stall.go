@@ -31,6 +31,8 @@ const (
 	Mute
 	// Answered: the mysqld of one has responded.
 	Answered
+	// Undelivered: the network delivers no replication stream. It overrides what a probe has found.
+	Undelivered
 )
 
 // Stall decides from successive readings whether logins are limited. The zero value has seen none.
@@ -80,6 +82,8 @@ func (s Stall) Observe(now Reading, found Contact) Stall {
 // timeout returns how many readings a probe without an answer may take.
 func (s Stall) timeout(found Contact) int {
 	switch {
+	case found == Undelivered:
+		return 0
 	case found == Mute:
 		return muteReadings
 	case s.wasAnswered:

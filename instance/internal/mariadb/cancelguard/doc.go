@@ -5,13 +5,13 @@
 // the wait. There are two defenses:
 //
 //   - A driver cancels a statement on a new connection. So while commits wait and no replica answers, the Guard limits
-//     each account to one connection (cancel.Stall, probe.go).
+//     each account to one connection (cancel.Stall, probe.go, streams.go).
 //   - A commit that finishes without an acknowledgement anyway is a lapse. The Guard reports it and stores it on the
 //     volume (lapse.go). It then commits a transaction of its own, whose acknowledgement ends the lapse.
 //
 // Invariants:
 //
-//   - Logins are not limited while a replica that acknowledges can be reached and runs, however long commits wait.
+//   - Logins are not limited while a replica that acknowledges runs and receives its stream, however long commits wait.
 //   - The limit is a state of the server apart from refusing clients (ADR 7). It never admits a refused client, and
 //     does not affect readiness or routing.
 //   - A new Guard lifts a limit that it finds, and the manager does not exec while one is set.

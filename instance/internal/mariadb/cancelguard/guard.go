@@ -38,6 +38,8 @@ type server struct {
 	position    func(context.Context) (string, error)
 	limitLogins func(ctx context.Context, limit bool) error
 	requestAck  func(context.Context) error
+	streamPorts func(context.Context) ([]uint16, error)
+	sockets     func() (string, error)
 }
 
 // Guard watches the commits of one server. It does nothing on a flavor where a kill does not end a commit's wait.
@@ -48,9 +50,10 @@ type Guard struct {
 	source                    atomic.Bool
 	wake, unstored, uncovered clock.Signal
 
-	// stall and probe belong to Run.
-	stall cancel.Stall
-	probe *probe
+	// stall, probe and undelivered belong to Run. undelivered counts the readings in a row at which streamsRetransmit.
+	stall       cancel.Stall
+	probe       *probe
+	undelivered int
 
 	// limiting is held while the limit is changed, and across an exec. It guards unlimited, which is true if the server
 	// is known to have no limit.
@@ -73,6 +76,8 @@ func New(o Options) *Guard {
 		counters:    func(ctx context.Context) (mysql.AckCounters, error) { return mysql.ReadAckCounters(ctx, s) },
 		limitLogins: func(ctx context.Context, limit bool) error { return mysql.LimitLogins(ctx, s, limit) },
 		requestAck:  func(ctx context.Context) error { return mysql.RequestAck(ctx, s) },
+		streamPorts: func(ctx context.Context) ([]uint16, error) { return mysql.StreamPorts(ctx, s) },
+		sockets:     readSockets,
 		position: func(ctx context.Context) (string, error) {
 			m, err := s.Read(ctx)
 			if err != nil {
@@ -146,7 +151,7 @@ func (g *Guard) check(ctx context.Context) error {
 // trackStall updates the stall, and runs the probe that it calls for.
 func (g *Guard) trackStall(ctx context.Context, now mysql.AckCounters) {
 	before, earlier := g.stall, g.probe
-	g.stall = before.Observe(cancel.Reading(now), g.probe.found())
+	g.stall = before.Observe(cancel.Reading(now), g.contact(ctx))
 	if g.probe != nil && !g.stall.Probes() {
 		g.probe.stop()
 		g.probe = nil

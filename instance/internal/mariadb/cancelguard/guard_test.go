@@ -40,6 +40,7 @@ func newFixture(t *testing.T) *fixture {
 		Contact: primaryprobe.Options{Instance: "c-1", Cluster: func() *api.Cluster { return &f.cluster }},
 	})
 	f.server.counters = func(context.Context) (mysql.AckCounters, error) { return f.counters, nil }
+	f.server.streamPorts = func(context.Context) ([]uint16, error) { return nil, nil }
 	f.server.position = func(context.Context) (string, error) { return "0-1-7", nil }
 	f.server.limitLogins = func(_ context.Context, limit bool) error { f.limited = limit; return nil }
 	return f
