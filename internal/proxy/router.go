@@ -37,6 +37,8 @@ type view struct {
 // seat is a session's place on a server, from before it dials.
 type seat struct {
 	server route.Server
+	// pod is the first known route.Route.Pod of server. router.mu guards it.
+	pod string
 	// wake and evict must not block.
 	wake  func()
 	evict context.CancelCauseFunc
@@ -69,6 +71,10 @@ func (r *router) set(to route.Route) {
 	for s := range r.seats {
 		if s.server != to.Server {
 			s.evict(closing.Because(closing.Failover, "%s has replaced %s as the primary", to.Server.Host, s.server.Host))
+			continue
+		}
+		if s.pod = cmp.Or(s.pod, to.Pod); to.Pod != "" && s.pod != to.Pod {
+			s.evict(closing.Because(closing.Failover, "the primary %s has restarted in a new Pod", to.Server.Host))
 			continue
 		}
 		s.overdue.Store(to.Phase == route.Draining)
@@ -110,7 +116,7 @@ func (r *router) tryTake(s *seat) *view {
 	defer r.mu.Unlock()
 	v := r.current.Load()
 	if v.Phase == route.Serving {
-		s.server, r.seats[s] = v.Server, struct{}{}
+		s.server, s.pod, r.seats[s] = v.Server, v.Pod, struct{}{}
 	}
 	return v
 }

@@ -66,6 +66,9 @@ const (
 // State is one manager's view of the roles.
 type State struct {
 	Phase Phase `json:"phase"`
+	// Pod identifies the sender's Pod and its node's boot, which no connection outlasts. An instance's address does not,
+	// because it may be that of a Service. Older managers send none.
+	Pod string `json:"pod,omitempty"`
 	// Drain identifies the drain while Draining.
 	Drain uint64 `json:"drain,omitempty"`
 	// Primary is the primary of Epoch. It is empty if the sender knows of none.

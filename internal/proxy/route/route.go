@@ -9,7 +9,7 @@ type Phase uint8
 const (
 	// NoPrimary holds new connections. Sessions that have a server keep it.
 	NoPrimary Phase = iota
-	// Serving sends all sessions to Route.Server, and closes those on any other server.
+	// Serving sends all sessions to Route.Server, and closes those on any other server or Pod.
 	Serving
 	// Draining holds new connections, and moves each session off Route.Server when its transaction ends.
 	Draining
@@ -30,6 +30,8 @@ type Route struct {
 	Phase Phase
 	// Server is set while Serving or Draining.
 	Server Server
+	// Pod changes when Server has lost its connections, possibly without closing them. It is empty if unknown.
+	Pod string
 	// Cause is for the client's error message in the other phases. It includes the remedy.
 	Cause string
 	// Drain is set while Draining.

@@ -87,9 +87,9 @@ func (v *view) route() route.Route {
 		}
 		server := route.Server{Host: api.InstanceHost(v.namespace, p.name), Address: netip.AddrPortFrom(p.address, api.PortMySQL).String()}
 		if p.state.Phase == rolestream.Draining {
-			return route.Route{Phase: route.Draining, Server: server, Drain: p.drain}
+			return route.Route{Phase: route.Draining, Server: server, Pod: p.state.Pod, Drain: p.drain}
 		}
-		return route.Route{Phase: route.Serving, Server: server}
+		return route.Route{Phase: route.Serving, Server: server, Pod: p.state.Pod}
 	}
 	why, instance := v.diagnose()
 	r := route.Route{Phase: route.NoPrimary, Cause: v.describe(why, instance)}

@@ -81,6 +81,22 @@ func TestAReplacedPodIsFoundWhileDNSHasItsOldAddress(t *testing.T) {
 	})
 }
 
+func TestTheRouteShowsANewPodAtTheSameAddress(t *testing.T) {
+	inWorld(t, func(w *world) {
+		s := state(serving, 1, 1)
+		s.Pod = "former"
+		first := w.start(1, s)
+		w.watch()
+		first.stop()
+		pass(time.Minute)
+		w.Expect(w.current().Pod).To(Equal("former"), "a broken stream changes nothing")
+		s.Pod = "new"
+		w.start(1, s)
+		pass(lastRetry)
+		w.Expect(w.current().Pod).To(Equal("new"))
+	})
+}
+
 func TestDiscoveryNeedsNoFirstInstance(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.names.Store(host(1), ip(1))

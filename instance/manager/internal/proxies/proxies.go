@@ -58,6 +58,8 @@ type Options struct {
 type Subsystem struct {
 	Options
 	hub *hub.Hub
+	// pod is rolestream.State.Pod.
+	pod string
 
 	// mu keeps a state from overtaking a later one.
 	mu   sync.Mutex
@@ -72,7 +74,7 @@ type Subsystem struct {
 // New builds the subsystem.
 func New(o Options) *Subsystem {
 	o.Log = o.Log.WithName("proxies")
-	return &Subsystem{Options: o, peerMoved: clock.NewSignal(), addresses: map[string]netip.Addr{}, hub: hub.New(hub.Options{
+	return &Subsystem{Options: o, pod: podID(o.PodUID), peerMoved: clock.NewSignal(), addresses: map[string]netip.Addr{}, hub: hub.New(hub.Options{
 		TLS: o.Control.Certificates.AnonymousTLS(), Drained: o.Role.Wake, Log: o.Log,
 		Marked: func(ctx context.Context) (map[string]bool, error) { return mysql.MarkedSessions(ctx, o.Server.SQL) },
 	})}
@@ -170,6 +172,7 @@ func (s *Subsystem) refresh() {
 func (s *Subsystem) publish() {
 	if c := s.Cluster(); c != nil {
 		s.last = observation{cluster: c, report: s.Reports.Report(), group: s.Group, hold: s.hold, last: s.last, addresses: s.peerAddresses()}.state()
+		s.last.Pod = s.pod
 		s.hub.Publish(s.last)
 	}
 }
