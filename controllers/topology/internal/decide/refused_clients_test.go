@@ -12,14 +12,22 @@ func refusingClients() *World {
 	w := Healthy().SemiSync(1, api.DurabilityRequired)
 	i := w.Inst(1)
 	i.Pod.Ready, i.Report.MySQL.Offline, i.Report.MySQL.SemiSync.SourceEnabled = false, true, true
-	i.Report.Role.Doing = "waiting for a replica"
+	i.Report.MySQL.SemiSync.WaitFor, i.Report.MySQL.SemiSync.Clients = 1, 0
 	return w
 }
 
 func TestAPrimaryThatRefusesClientsReportsWhatItWaitsFor(t *testing.T) {
 	d := refusingClients().Decide()
 	wantSummary(t, d, api.PhaseDegraded, api.ReasonSemiSyncStalled)
-	Want(t, d, HasMessagePrefix("writes are blocked: c1-1 refuses clients: waiting for a replica"))
+	Want(t, d, HasMessagePrefix("writes are blocked: c1-1 refuses clients until enough semi-sync replicas hold its last transactions (needed: 1, connected: 0)"))
+}
+
+func TestAPrimaryThatRefusesClientsIsNotReplacedAsUnrouted(t *testing.T) {
+	w := refusingClients()
+	w.Cluster.Status.PrimaryUnroutedSince = Unrouted(api.PrimaryLeaseTTL).Cluster.Status.PrimaryUnroutedSince
+	if d := w.Decide(); d.Status.PrimaryTransition != nil || d.Status.PrimaryUnroutedSince != nil {
+		t.Errorf("the transition is %+v and primaryUnroutedSince %v, want neither", d.Status.PrimaryTransition, d.Status.PrimaryUnroutedSince)
+	}
 }
 
 func TestAPrimaryThatRefusesClientsDoesNotBlockANewReplica(t *testing.T) {

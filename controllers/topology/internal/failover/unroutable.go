@@ -26,6 +26,9 @@ func TrackRouting(p *plan.Plan) {
 		p.Status.PrimaryUnroutedSince = nil
 	case i.Pod.Ready && (i.Report != nil || i.Pod.Role == api.RolePrimary):
 		p.Status.PrimaryUnroutedSince = nil
+	case i.RefusesClients() && p.Snapshot.Lease.HeldBy(i.Name):
+		// It waits for ackers, and so would a successor. If a partition is the cause, PrimaryStalled replaces it.
+		p.Status.PrimaryUnroutedSince = nil
 	case i.Report == nil && !i.Asked:
 		// Nothing is known yet.
 	case p.Status.PrimaryUnroutedSince == nil:

@@ -18,7 +18,7 @@ func Isolated(view *plan.View) bool {
 	}
 	primary := view.InstanceOrEmpty(view.Status.CurrentPrimary).Report
 	// A primary that was told to stop no longer shows that its commits waited.
-	blocked := primary.AcksMissing() || primary != nil && view.FailingOver()
+	blocked := primary.AcksMissing() || primary != nil && (view.FailingOver() || view.Primary().RefusesClients())
 	left := view.Names(func(i *snapshot.Instance) bool {
 		// One that the operator cannot reach may be on the primary's side.
 		return mayAcknowledge(view, i) && !partitioned(view, i) && (i.Running() || i.Report == nil && !blocked && !view.Status.Excluded(i.Name))
