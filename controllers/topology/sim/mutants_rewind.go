@@ -19,8 +19,11 @@ var rewindMutants = []Mutant{
 	{Name: "a crashed primary waits for the API server", change: recoverWith(func(c *role.Crash) { c.Live, c.Waited = true, time.Hour }), config: rewinding, scene: isolatedWhileCommitting},
 	{Name: "a crashed primary starts when an election needs it", change: recoverWith(func(c *role.Crash) { c.Failover, c.Waited = role.NotBegun, 0 }), config: rewinding, scene: neededAlone},
 	{Name: "blocked commits are not released before a rewind", change: func(r *Rules) { r.ReleaseBlocked = true }, config: rewinding, scene: isolatedWhileCommitting},
-	{Name: "a rewound server gets a new UUID", change: func(r *Rules) { r.KeepUUID = true }, config: Config{Instances: 4, SemiSync: 2, Rewind: true}, scene: cutOutlivesOnAReplica},
+	{Name: "a rewound server gets a new UUID", change: keepUUID, config: Config{Instances: 4, SemiSync: 2, Rewind: true}, scene: cutOutlivesOnAReplica},
 }
+
+// keepUUID also removes the second guard: the search for reused GTIDs before a replica is attached.
+func keepUUID(r *Rules) { r.KeepUUID, r.AttachUncompared = true, true }
 
 // recoverWith falsifies the input of every recovery decision.
 func recoverWith(change func(*role.Crash)) func(*Rules) {
