@@ -184,8 +184,8 @@ func oneAtATime(p *plan.Plan, _ string) string {
 
 func anotherCatchesUp(p *plan.Plan, name string) string {
 	for _, other := range p.Status.InstanceNames {
-		// A replica that cannot write never catches up, and must not keep a server that is down from being repaired.
-		futile := p.InstanceOrEmpty(other).StorageProblem() != "" && !p.InstanceOrEmpty(name).Running()
+		// A replica that cannot write never catches up, and must not block the repair of one that receives nothing.
+		futile := p.InstanceOrEmpty(other).StorageProblem() != "" && !p.Standing(name).Replica().Receiving
 		if s := p.Standing(other); other != name && s.Replica().Following && !s.UpToDate() && !futile {
 			return other + " has not caught up with the primary yet"
 		}
