@@ -265,14 +265,16 @@ func (w *World) mayAwaitBootAlone() bool {
 	})
 }
 
-// lacksLapse reports whether a server lacks commits that the status records as unacknowledged, and so may not be
-// promoted.
+// lacksLapse reports whether a server lacks commits that the status or the primary's volume records as unacknowledged, and
+// so may not be promoted.
 func (w *World) lacksLapse(s *server) bool {
-	st := &w.api.cluster.c.Status
-	if w.cfg.Preferred || !lapsed(st) {
+	if w.cfg.Preferred {
 		return false
 	}
-	t := w.api.cluster.timeline
-	seen := t.Resolve(unresolved(st.SemiSync.Lapse.Executed))
-	return st.SemiSync.Lapse.Outsiders && st.CurrentPrimary != name(s.n) || !t.Resolve(s.heldSet()).Contains(seen)
+	st, t := &w.api.cluster.c.Status, w.api.cluster.timeline
+	lacks := func(executed string) bool { return !t.Resolve(s.heldSet()).Contains(t.Resolve(unresolved(executed))) }
+	if l := w.inst[w.primaryNow()].srv.storedLapse; l != nil && lacks(l.Executed) {
+		return true
+	}
+	return lapsed(st) && (st.SemiSync.Lapse.Outsiders && st.CurrentPrimary != name(s.n) || lacks(st.SemiSync.Lapse.Executed))
 }
