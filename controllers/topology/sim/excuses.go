@@ -47,6 +47,7 @@ const (
 	shutdownAwaited
 	bootAwaited
 	stopAwaited
+	timeoutRepeats
 	nodeNotDeleted
 
 	// A rollout or a repair may be disturbed, and need not finish.
@@ -111,6 +112,7 @@ var limits = [excuseCount]limit{
 	shutdownAwaited: {"dataDurability is required, and the primary is lost after a SHUTDOWN", guaranteesPage, "and mysqld does not return"},
 	bootAwaited:     {"an election waits for nodes that may be booting", failoverPage, "10 minutes after a power failure"},
 	stopAwaited:     {"a restart of all instances waits for a node that has failed", updatesPage, "not back within ten minutes"},
+	timeoutRepeats:  {"a primary without ackers waits for the semi-sync timeout twice", failoverPage, "The first commit then waits as long again"},
 	nodeNotDeleted:  {"a failover on MariaDB waits for a lost replica whose Node exists", failoverPage, "MariaDB cannot wait for two"},
 
 	lateDeletion:          {"a late request deletes a Pod for a step that the rollout has given up", guaranteesPage, "A delayed request can also restart an instance"},

@@ -57,6 +57,13 @@ func (w *World) awaitsAckers(n int) bool {
 	return w.inst[n].srv.offline && !w.cfg.Preferred && w.clean(n) < w.needed(n) && w.excuse(tooFew)
 }
 
+// mayTimeOutTwice reports whether the primary lacks ackers and has a semi-sync timeout that a run outlasts. It then
+// refuses clients for that long, and its first commit waits as long again.
+func (w *World) mayTimeOutTwice() bool {
+	n := w.primaryNow()
+	return !w.cfg.Preferred && w.inst[n].srv.accepting() && w.needed(n) == 0 && w.clean(n) < w.cfg.SemiSync
+}
+
 var readableMutants = []Mutant{
 	{Name: "clients are admitted once an acker holds what crash recovery committed", change: admitAtOnce, config: Config{FailoverDelay: 20}, scene: recoveredAlone},
 	{Name: "clients are admitted once an acker holds what MariaDB's crash recovery committed", change: admitAtOnce, config: Config{FailoverDelay: 20, MariaDB: true}, scene: recoveredAlone},

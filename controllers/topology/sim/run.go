@@ -171,6 +171,12 @@ func (w *World) recover(end time.Duration) bool {
 			return true
 		}
 	}
+	if w.violation == nil && !w.excused() && w.mayTimeOutTwice() {
+		w.excuse(timeoutRepeats)
+		if limit += ackTimeout(w.api.cluster.c); w.recoverBetween(w.t, end+limit) {
+			return true
+		}
+	}
 	if w.violation != nil {
 		return false
 	}
