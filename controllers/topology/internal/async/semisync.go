@@ -18,8 +18,8 @@ func blockedWrites(p *plan.Plan) (reason, text string) {
 		return "", ""
 	}
 	if i.RefusesClients() && !i.Pod.Ready {
-		return api.ReasonSemiSyncStalled, fmt.Sprintf("%s refuses clients until enough semi-sync replicas hold its last transactions (needed: %d, connected: %d)",
-			i.Name, i.Report.MySQL.SemiSync.WaitFor, i.Report.MySQL.SemiSync.Clients)
+		return api.ReasonSemiSyncStalled, fmt.Sprintf("%s refuses clients until enough semi-sync replicas hold its last transactions (%d needed)",
+			i.Name, i.Report.MySQL.SemiSync.WaitFor)
 	}
 	if i.Report.CommitsWait() {
 		return api.ReasonCommitsWait, "commits on " + i.Name + " do not complete, and none waits for an acknowledgement " +

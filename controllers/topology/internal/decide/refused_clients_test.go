@@ -12,14 +12,14 @@ func refusingClients() *World {
 	w := Healthy().SemiSync(1, api.DurabilityRequired)
 	i := w.Inst(1)
 	i.Pod.Ready, i.Report.MySQL.Offline, i.Report.MySQL.SemiSync.SourceEnabled = false, true, true
-	i.Report.MySQL.SemiSync.WaitFor, i.Report.MySQL.SemiSync.Clients = 1, 0
+	i.Report.MySQL.SemiSync.WaitFor = 1
 	return w
 }
 
 func TestAPrimaryThatRefusesClientsReportsWhatItWaitsFor(t *testing.T) {
 	d := refusingClients().Decide()
 	wantSummary(t, d, api.PhaseDegraded, api.ReasonSemiSyncStalled)
-	Want(t, d, HasMessagePrefix("writes are blocked: c1-1 refuses clients until enough semi-sync replicas hold its last transactions (needed: 1, connected: 0)"))
+	Want(t, d, HasMessagePrefix("writes are blocked: c1-1 refuses clients until enough semi-sync replicas hold its last transactions (1 needed)"))
 }
 
 func TestAPrimaryThatRefusesClientsIsNotReplacedAsUnrouted(t *testing.T) {
