@@ -1,8 +1,11 @@
 package cancelguard
 
 import (
+	"context"
 	"fmt"
 	"testing"
+
+	. "github.com/onsi/gomega"
 )
 
 func TestOnlyATimeoutOnEveryStreamCounts(t *testing.T) {
@@ -29,4 +32,29 @@ func TestOnlyATimeoutOnEveryStreamCounts(t *testing.T) {
 	if allRetransmit(first, nil) {
 		t.Error("got true without a stream")
 	}
+}
+
+func TestALastingTimeoutLimitsLoginsAlthoughAReplicaAnswers(t *testing.T) {
+	f := newFixture(t)
+	f.server.streamPorts = func(context.Context) ([]uint16, error) { return []uint16{0x9C41}, nil }
+	read := func(times, timeouts int) {
+		f.server.sockets = func() (string, error) { return fmt.Sprintf("1: 0:0CEA 0:9C41 01 1:0 01:1 %08X", timeouts), nil }
+		for range times {
+			if f.probe != nil {
+				e := &evidence{report: &peerReport{}}
+				e.connected.Store(true)
+				e.greeted.Store(true)
+				f.probe.replicas["c-2"] = e
+			}
+			f.read(1)
+		}
+	}
+	f.counters.Waiting = 1
+	read(100, 0)
+	read(2, 1)
+	read(1, 0)
+	read(2, 1)
+	f.Expect(f.limited).To(BeFalse(), "the retransmission has arrived")
+	read(1, 1)
+	f.Expect(f.limited).To(BeTrue())
 }
