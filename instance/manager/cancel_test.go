@@ -251,7 +251,8 @@ func TestLoginsAreLimitedWhenOnlyTheReplicationStreamIsDropped(t *testing.T) {
 		return sqlconn.Errno(one.onNewConnection("DO 0")) == errnoLoginLimit
 	}).Should(BeTrue())
 	t.Logf("logins are refused after %s", time.Since(began).Round(time.Millisecond))
-	g.Expect(two.reporter.Fresh(t.Context())).To(Satisfy(acknowledging("c-1")), "the replica has not noticed")
+	g.Expect(two.reporter.Fresh(t.Context()).MySQL.Replication.Connected).To(BeTrue(), "the replica has not noticed")
+	g.Expect(mysql.StreamPorts(t.Context(), one.server)).To(Equal(ports), "the replica has not reconnected")
 
 	nft("delete table ip stream")
 	g.Eventually(result).Should(Receive(Succeed()))
