@@ -52,7 +52,7 @@ func (p *pass) run() {
 	if p.r.State == api.RolloutHalted {
 		// Another instance may have received the target, or an earlier one, before the halt.
 		if p.restore(); !p.restoring() && !p.haltOnFailure() {
-			p.restoreEarlierFailure()
+			p.restoreLeftBehind()
 		}
 		return
 	}

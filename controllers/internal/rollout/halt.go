@@ -24,9 +24,7 @@ const (
 func (p *pass) haltOnFailure() bool {
 	for _, name := range p.r.Instances {
 		i := p.instance(name)
-		// An applier error from before the update returns before the status lists it again.
-		excused := slices.Contains(p.r.Unproven, name) && (p.outOfService(i) || i.Running() || p.writtenOff(i))
-		if i.Pod == nil || i.Stopping() || i.Revision != p.target || excused || !p.unfenced(i) {
+		if i.Pod == nil || i.Stopping() || i.Revision != p.target || p.excused(i) || !p.unfenced(i) {
 			continue
 		}
 		if p.r.State == api.RolloutHalted && slices.Contains(p.verdict().Upgraded, name) {
@@ -38,6 +36,22 @@ func (p *pass) haltOnFailure() bool {
 		}
 	}
 	return p.haltOnMissingPod()
+}
+
+// excused reports whether an updated instance's failure is put down to a fault that it had before.
+func (p *pass) excused(i *Instance) bool {
+	if !slices.Contains(p.r.Unproven, i.Name) || i.failing() && p.failoverIsStuck() {
+		return false
+	}
+	// An applier error from before the update returns before the status lists it again.
+	return p.outOfService(i) || i.Running() || p.writtenOff(i)
+}
+
+// failoverIsStuck reports whether a failed primary has not been replaced, and no update can repair it. The election may
+// be waiting for a replica that the change keeps from starting.
+func (p *pass) failoverIsStuck() bool {
+	since := p.Cluster.Status.PrimaryFailingSince
+	return since != nil && p.elapsed(since.Time, primaryDownAfter) && p.turn(p.primary()) != turnDownPrimary
 }
 
 // failure is how an instance fails with the target; empty if it does not, or not yet.
@@ -147,12 +161,45 @@ func (p *pass) restore() {
 	}
 }
 
-// restoring reports whether the halt's step is still needed. A replica that runs the previous spec does not hold up the
-// next failed instance: it may become Ready only once that one is back and a failover has completed.
+// restoreLeftBehind returns the next failing instance of a halted rollout to the stable revision. The halt keeps its
+// message, because that instance may have another fault.
+func (p *pass) restoreLeftBehind() {
+	at := slices.IndexFunc(p.members, p.leftBehind)
+	if at < 0 {
+		return
+	}
+	i := p.members[at]
+	p.withdraw(named(i.Name))
+	p.r.Step = p.newStep(i)
+	p.restore()
+}
+
+// leftBehind reports whether an instance fails on a revision that haltOnFailure does not take away from it. That is an
+// earlier target, or the present one if the instance is unproven or a restart of all instances did not reach its Pod.
+func (p *pass) leftBehind(i *Instance) bool {
+	if !i.failing() || i.Pod == nil {
+		return false
+	}
+	want := p.want(i.Name)
+	if i.Revision != p.target {
+		return p.downOnEarlierTarget(i) && want != i.Revision && want != p.target
+	}
+	stable, ok := p.Cluster.WithInputs(p.r.Stable)
+	canReturn := ok && stable.Revision() != p.target && !p.keepsTarget(i)
+	replaceable := !i.Stopping() && p.unfenced(i) && !p.onLostNode(i)
+	// haltOnFailure gives any other instance time to start.
+	overlooked := want != p.target || slices.Contains(p.r.Unproven, i.Name)
+	return canReturn && replaceable && overlooked
+}
+
+// restoring reports whether the halt's step is still needed. A replica that has the previous spec does not hold up the
+// next failed instance. It may become Ready only once that one is back and a failover has completed, or stay down.
 func (p *pass) restoring() bool {
 	if p.r.Step == nil {
 		return false
 	}
 	i := p.instance(p.r.Step.Instance)
-	return p.isPrimary(i) || !i.Running() || i.Stopping() || i.Revision != p.want(i.Name)
+	staysDown := i.Pod != nil && !i.hasOldPod(p.r.Step) && p.down(i) && (i.failing() || i.KubeletSilent())
+	settled := i.Running() || staysDown
+	return p.isPrimary(i) || !settled || i.Stopping() || i.Revision != p.want(i.Name)
 }

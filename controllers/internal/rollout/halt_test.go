@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
@@ -216,5 +218,60 @@ func TestAnUpgradedSingleInstanceKeepsItsImage(t *testing.T) {
 	w.settle().did("restart c1-1")
 	if r := w.status(); !strings.Contains(r.Message, "keeps the new image") || w.Cluster.ForInstance("c1-1").Spec.ImageName != "mysql:9.7.0" {
 		t.Errorf("%+v", r)
+	}
+}
+
+func TestAHaltRestoresEveryInstanceThatIsDownWithTheChange(t *testing.T) {
+	for name, tc := range map[string]struct {
+		given func(*world)
+		// staysDown is set if c1-2 does not start with the previous spec either.
+		staysDown bool
+	}{
+		"both have diverged":   {given: func(w *world) { w.Cluster.Status.DivergedInstances = []string{"c1-2", "c1-3"} }},
+		"both were down":       {given: func(w *world) { w.Cluster.Status.DownInstances = []string{"c1-2", "c1-3"} }},
+		"the first stays down": {given: func(w *world) { w.Cluster.Status.DownInstances = []string{"c1-2", "c1-3"} }, staysDown: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, 4)
+			stable := w.Cluster.Revision()
+			tc.given(w)
+			w.change(parameter(failsAtStart))
+			for range 60 {
+				if tc.staysDown {
+					w.crash(w.i(2))
+				}
+				w.tick()
+			}
+			w.is(api.RolloutHalted, api.ReasonServerDoesNotStart, "c1-4 is returned")
+			w.did("restart c1-2, restart c1-3, restart c1-4, restart c1-4, restart c1-2, restart c1-3")
+			if i := w.i(3); i.Revision != stable || !i.Running() {
+				t.Errorf("c1-3 has %s, want %s running", i.Revision, stable)
+			}
+		})
+	}
+}
+
+func TestAnUnprovenReplicaHaltsARolloutOnceAFailoverIsStuck(t *testing.T) {
+	for name, tc := range map[string]struct {
+		primary func(*world)
+		halts   bool
+	}{
+		"the primary is unreachable":        {func(w *world) { w.i(1).Report = nil }, true},
+		"the change may repair the primary": {func(w *world) { w.crash(w.i(1)) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, 3)
+			w.Cluster.Status.DivergedInstances = []string{"c1-2"}
+			w.change(parameter(failsAtStart)).until(1)
+			tc.primary(w)
+			w.Cluster.Status.PrimaryFailingSince = new(metav1.NewMicroTime(w.Now))
+			if r := w.decide().Status; r.State == api.RolloutHalted {
+				t.Fatalf("halted before a failover could happen: %s", r.Message)
+			}
+			w.Now = w.Now.Add(primaryDownAfter)
+			if r := w.decide().Status; (r.State == api.RolloutHalted) != tc.halts {
+				t.Errorf("%s (%s), want halted: %t", r.State, r.Message, tc.halts)
+			}
+		})
 	}
 }

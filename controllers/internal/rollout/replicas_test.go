@@ -84,3 +84,21 @@ func TestARolloutPassesReplicasThatItsLaterStepsKeepPending(t *testing.T) {
 	w.did("restart c1-2, restart c1-3")
 	w.is(api.RolloutProgressing, api.ReasonNoSwitchoverTarget, "primaryUpdateMethod")
 }
+
+func TestARolloutReportsWhyItsSwitchoverWasAborted(t *testing.T) {
+	const waits = "updating the primary c1-1: switching over to an updated replica"
+	for ended, want := range map[time.Duration]string{
+		-time.Hour: waits,
+		0:          waits + "; an attempt was aborted because of c1-2 (no watchdog), and is repeated after a pause",
+	} {
+		w := newWorld(t, 3).change(env("b")).until(2)
+		for range 10 {
+			w.Now = w.Now.Add(10 * time.Second)
+			w.decide()
+		}
+		w.Cluster.Status.Failback = &api.FailbackStatus{Instance: "c1-2", Reason: "no watchdog", EndedAt: metav1.NewTime(w.Now.Add(ended))}
+		if got := w.decide().Status.Message; got != want {
+			t.Errorf("with an attempt that ended at %s: %q, want %q", ended, got, want)
+		}
+	}
+}

@@ -355,8 +355,17 @@ func (p *pass) requestPrimaryPod(i *Instance) {
 			i.Name, protocol.MaxWarmUp.Minutes())
 	default:
 		p.recreate(method)
-		p.wait(api.ReasonRollingOut, "updating the primary %s: switching over to an updated replica", i.Name)
+		p.wait(api.ReasonRollingOut, "updating the primary %s: switching over to an updated replica%s", i.Name, p.abortedSwitchover())
 	}
+}
+
+// abortedSwitchover returns a clause with the cause of the step's last aborted switchover; empty if there was none.
+func (p *pass) abortedSwitchover() string {
+	f := p.Cluster.Status.Failback
+	if f == nil || f.EndedAt.Before(&p.r.Step.StartedAt) {
+		return ""
+	}
+	return fmt.Sprintf("; an attempt was aborted because of %s (%s), and is repeated after a pause", f.Instance, f.Reason)
 }
 
 func (p *pass) recreate(method api.PrimaryUpdateMethod) {

@@ -24,19 +24,6 @@ func (p *pass) downOnEarlierTarget(i *Instance) bool {
 	return ok && stable.Revision() != i.Revision && stable.Revision() != p.target
 }
 
-// restoreEarlierFailure returns an instance that fails on an earlier target to the stable revision, once the present
-// rollout has halted and will not reach it.
-func (p *pass) restoreEarlierFailure() {
-	at := slices.IndexFunc(p.members, func(i *Instance) bool {
-		want := p.want(i.Name)
-		return i.failing() && p.downOnEarlierTarget(i) && want != i.Revision && want != p.target
-	})
-	if at >= 0 {
-		p.r.Step = p.newStep(p.members[at])
-		p.restore()
-	}
-}
-
 // mayRunUnannotated reports whether a listed instance may have the my.cnf of a revision that its Pod's annotation does
 // not show. A manager starts its server with the listed revision, whichever one the Pod was created from.
 func (i *Instance) mayRunUnannotated(listed string) bool {

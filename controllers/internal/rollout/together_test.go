@@ -156,3 +156,16 @@ func TestALostNodeDoesNotKeepAllInstancesStopped(t *testing.T) {
 		}
 	}
 }
+
+func TestALostPrimaryDoesNotLeaveTheReplicasWithABadSpec(t *testing.T) {
+	w := newWorld(t, 3, byRecreate)
+	stable := w.Cluster.Revision()
+	w.change(parameter(failsAtStart)).until(4).decide()
+	w.i(1).Pod.Terminating, w.i(1).Report = true, nil
+	w.settle().is(api.RolloutHalted, api.ReasonServerDoesNotStart, "all instances are returned")
+	for _, i := range w.Instances[1:] {
+		if i.Revision != stable || !i.Running() {
+			t.Errorf("%s has %s, want %s running", i.Name, i.Revision, stable)
+		}
+	}
+}

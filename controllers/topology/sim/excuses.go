@@ -55,6 +55,7 @@ const (
 	downSkipped
 	rolloutAwaitsInstance
 	rolloutAwaitsTarget
+	rolloutTargetRefuses
 	moveAwaitsUser
 	repairGaveUp
 	repairNeverCompared
@@ -119,6 +120,7 @@ var limits = [excuseCount]limit{
 	downSkipped:           {"a rollout continues without a replica that is down", updatesPage, "[already down]"},
 	rolloutAwaitsInstance: {"a rollout waits for an instance that is down or partitioned", guaranteesPage, "A rollout may not finish while an instance is down or partitioned"},
 	rolloutAwaitsTarget:   {"a rollout waits for a replica that could take over", updatesPage, "`NoSwitchoverTarget`"},
+	rolloutTargetRefuses:  {"a rollout waits while every replica refuses its promotion", updatesPage, "while every replica refuses its promotion"},
 	moveAwaitsUser:        {"a move waits for an instance, a node or a halted rollout", guaranteesPage, "A move to other volumes waits too"},
 	repairGaveUp:          {"an instance has had its automatic re-clones", reinitPage, "gives up after two attempts"},
 	repairNeverCompared:   {"a re-clone is refused for a volume that was never compared", reinitPage, "its PVC was created"},

@@ -143,8 +143,16 @@ func (w *World) rolloutExcuse() excuse {
 		return rolloutAwaitsInstance
 	case w.excused() || w.clean(primary) < max(w.needed(primary), 1):
 		return rolloutAwaitsTarget
+	case w.everyTargetRefuses(primary):
+		return rolloutTargetRefuses
 	}
 	return noExcuse
+}
+
+// everyTargetRefuses reports whether a switchover was aborted, and each replica that could take over would refuse the next.
+func (w *World) everyTargetRefuses(primary int) bool {
+	accepts := func(i *instance) bool { return i.n != primary && w.isClean(i.n) && !w.listed(i.n) && !w.refuses(i.n) }
+	return w.api.cluster.c.Status.Failback != nil && !slices.ContainsFunc(w.inst, accepts)
 }
 
 // undisturbed checks a rollout that met no other fault.
