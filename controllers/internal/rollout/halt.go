@@ -40,7 +40,10 @@ func (p *pass) haltOnFailure() bool {
 
 // excused reports whether an updated instance's failure is put down to a fault that it had before.
 func (p *pass) excused(i *Instance) bool {
-	if !slices.Contains(p.r.Unproven, i.Name) || i.failing() && p.failoverIsStuck() {
+	if !slices.Contains(p.r.Unproven, i.Name) {
+		return false
+	}
+	if (i.failing() && p.failoverIsStuck()) || (i.failsToStart() && p.stepIsStuck()) {
 		return false
 	}
 	// An applier error from before the update returns before the status lists it again.
@@ -52,6 +55,22 @@ func (p *pass) excused(i *Instance) bool {
 func (p *pass) failoverIsStuck() bool {
 	since := p.Cluster.Status.PrimaryFailingSince
 	return since != nil && p.elapsed(since.Time, primaryDownAfter) && p.turn(p.primary()) != turnDownPrimary
+}
+
+// stepIsStuck reports whether the step cannot take its instance down, for no other cause than replicas that do not start.
+// Waiting would not help, and the change may be why they do not.
+func (p *pass) stepIsStuck() bool {
+	s := p.r.Step
+	if s == nil || p.r.State != api.RolloutProgressing {
+		return false
+	}
+	i := p.instance(s.Instance)
+	waits := (s.Recreate && s.Method == "") || p.r.Reason == api.ReasonNoSwitchoverTarget
+	otherCause := slices.ContainsFunc(p.members, func(m *Instance) bool {
+		available := p.whyNotServing(m) == "" && (m.Ready() || p.mayLag(m))
+		return !available && !m.failsToStart() && !p.outOfService(m)
+	})
+	return waits && i.hasOldPod(s) && i.Running() && !i.Stopping() && !otherCause && p.elapsed(s.StartedAt.Time, podTimeout)
 }
 
 // failure is how an instance fails with the target; empty if it does not, or not yet.

@@ -275,3 +275,38 @@ func TestAnUnprovenReplicaHaltsARolloutOnceAFailoverIsStuck(t *testing.T) {
 		})
 	}
 }
+
+func TestAnUnprovenReplicaHaltsARolloutThatItHoldsUp(t *testing.T) {
+	for name, tc := range map[string]struct {
+		down []string
+		// then runs once they have the change. No other Pod is deleted from then on.
+		then  func(*world)
+		halts bool
+	}{
+		"the next replica cannot be spared": {down: []string{"c1-2"}, then: func(*world) {}, halts: true},
+		"no replica can take over":          {down: []string{"c1-2", "c1-3"}, then: func(*world) {}, halts: true},
+		"the step waits for another cause":  {down: []string{"c1-2"}, then: func(w *world) { w.i(1).Pod.Ready = false }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, 3)
+			w.Cluster.Status.DownInstances = tc.down
+			for _, down := range tc.down {
+				w.crash(&w.Instances[slices.Index(w.Cluster.Status.InstanceNames, down)])
+			}
+			w.change(env("b"))
+			for n := range tc.down {
+				w.until(n + 1).crash(w.i(n + 2))
+			}
+			tc.then(w)
+			for range 3 {
+				if r := w.decide().Status; r.State == api.RolloutHalted {
+					t.Fatalf("halted at once: %s", r.Message)
+				}
+			}
+			w.Now = w.Now.Add(podTimeout)
+			if r := w.decide().Status; (r.State == api.RolloutHalted) != tc.halts {
+				t.Errorf("%s (%s), want halted: %t", r.State, r.Message, tc.halts)
+			}
+		})
+	}
+}

@@ -40,6 +40,11 @@ func (i *Instance) failing() bool {
 	return problem != "" && !i.Running()
 }
 
+// failsToStart reports whether the manager runs, and its last attempt to start the server has failed.
+func (i *Instance) failsToStart() bool {
+	return i.failing() && i.Report != nil && i.Report.Provision == nil && i.Report.Server.FailedStarts > 0
+}
+
 // outsideGroup reports whether a server with Group Replication runs and is not a member of the group.
 func (i *Instance) outsideGroup() bool { return i.Report.Group() != nil && !i.Report.Group().Joined() }
 

@@ -113,6 +113,9 @@ func (p *pass) turn(i *Instance) int {
 		if down && (len(p.members) == 1 || since != nil && p.elapsed(since.Time, primaryDownAfter) && !p.verdict().SeriesChange) {
 			return turnDownPrimary
 		}
+		if p.failsAfterRestartOfAll(i) {
+			return turnDownPrimary
+		}
 		return turnPrimary
 	}
 	if p.onLostNode(i) {

@@ -169,3 +169,13 @@ func TestALostPrimaryDoesNotLeaveTheReplicasWithABadSpec(t *testing.T) {
 		}
 	}
 }
+
+func TestACorrectionReachesAPrimaryThatFailsWhileAllRestart(t *testing.T) {
+	for reason, want := range map[string]string{api.ReasonWaking: "c1-1", "": "c1-2"} {
+		w := newWorld(t, 3, byRecreate).change(parameter(failsAtStart)).until(4)
+		w.Cluster.Status.Conditions = []metav1.Condition{{Type: api.ConditionHibernated, Status: metav1.ConditionFalse, Reason: reason}}
+		if s := w.change(parameter(static)).decide().Status.Step; s == nil || s.Instance != want {
+			t.Errorf("with the reason %q, the step is %+v, want one of %s", reason, s, want)
+		}
+	}
+}

@@ -84,10 +84,18 @@ func woken(p *plan.Plan, waking *metav1.Condition) bool {
 	switch {
 	case p.RequestedPrimary() != "":
 		return p.Instance(p.RequestedPrimary()).Running()
-	case p.Fenced(p.Status.CurrentPrimary) || i.DataGone() || i.Report != nil && i.Report.Role.ResumeRefused != "":
+	case p.Fenced(p.Status.CurrentPrimary) || cannotResume(i):
 		return othersRun(p)
 	}
 	return false
+}
+
+// cannotResume reports whether waiting for the primary is futile: its data are gone or damaged, or it refuses.
+func cannotResume(i *snapshot.Instance) bool {
+	if i.DataGone() {
+		return true
+	}
+	return i.Report != nil && (i.Report.Role.ResumeRefused != "" || (!i.Running() && i.Report.Server.DamagedExits >= damagedAfter))
 }
 
 // othersRun reports whether all other servers that can run are running. The first one up may lack transactions that

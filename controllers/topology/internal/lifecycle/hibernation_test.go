@@ -135,6 +135,12 @@ func TestPrimaryIsAwaitedAfterWakingUnlessItCannotResume(t *testing.T) {
 		{"and the data of one of the others are gone", func(w *World) { w.Resume(1).Fence(2).Inst(3).MissingVolumes = []string{"c1-3"} }, false},
 		{"and one that may hold more than the other is not up yet", func(w *World) { w.Resume(1).Fence(2) }, true},
 		{"its volume is gone", func(w *World) { w.Resume(1, 3).Inst(2).MissingVolumes = []string{"c1-2"} }, false},
+		{"it has found its data damaged once", func(w *World) {
+			w.Resume(1, 3).Inst(2).Report = &protocol.Report{Instance: "c1-2", Server: protocol.Server{State: protocol.ServerDown, DamagedExits: 1}}
+		}, true},
+		{"it keeps finding its data damaged", func(w *World) {
+			w.Resume(1, 3).Inst(2).Report = &protocol.Report{Instance: "c1-2", Server: protocol.Server{State: protocol.ServerDown, DamagedExits: 3}}
+		}, false},
 		{"it lacks what others hold", func(w *World) {
 			w.Resume(1, 3)
 			w.Inst(2).Report = SwitchedOver().Inst(2).Report
