@@ -107,6 +107,23 @@ func othersRun(p *plan.Plan) bool {
 	})
 }
 
+// startsLast reports whether the Pod of an instance beyond spec.instances must wait for the others while the Cluster wakes.
+// There may be no spare node for it, and it must not take the primary's.
+func startsLast(p *plan.Plan, name string) bool {
+	names := p.Status.InstanceNames
+	if p.Waking() == nil || len(names) <= int(p.Cluster.Spec.Instances) || name != names[len(names)-1] ||
+		name == p.Status.CurrentPrimary || name == p.RequestedPrimary() {
+		return false
+	}
+	return slices.ContainsFunc(names[:len(names)-1], func(other string) bool {
+		i := p.InstanceOrEmpty(other)
+		if i.Pod == nil {
+			return len(i.MissingVolumes) == 0
+		}
+		return !i.Pod.Running && i.Pod.Trouble == ""
+	})
+}
+
 // stopAll deletes the Pods of a hibernating Cluster, one at a time. The primary goes first, because its manager waits
 // until a replica has every commit.
 func stopAll(p *plan.Plan) {

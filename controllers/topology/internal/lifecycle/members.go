@@ -115,7 +115,7 @@ func ensure(p *plan.Plan, name string) {
 		}
 		p.Act(plan.Action{Kind: plan.CreateVolumes, Instance: name, Why: "the instance has no volume"})
 	}
-	if !i.CertificateReady || i.Pod != nil || awaitsExpansion(p, i) {
+	if !i.CertificateReady || i.Pod != nil || awaitsExpansion(p, i) || startsLast(p, name) {
 		return
 	}
 	p.Act(plan.Action{Kind: plan.CreatePod, Instance: name, Why: "the instance has no Pod",
