@@ -84,8 +84,7 @@ type Loop struct {
 	refusedAt     time.Duration
 	retryAt       time.Duration // when to retry broken replication; 0 if it is not broken
 	retried       retried
-	primaryAt     time.Duration // when this was last seen to be the primary
-	wasPrimary    bool          // whether it ever was
+	routes        routes
 	misroutedDue  time.Duration // when to check for stale client sessions again
 	readOnlyWatch readOnlyWatch
 	unresponsive  clock.Since // mysqld runs but does not respond

@@ -12,7 +12,7 @@ import (
 // because they reconnect at once while their route is stale.
 func (l *Loop) hasMisroutedClients(ctx context.Context, f *role.Facts, i role.Intent, now time.Duration) bool {
 	// Any earlier check counts too, because MariaDB's timeline soon drops a former primary.
-	f.OncePrimary = l.wasPrimary || l.misroutedDue > 0
+	f.OncePrimary = l.routes.wasPrimary || l.misroutedDue > 0
 	if now < l.misroutedDue || !role.MayMislead(*f, i) {
 		return false
 	}

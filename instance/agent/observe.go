@@ -60,10 +60,7 @@ func (l *Loop) observe(ctx context.Context) moment {
 	f.Misled = l.hasMisroutedClients(ctx, &f, m.intent, now)
 	f.StaleLogin = l.o.StaleLogin != nil && f.MySQL != nil && l.o.StaleLogin(f.MySQL.Replication)
 	f.RetryDue = l.retryDue(f.MySQL, now)
-	if m.intent.MayRouteTo(l.o.Name) {
-		l.wasPrimary, l.primaryAt = true, now
-	}
-	f.LatelyPrimary = l.wasPrimary && now-l.primaryAt < pace.RoutesLag
+	f.LatelyPrimary = l.routes.observe(m.intent.MayRouteTo(l.o.Name), l.o.Watcher.Disconnected() || l.o.Keeper.Failing(), now)
 	if l.refusal != nil && l.refusal.Attempt == "" && now-l.refusedAt > pace.RefusalLasts {
 		l.refusal = nil
 	}

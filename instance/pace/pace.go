@@ -44,6 +44,9 @@ const (
 	// RoutesLag is how long clients may be routed to a former primary after the operator has finished the transition. The
 	// endpoints and each node's kube-proxy must follow, and by default kube-proxy syncs once a second.
 	RoutesLag = 3 * time.Second
+	// RoutesLagAfterOutage replaces RoutesLag after the API server was unreachable. kube-proxy then waits for up to a minute
+	// before it watches the endpoints again.
+	RoutesLagAfterOutage = time.Minute + RoutesLag
 	// RoutesHold is how long a change of primary leaves the Pods' labels and readiness as they are. A change of either would
 	// start a sync period of kube-proxy, for which the route to the new primary would then wait.
 	RoutesHold = 3 * time.Second

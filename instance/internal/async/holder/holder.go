@@ -83,7 +83,7 @@ type Holder struct {
 	seenAt  time.Duration // when it was accepted
 	peers   []string      // the instances queried in the last round
 	fences  uint64        // how often self-fencing has started
-	failing bool          // for the log: the last renewal failed
+	failing bool          // the last renewal failed
 	dissent string        // for the log: why the last round was not unanimous
 
 	// surrendered is set while call is held, and never cleared.

@@ -85,6 +85,13 @@ func (h *Holder) renewOnce(ctx context.Context) {
 	}
 }
 
+// Failing reports whether the lease is held and its last renewal failed.
+func (h *Holder) Failing() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.failing && h.state.Holding()
+}
+
 // enforceDeadlines starts self-fencing when it is due, and kills a server that is not read-only in time. It never waits
 // for the demotion.
 func (h *Holder) enforceDeadlines(ctx context.Context) {

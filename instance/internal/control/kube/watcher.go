@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -46,6 +47,8 @@ type Watcher struct {
 	acceptedAt time.Duration // when cluster was accepted
 	currentAt  time.Duration // when it was last known to be current
 	deleted    bool
+
+	disconnected atomic.Bool
 }
 
 // NewWatcher returns a Watcher that passes every Lease it reads to leases. If that is nil, it never reads the Lease.
@@ -76,6 +79,9 @@ func (w *Watcher) Age() time.Duration {
 	}
 	return w.clock.Now() - w.currentAt
 }
+
+// Disconnected reports whether the API server did not respond to the last attempt to open a watch.
+func (w *Watcher) Disconnected() bool { return w.disconnected.Load() }
 
 // Run watches until ctx is done.
 func (w *Watcher) Run(ctx context.Context) error {
@@ -174,6 +180,8 @@ func (w *Watcher) watchOnce(ctx context.Context, open func(context.Context) (wat
 	late := time.AfterFunc(openTimeout, cancel)
 	stream, err := open(ctx)
 	late.Stop()
+	var response apierrors.APIStatus
+	w.disconnected.Store(err != nil && !errors.As(err, &response))
 	if err != nil {
 		return err
 	}
