@@ -155,16 +155,8 @@ func (w *World) strikeByKind(f Fault) (repair func()) {
 		return w.listNeverPromote(f.A)
 	case execGood, execSlow, execHanging, execCrashing:
 		return w.offerBinary(f)
-	case changeClass, revertClass:
-		w.editClass(f)
-	case loseAtRetirement:
-		return w.loseAtRetirement(f.A)
-	case acceptLoss:
-		return w.acceptLoss(f.A)
-	case Hibernate:
-		return w.hibernate()
-	case AdmitOutsider:
-		return w.attachExternal(f.A)
+	case changeClass, revertClass, loseAtRetirement, acceptLoss, Hibernate, AdmitOutsider:
+		return w.strikeOperation(f)
 	case LoseWatchdog:
 		return w.loseWatchdog(f.A)
 	case LosePlugins:
@@ -180,6 +172,23 @@ func (w *World) strikeByKind(f Fault) (repair func()) {
 		return w.strikeNetwork(f)
 	}
 	return nil
+}
+
+// strikeOperation starts an operation on the whole Cluster, and returns the function that ends it, or nil.
+func (w *World) strikeOperation(f Fault) func() {
+	switch f.Kind {
+	case loseAtRetirement:
+		return w.loseAtRetirement(f.A)
+	case acceptLoss:
+		return w.acceptLoss(f.A)
+	case Hibernate:
+		return w.hibernate()
+	case AdmitOutsider:
+		return w.attachExternal(f.A)
+	default:
+		w.editClass(f)
+		return nil
+	}
 }
 
 // strikePause pauses a process or a machine, and returns the function that resumes it.

@@ -73,6 +73,34 @@ func (m *manager) complete(r protocol.Report) *protocol.Report {
 	return m.w.withTestWrite(&r, m.n, 0)
 }
 
+// addServerState adds the state of the server to a report, and its facts if it runs.
+func (m *manager) addServerState(r *protocol.Report) {
+	s := m.srv()
+	switch {
+	case m.waiting && !m.stopping:
+		r.Server.State, r.Provision = protocol.ServerProvisioning, locked
+	case s.blank && !m.stopping && m.cloneFailed:
+		r.Server.State, r.Provision = protocol.ServerProvisioning, cloneFails
+	case s.blank && !m.stopping:
+		r.Server.State, r.Provision = protocol.ServerProvisioning, cloning
+	case s.lingers, !s.p.alive && m.stopping:
+		r.Server.State = protocol.ServerStopping
+	case !s.p.alive && m.held:
+		r.Server.State = protocol.ServerFenced
+	case m.held:
+		r.Server.State = protocol.ServerStopping
+	case !s.p.alive && m.recovering && m.w.cfg.Rewind:
+		r.Server.State = protocol.ServerStarting
+	case !s.p.alive:
+		r.Server.State = protocol.ServerDown
+	case !s.ready:
+		r.Server.State = protocol.ServerStarting
+	default:
+		r.Server.State, r.Server.Since = protocol.ServerRunning, s.readySince
+		m.addFacts(r)
+	}
+}
+
 // draft returns the current report for the manager's own use; few drafts are sent. It has the server's current facts if
 // the server responds.
 func (m *manager) draft() protocol.Report {
@@ -100,29 +128,7 @@ func (m *manager) draft() protocol.Report {
 			r.Role.Attempt = &t.Attempt
 		}
 	}
-	switch {
-	case m.waiting && !m.stopping:
-		r.Server.State, r.Provision = protocol.ServerProvisioning, locked
-	case s.blank && !m.stopping && m.cloneFailed:
-		r.Server.State, r.Provision = protocol.ServerProvisioning, cloneFails
-	case s.blank && !m.stopping:
-		r.Server.State, r.Provision = protocol.ServerProvisioning, cloning
-	case s.lingers, !s.p.alive && m.stopping:
-		r.Server.State = protocol.ServerStopping
-	case !s.p.alive && m.held:
-		r.Server.State = protocol.ServerFenced
-	case m.held:
-		r.Server.State = protocol.ServerStopping
-	case !s.p.alive && m.recovering && m.w.cfg.Rewind:
-		r.Server.State = protocol.ServerStarting
-	case !s.p.alive:
-		r.Server.State = protocol.ServerDown
-	case !s.ready:
-		r.Server.State = protocol.ServerStarting
-	default:
-		r.Server.State, r.Server.Since = protocol.ServerRunning, s.readySince
-		m.addFacts(&r)
-	}
+	m.addServerState(&r)
 	if s.p.alive || s.lingers {
 		r.Server.Hang = m.hang.hang
 	}

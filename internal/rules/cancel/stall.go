@@ -25,13 +25,13 @@ type Reading struct {
 type Contact int
 
 const (
-	// NoContact: each is unreachable, stopped or no acker.
+	// NoContact means that each is unreachable, stopped or no acker.
 	NoContact Contact = iota
-	// Mute: one accepts connections, but neither its mysqld nor its manager has responded.
+	// Mute means that one accepts connections, but neither its mysqld nor its manager has responded.
 	Mute
-	// Answered: the mysqld of one has responded.
+	// Answered means that the mysqld of one has responded.
 	Answered
-	// Undelivered: the network delivers no replication stream. It overrides what a probe has found.
+	// Undelivered means that the network delivers no replication stream. It overrides what a probe has found.
 	Undelivered
 )
 

@@ -43,7 +43,7 @@ func (d *Donor) timelineOr(last branch.Timeline) branch.Timeline {
 // encodeTimeline returns as many of the last entries as fit into the trailer. The caller knows the earlier ones.
 func encodeTimeline(t branch.Timeline) string {
 	var fits []byte
-	for first := len(t) - 1; first >= 0; first-- {
+	for first := range slices.Backward(t) {
 		text, err := json.Marshal(t[first:])
 		if err != nil || len(text) > maxTimelineTrailer {
 			break

@@ -374,8 +374,8 @@ func (r *Reporter) Report() protocol.Report {
 	return out
 }
 
-// addParts adds the optional parts of a report.
-func (r *Reporter) addParts(out *protocol.Report) {
+// addRecovery adds what a rewind has removed, and the lapse that rules one out.
+func (r *Reporter) addRecovery(out *protocol.Report) {
 	if r.o.Rewind != nil {
 		out.Rewind, out.Server.StartDelay = r.o.Rewind()
 		out.Role.Doing = cmp.Or(out.Server.StartDelay, out.Role.Doing)
@@ -383,6 +383,11 @@ func (r *Reporter) addParts(out *protocol.Report) {
 	if r.o.Lapse != nil {
 		out.Lapse = r.o.Lapse()
 	}
+}
+
+// addParts adds the optional parts of a report.
+func (r *Reporter) addParts(out *protocol.Report) {
+	r.addRecovery(out)
 	if r.o.HeldEvents != nil {
 		out.HeldEvents = r.o.HeldEvents()
 	}
