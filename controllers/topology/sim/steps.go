@@ -42,8 +42,10 @@ func (m *manager) take(mo *moment, d role.Decision) {
 	switch d.Step.Kind {
 	case role.Demote:
 		m.closing.opened = 0
+		// A step-down that releases waiting commits leaves clients refused.
+		admit := d.ReadOnlyPrimary && s.waiting == 0
 		m.demote(pace.StepDownDrain, pace.DemoteTimeout, role.DemoteKillsBlocked(mo.facts, mo.intent, mo.cluster.cluster()), func(ok bool) {
-			s.offline = s.offline && (!ok || !d.ReadOnlyPrimary)
+			s.offline = s.offline && (!ok || !admit)
 			done(ok)
 		})
 	case role.Lead, role.SemiSyncOff, role.TakeHandover, role.DropHandover, role.StartSource, role.DrainSource, role.StopSource, role.RemoveSource:
