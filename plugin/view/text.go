@@ -172,6 +172,8 @@ func (s Status) semiSyncText(row rowFunc) {
 		return c.Type == api.ConditionSemiSyncReady && c.Reason == api.ReasonPrimaryUnreachable
 	}):
 		row("Semi-sync", "unknown: the primary is unreachable (%s configured)", api.Acknowledgements(int(y.Wanted)))
+	case !y.Active && s.hasReason(api.ReasonSemiSyncStalled):
+		row("Semi-sync", "LAPSED: commits wait, but earlier ones finished without an acknowledgement (%s configured)", api.Acknowledgements(int(y.Wanted)))
 	case !y.Active:
 		row("Semi-sync", "NOT ACTIVE: commits do not wait (%s configured)", api.Acknowledgements(int(y.Wanted)))
 	default:

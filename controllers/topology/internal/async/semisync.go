@@ -31,8 +31,11 @@ func blockedWrites(p *plan.Plan) (reason, text string) {
 	if !confirmed && !i.Report.AcksMissing() {
 		return "", ""
 	}
-	return api.ReasonSemiSyncStalled, fmt.Sprintf("each commit on %s waits for %s (connected semi-sync replicas: %d)",
-		i.Name, api.Acknowledgements(s.WaitFor), s.Clients)
+	text = fmt.Sprintf("each commit on %s waits for %s (connected semi-sync replicas: %d)", i.Name, api.Acknowledgements(s.WaitFor), s.Clients)
+	if p.Cluster.Spec.Flavor == api.FlavorMariaDB {
+		text += ", and new connections may get error 1203"
+	}
+	return api.ReasonSemiSyncStalled, text
 }
 
 // neededToAcknowledge returns why commits would block without an instance; empty if they would not.

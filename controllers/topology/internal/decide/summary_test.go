@@ -73,6 +73,10 @@ func TestBlockedWritesComeFirstWithTheServersOwnCount(t *testing.T) {
 	wantSummary(t, d, api.PhaseDegraded, api.ReasonSemiSyncStalled)
 	Want(t, d, HasMessagePrefix(blocked))
 
+	// MariaDB limits logins meanwhile.
+	w.Cluster.Spec.Flavor = api.FlavorMariaDB
+	Want(t, w.Decide(), HasMessagePrefix(blocked+", and new connections may get error 1203"))
+
 	// Replicas that are about to connect are no alarm.
 	wantSummary(t, waitsForTwo().Decide(), api.PhaseReady, api.ReasonHealthy)
 }
