@@ -220,5 +220,9 @@ func (p *pass) restoring() bool {
 	i := p.instance(p.r.Step.Instance)
 	staysDown := i.Pod != nil && !i.hasOldPod(p.r.Step) && p.down(i) && (i.failing() || i.KubeletSilent())
 	settled := i.Running() || staysDown
-	return p.isPrimary(i) || !settled || i.Stopping() || i.Revision != p.want(i.Name)
+	if p.isPrimary(i) {
+		// It is not Ready before a replica is back.
+		settled = i.RefusesClients()
+	}
+	return !settled || i.Stopping() || i.Revision != p.want(i.Name)
 }

@@ -93,12 +93,12 @@ func (p *pass) startAll() {
 	p.wait(api.ReasonRollingOut, "starting all instances with the changed spec")
 }
 
-// failsAfterRestartOfAll reports whether the primary does not start with another revision while the Cluster wakes. No
+// failsAfterRestartOfAll reports whether the primary does not start while the Cluster wakes. No
 // failover is expected then, so the correction of a bad change need not wait for one.
 func (p *pass) failsAfterRestartOfAll(primary *Instance) bool {
 	c := meta.FindStatusCondition(p.Cluster.Status.Conditions, api.ConditionHibernated)
 	waking := c != nil && c.Reason == api.ReasonWaking
-	return waking && primary.failing() && primary.Pod != nil && primary.Revision != p.target && p.together()
+	return waking && primary.failing() && primary.Pod != nil && p.together()
 }
 
 // whyOthersNotHealthy makes the last step prove the instances that were restarted with its own.
