@@ -26,7 +26,8 @@ func TestDrainEndsWhenClientsAndTheStepDownWaitForEachOther(t *testing.T) {
 	}
 	holder := client(t, s)
 	must(t, <-later(holder, "BEGIN", "UPDATE app.t SET v = 1 WHERE id = 1"))
-	waiter := later(client(t, s), "BEGIN", "UPDATE app.t SET v = 2 WHERE id = 1", "COMMIT")
+	// The waiter gets the lock if the holder is killed first, and could then commit before its own kill.
+	waiter := later(client(t, s), "BEGIN", "UPDATE app.t SET v = 2 WHERE id = 1", "DO SLEEP(3600)", "COMMIT")
 	g.Eventually(count("innodb_trx WHERE trx_state = 'LOCK WAIT'"), waitTimeout, "200ms").Should(gomega.Equal("1"))
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
