@@ -48,7 +48,7 @@ jobs:
             git config --global safe.directory /src
             ln -s /opt/node/bin/node /opt/node/bin/npm /usr/local/bin
             apt-get update -q
-            apt-get install -qy --no-install-recommends e2fsprogs kmod procps xfsprogs
+            apt-get install -qy --no-install-recommends e2fsprogs kmod nftables procps xfsprogs
             $COMMAND"
     - name: Give the runner access to the files that root wrote
       if: always()

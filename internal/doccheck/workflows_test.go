@@ -30,6 +30,7 @@ func TestTheWorkflowsHaveEveryProgramThatTestsNeed(t *testing.T) {
 		`apt-get install .* e2fsprogs`: {"mkfs.ext4"},
 		`apt-get install .* xfsprogs`:  {"mkfs.xfs"},
 		`apt-get install .* kmod`:      {"modprobe"},
+		`apt-get install .* nftables`:  {"nft"},
 	} {
 		if regexp.MustCompile(provider).MatchString(workflow) {
 			known = append(known, programs...)
