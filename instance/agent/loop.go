@@ -64,6 +64,8 @@ type LoopOptions struct {
 	Follower *follower.Follower
 	// OpenOffline makes the server writable and refuses clients. Without it, Server.OpenWrites admits them at once.
 	OpenOffline func(ctx context.Context) error
+	// OutageMarker is a file that outlasts the container but not the Pod. It records an API server outage, and may be "".
+	OutageMarker string
 	// BeforeStep is called before each step; it may be nil.
 	BeforeStep func()
 	Log        logr.Logger
@@ -111,6 +113,9 @@ func NewLoop(o LoopOptions) *Loop {
 		o.Proxies = func() rolestream.Progress { return rolestream.Progress{} }
 	}
 	l := &Loop{o: o}
+	if o.OutageMarker != "" {
+		l.routes = resumeRoutes(o.OutageMarker, o.Clock.Now())
+	}
 	l.runner = newRunner(l.steps, o.Clock, o.Log)
 	return l
 }

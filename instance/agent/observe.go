@@ -60,7 +60,7 @@ func (l *Loop) observe(ctx context.Context) moment {
 	f.Misled = l.hasMisroutedClients(ctx, &f, m.intent, now)
 	f.StaleLogin = l.o.StaleLogin != nil && f.MySQL != nil && l.o.StaleLogin(f.MySQL.Replication)
 	f.RetryDue = l.retryDue(f.MySQL, now)
-	f.LatelyPrimary = l.routes.observe(m.intent.MayRouteTo(l.o.Name), l.o.Watcher.Disconnected() || l.o.Keeper.Failing(), now)
+	f.LatelyPrimary = l.latelyPrimary(m.intent.MayRouteTo(l.o.Name), now)
 	if l.refusal != nil && l.refusal.Attempt == "" && now-l.refusedAt > pace.RefusalLasts {
 		l.refusal = nil
 	}

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"path/filepath"
 	"testing"
 	"time"
 )
@@ -18,12 +19,35 @@ func TestRoutesToAFormerPrimaryLastLongerAfterAnOutage(t *testing.T) {
 		var r routes
 		got := never
 		for second := range 300 {
-			if r.observe(second <= c.primaryUntil, second <= c.outageUntil, time.Duration(second)*time.Second) {
+			now := time.Duration(second) * time.Second
+			if r.observe(second <= c.primaryUntil, second <= c.outageUntil, now); r.mayRouteHere(now) {
 				got = second
 			}
 		}
 		if got != c.wantUntil {
 			t.Errorf("%s: clients are refused until second %d, want %d", name, got, c.wantUntil)
 		}
+	}
+}
+
+func TestTheNextManagerOfAPodKnowsOfAnOutage(t *testing.T) {
+	marker := filepath.Join(t.TempDir(), "marker")
+	// restart returns whether routes may last for a manager that starts now, and has run for half a minute.
+	restart := func(r *routes, now time.Duration) bool {
+		if err := r.mark(now); err != nil {
+			t.Fatal(err)
+		}
+		*r = resumeRoutes(marker, now)
+		return r.mayRouteHere(now + 30*time.Second)
+	}
+	r := resumeRoutes(marker, 0)
+	if r.observe(true, false, time.Second); restart(&r, 2*time.Second) {
+		t.Error("clients are refused after a restart without an outage")
+	}
+	if r.observe(true, true, time.Minute); !restart(&r, time.Minute) {
+		t.Error("clients are admitted after a restart during an outage")
+	}
+	if restart(&r, time.Hour) {
+		t.Error("clients are refused after a restart long after the outage")
 	}
 }

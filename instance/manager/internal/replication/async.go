@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"time"
 
 	"cnmsql.co/operator/instance/agent"
@@ -68,7 +69,7 @@ func newAsync(o *Options, events *scheduler.Scheduler, eventSwitch *scheduler.Sw
 		Keeper: a.Holder, Peers: o.Control.Peers, API: o.API, Clock: clock.Boot{}, Stopping: &o.Server.Stopping,
 		Source: o.Credentials.Source, StaleLogin: keyring.StaleLogin, Publish: a.publish, Dialect: o.Dialect,
 		NoRoom: o.Reports.NoRoom, Follower: a.follower, BeforeStep: o.Backup.Pauser.Interrupt, Proxies: o.Proxies.Progress,
-		OpenOffline: a.tracked.openOffline, Log: o.Log.WithName("role"),
+		OpenOffline: a.tracked.openOffline, OutageMarker: filepath.Join(o.Paths.Run, "api-outage"), Log: o.Log.WithName("role"),
 	})
 	acks := o.ackOptions(a.Loop)
 	a.acks, a.reconnect = ackrequest.New(acks), ackrequest.NewReconnector(acks)
