@@ -41,13 +41,7 @@ func (m *manager) take(mo *moment, d role.Decision) {
 	s := m.srv()
 	switch d.Step.Kind {
 	case role.Demote:
-		m.closing.opened = 0
-		// A step-down that releases waiting commits leaves clients refused.
-		admit := d.ReadOnlyPrimary && s.waiting == 0
-		m.demote(pace.StepDownDrain, pace.DemoteTimeout, role.DemoteKillsBlocked(mo.facts, mo.intent, mo.cluster.cluster()), func(ok bool) {
-			s.offline = s.offline && (!ok || !admit)
-			done(ok)
-		})
+		m.takeDemote(mo, d, done)
 	case role.Lead, role.SemiSyncOff, role.TakeHandover, role.DropHandover, role.StartSource, role.DrainSource, role.StopSource, role.RemoveSource:
 		m.sourceStep(mo, d.Step, done)
 	case role.AcquireLease:
@@ -87,6 +81,18 @@ func (m *manager) take(mo *moment, d role.Decision) {
 	default:
 		panic("unknown step: " + string(d.Step.Kind))
 	}
+}
+
+// takeDemote runs the step role.Demote.
+func (m *manager) takeDemote(mo *moment, d role.Decision, done func(bool)) {
+	s := m.srv()
+	m.closing.opened = 0
+	// A step-down that releases waiting commits leaves clients refused.
+	admit := d.ReadOnlyPrimary && s.waiting == 0
+	m.demote(pace.StepDownDrain, pace.DemoteTimeout, role.DemoteKillsBlocked(mo.facts, mo.intent, mo.cluster.cluster()), func(ok bool) {
+		s.offline = s.offline && (!ok || !admit)
+		done(ok)
+	})
 }
 
 // take runs a step that concerns only semi-sync.
