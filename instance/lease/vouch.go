@@ -132,7 +132,7 @@ func Tally(self string, known, attached []string, answers []Answer) Verdict {
 	return TallySkipping(self, known, attached, answers, nil)
 }
 
-// TallySkipping is Tally without the skipped instances, whoever lists them. The operator elects none of those while this
+// TallySkipping is Tally without the skipped instances, even if a peer lists them. The operator elects none of those while this
 // holder may be writable.
 func TallySkipping(self string, known, attached []string, answers []Answer, skipped []string) Verdict {
 	listed := slices.Clone(known)

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/instance/pace"
 )
 
-// staleAfterCutOff is how long a revoked primary may serve stale reads if its only fault is that it reaches nobody.
+// staleAfterCutOff is how long a revoked primary may serve stale reads if its only fault is a full partition.
 const staleAfterCutOff = 4 * time.Second
 
 // reader is a client on an instance's node that only reads, through -rw.
