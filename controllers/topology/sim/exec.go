@@ -132,7 +132,7 @@ func (m *manager) takeOver(handover lease.Handover) {
 
 // execPending reports whether a new binary has neither started nor been killed.
 func (w *World) execPending() bool {
-	return slices.ContainsFunc(w.inst, func(i *instance) bool { return i.mgr.p.alive && i.mgr.execs.starting })
+	return slices.ContainsFunc(w.inst, func(i *instance) bool { return i.mgr.p.alive && i.mgr.execs.starting && !w.nodes[i.n].paused })
 }
 
 // onlyExecs reports whether nothing but good binaries disturbs the plan's primary.

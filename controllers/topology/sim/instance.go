@@ -19,6 +19,8 @@ type instance struct {
 	n int
 	// uid is the UID of the Pod that runs here, or ran here last.
 	uid string
+	// podVersion is the newest version of a Pod that the kubelet has seen.
+	podVersion int
 
 	srv      *server
 	mgr      *manager
@@ -344,8 +346,12 @@ func (i *instance) list() {
 
 // sawPod is the kubelet's reaction to a Pod: it stops a terminating one and starts a new one.
 func (i *instance) sawPod(pod *podObject) {
+	if pod == nil || pod.version < i.podVersion {
+		return // a watch delivers events in order
+	}
+	i.podVersion = pod.version
 	switch {
-	case pod == nil || pod.unscheduled:
+	case pod.unscheduled:
 		return
 	case pod.uid == i.uid && pod.terminating && !i.stopping:
 		i.stop()

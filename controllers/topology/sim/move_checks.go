@@ -88,7 +88,7 @@ func (w *World) moveNeedsNode() bool {
 		return true // its data cannot be compared with the primary's
 	}
 	named := w.cfg.Choice == old+1 || w.listed(old)
-	tooFewAckers := int(c.Spec.Instances)-len(c.Spec.FailoverPolicy.NeverPromote)-2 < max(w.cfg.SemiSync, 1)
+	tooFewAckers := int(c.Spec.Instances)-len(c.Spec.FailoverPolicy.NeverPromote)-2 < max(w.cfg.SemiSync, c.Status.Acknowledgements(), 1)
 	reported := meta.FindStatusCondition(c.Status.Conditions, api.ConditionUpToDate)
 	return (named || tooFewAckers) && reported != nil && reported.Reason == api.ReasonRolloutBlocked
 }

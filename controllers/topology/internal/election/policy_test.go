@@ -87,6 +87,12 @@ func TestMaxReplicationLagLimitsTheWinner(t *testing.T) {
 			"beyond it", func(w *World) *World { return w.Lag(2, ago+45*time.Second).Lag(3, time.Hour) }, "",
 			"c1-2 is missing transactions and was 45s behind the primary at the failure, more than maxReplicationLag (30s)",
 		},
+		{
+			"the operator's clock was set forward", func(w *World) *World {
+				w.Cluster.Status.PrimaryFailingSince.Time = w.Now.Add(-time.Hour)
+				return w.Lag(2, 65*time.Second).Lag(3, 65*time.Second)
+			}, "", "c1-2 is missing transactions and was 1m5s behind",
+		},
 		{"the lag is unknown", func(w *World) *World { return w.Lag(2, -1) }, "", "no heartbeat to check its lag against maxReplicationLag (30s)"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -18,10 +18,14 @@ func Lagging(view *plan.View, i *snapshot.Instance) bool {
 	return !known || lag > bound
 }
 
-// LagAtFailure is an instance's lag when the primary's failure was first observed. No heartbeat was written since.
+// clockStep is by how much the time since a failure may exceed a replica's lag, through clock skew or late heartbeats.
+const clockStep = time.Minute
+
+// LagAtFailure is an instance's lag when the primary's failure was first observed. No heartbeat was written since, so
+// a lag far below the time since then means that a clock was set. The present lag is then the only known bound.
 func LagAtFailure(view *plan.View, i *snapshot.Instance) (lag time.Duration, known bool) {
 	lag, known = i.Lag()
-	if since := view.Status.PrimaryFailingSince; since != nil {
+	if since := view.Status.PrimaryFailingSince; since != nil && view.Snapshot.Now.Sub(since.Time) <= lag+clockStep {
 		lag -= max(view.Snapshot.Now.Sub(since.Time), 0)
 	}
 	return max(lag, 0), known

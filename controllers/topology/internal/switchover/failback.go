@@ -2,6 +2,7 @@ package switchover
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -136,8 +137,11 @@ func RememberFailback(p *plan.Plan, t *api.PrimaryTransition, fault, why string)
 		return
 	}
 	attempts := int32(1)
-	if f := p.Status.Failback; f != nil && f.Instance == fault {
-		attempts = min(f.Attempts, 1000) + 1
+	if f, names := p.Status.Failback, p.Status.InstanceNames; f != nil {
+		attempts = min(f.Attempts, 1000)
+		if slices.Index(names, fault) <= slices.Index(names, f.Instance) {
+			attempts++ // attempts with the following replicas belong to the same round
+		}
 	}
 	p.Status.Failback = &api.FailbackStatus{Instance: fault, Reason: why, Attempts: attempts, EndedAt: metav1.NewTime(p.Snapshot.Now)}
 }

@@ -2,6 +2,7 @@ package switchover
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -101,7 +102,15 @@ func successor(p *plan.Plan, may func(*snapshot.Instance) bool) (to, why string)
 		to = catchup.Keep(p.View, late, election.BestReplica(p.View, may))
 		why = fmt.Sprintf("the switchover starts once %s has caught up", strings.Join(late, " or "))
 	}
-	if until, left := FailbackPaused(p, to); until != "" {
+	pausedFor := to
+	if f, all := p.Status.Failback, p.Names(ready); f != nil && slices.Contains(all, f.Instance) {
+		// The replicas take turns, so that one which always refuses does not block the others. A pause follows each round.
+		next := (slices.Index(all, f.Instance) + 1) % len(all)
+		if to, pausedFor = all[next], all[next]; next == 0 {
+			pausedFor = f.Instance
+		}
+	}
+	if until, left := FailbackPaused(p, pausedFor); until != "" {
 		p.Recheck(left)
 		return "", fmt.Sprintf("the switchover to %s starts at %s", to, until)
 	}

@@ -2,6 +2,7 @@ package switchover_test
 
 import (
 	"testing"
+	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
@@ -59,6 +60,28 @@ func TestAbortedSwitchoverFromACordonedNodeIsRetriedAfterAPause(t *testing.T) {
 	w.Now = Now.Add(switchover.FirstFailbackPause)
 	if w.Decide().Status.PrimaryTransition == nil {
 		t.Error("it is never retried")
+	}
+}
+
+func TestReplicasTakeTurnsAfterAnAbortedSwitchover(t *testing.T) {
+	w := Healthy()
+	w.Inst(1).Pod.Cordoned = true
+	for _, pause := range []time.Duration{switchover.FirstFailbackPause, 2 * switchover.FirstFailbackPause} {
+		for n := 2; n <= 3; n++ {
+			w.Apply(w.Decide())
+			tr, role := w.Cluster.Status.PrimaryTransition, &w.Inst(n).Report.Role
+			if tr == nil || tr.To != w.Inst(n).Name {
+				t.Fatalf("the transition is %+v, want one to %s: %s", tr, w.Inst(n).Name, w.Cluster.Status.PhaseReason)
+			}
+			role.PromotionRefused, role.PromotionRefusedAttempt = "it cannot", tr.Attempt
+			w.Apply(w.Decide())
+			role.PromotionRefused, role.PromotionRefusedAttempt = "", ""
+		}
+		w.Now = w.Now.Add(pause - time.Second)
+		if tr := w.Decide().Status.PrimaryTransition; tr != nil {
+			t.Fatalf("both replicas refused, and %+v starts before the pause of %s is over", tr, pause)
+		}
+		w.Now = w.Now.Add(time.Second)
 	}
 }
 
