@@ -356,7 +356,8 @@ func (i *instance) sawPod(pod *podObject) {
 	case pod.uid == i.uid && pod.terminating && !i.stopping:
 		i.stop()
 	case pod.uid != i.uid && !pod.terminating:
-		if i.mgr.p.alive || i.srv.p.alive {
+		// A Pod that was deleted by force meanwhile would be stopped at once.
+		if now := i.w.api.pods[i.n]; i.mgr.p.alive || i.srv.p.alive || now == nil || now.uid != pod.uid {
 			return
 		}
 		i.uid, i.stopping, i.files = pod.uid, false, podFiles{built: pod.built}

@@ -37,6 +37,7 @@ func TestStalledPrimaryIsStoppedIfAReplicaCanTakeOver(t *testing.T) {
 		"it commits without acknowledgements": {Isolated().Lapse(3, "1:1-105"), false},
 		"its semi-sync timeout may expire":    {edit(Isolated(), func(w *World) { w.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = 10_000 }), false},
 		"its Pod has a new address":           {edit(Isolated(), func(w *World) { w.Inst(1).Report.Server.Since = Now.Add(-10 * time.Second) }), false},
+		"its clock was set back":              {edit(Isolated(), func(w *World) { w.Inst(1).Report.ReadAt = Now.Add(-2 * time.Hour) }), true},
 		"the replicas do not reach each other": {edit(Isolated(), func(w *World) {
 			w.Inst(2).Report.Partition.Reaches, w.Inst(3).Report.Partition.Reaches = nil, nil
 		}), false},

@@ -3,11 +3,13 @@ package health
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"cnmsql.co/operator/controllers/topology/internal/durability"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // Isolated reports whether a partition keeps the primary from committing, while enough replicas reach another one. It is
@@ -99,9 +101,19 @@ func AddressMayBeCached(view *plan.View) bool {
 	if r == nil {
 		return false
 	}
-	// Either time may be unset before the server has started.
-	uptime := min(max(r.ReadAt.Sub(r.Server.Since), 0), snapshot.ReturnTimeout) + i.Age + i.Unread
+	uptime := serverUptime(r) + i.Age + i.Unread
 	return uptime < snapshot.ReturnTimeout && !view.HeardByReplica(uptime)
+}
+
+// serverUptime returns how long a server had been running at a report, up to ReturnTimeout. If the node's clock was set
+// back to before the start, it returns that maximum, so that nothing waits for the clock to catch up.
+func serverUptime(r *protocol.Report) time.Duration {
+	uptime := r.ReadAt.Sub(r.Server.Since)
+	if uptime < 0 && r.MySQL != nil && !r.ReadAt.IsZero() {
+		return snapshot.ReturnTimeout
+	}
+	// Either time may be unset before the server has started.
+	return min(max(uptime, 0), snapshot.ReturnTimeout)
 }
 
 // lastWaitCount is how many acknowledgements an unreachable primary last waited for. A request to wait for fewer may never

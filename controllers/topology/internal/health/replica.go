@@ -67,7 +67,7 @@ func cannotConnect(view *plan.View, i *snapshot.Instance) bool {
 	silence := time.Duration(r.HeartbeatAgeMillis) * time.Millisecond
 	if silence < 0 {
 		// It has received nothing since its server started.
-		silence = i.Report.ReadAt.Sub(i.Report.Server.Since)
+		silence = serverUptime(i.Report)
 	}
 	return r.Unconnected() != "" && silence >= connectTimeout && well != nil && view.Snapshot.Now.Sub(well.Time) >= connectTimeout
 }
