@@ -129,6 +129,7 @@ func (o *operator) do(a core.Action, then func(error)) {
 	case core.DeletePod:
 		o.say("deletes the Pod of %s: %s", a.Instance, a.Why)
 		why := o.deletions[i]
+		why.status = &o.acting.c.Status
 		why.due = why.due && !o.acting.c.RestartsAll() // R1 is about one instance at a time
 		call(func() bool { w.deleting(i, a.PodUID, why); w.deletePod(i, a.PodUID); return true })
 	case core.LabelPod:

@@ -31,6 +31,7 @@ func (w *World) stallExcuse() excuse {
 		{countStays, func(int) bool { return !w.cannotLowerCount() }},
 		{commitLost, w.holdsAcknowledged},
 		{commitLost, func(n int) bool { return !w.shutdownUnread() && !w.beyondLimits(n) }},
+		{commitsStranded, func(n int) bool { return !w.strandedOnPrimary(n) }},
 		{unknownPeer, func(n int) bool { return !w.unknownToHolder(n) }},
 		{ackersHidden, func(n int) bool {
 			return n == current || !w.tooFewAckersKnown() && (w.net.both(n, current) || !w.ackersUnknown())
@@ -41,6 +42,17 @@ func (w *World) stallExcuse() excuse {
 		}
 	}
 	return noExcuse
+}
+
+// strandedOnPrimary reports whether the old primary cannot resume because it has lost the API server, and the elected
+// replica can see transactions on it that this instance lacks.
+func (w *World) strandedOnPrimary(n int) bool {
+	old, t := w.inst[w.primaryNow()].srv, w.api.cluster.c.Status.PrimaryTransition
+	if t == nil || t.To == "" || !w.cutFromAPI(old.n) || w.dead(old.n) || !old.ready || !w.net.both(ordinal(t.To), old.n) {
+		return false
+	}
+	held := w.inst[n].srv.contents()
+	return slices.ContainsFunc(old.log, func(e entry) bool { return !held.has(e.id) })
 }
 
 // dead reports whether no server can run on an instance's node. A hung server or a frozen Pod is not dead, because a

@@ -89,8 +89,10 @@ func (w *World) moveNeedsNode() bool {
 	}
 	named := w.cfg.Choice == old+1 || w.listed(old)
 	tooFewAckers := int(c.Spec.Instances)-len(c.Spec.FailoverPolicy.NeverPromote)-2 < max(w.cfg.SemiSync, c.Status.Acknowledgements(), 1)
-	reported := meta.FindStatusCondition(c.Status.Conditions, api.ConditionUpToDate)
-	return (named || tooFewAckers) && reported != nil && reported.Reason == api.ReasonRolloutBlocked
+	// During a rollout the condition describes that, and only the phase reason has the move.
+	condition := meta.FindStatusCondition(c.Status.Conditions, api.ConditionUpToDate)
+	reported := condition != nil && condition.Reason == api.ReasonRolloutBlocked || c.Status.Rollout.Open()
+	return (named || tooFewAckers) && reported
 }
 
 // stopWait is how long the operator may wait for a lost node while a rollout restarts all instances: five minutes for

@@ -21,6 +21,8 @@ const excusedRollout = time.Minute
 type deletion struct {
 	// due: a rollout wants it. serving: the instance is the primary or a connected replica.
 	due, serving bool
+	// status is what it acts on. The request can arrive after that has changed.
+	status *api.ClusterStatus
 }
 
 func deletionOf(i *snapshot.Instance) deletion {
@@ -47,7 +49,7 @@ func (w *World) deleting(n int, uid string, why deletion) {
 	st := &w.api.cluster.c.Status
 	for other, away := range w.roll.away {
 		switch {
-		case away == "" || other == n || !why.serving || outOfService(st, other):
+		case away == "" || other == n || !why.serving || outOfService(st, other) || outOfService(why.status, other):
 		case st.Down(name(other)) && w.staysDown(other):
 			w.excuse(downSkipped)
 		default:
