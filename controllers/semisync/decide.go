@@ -1,6 +1,7 @@
 package semisync
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -83,6 +84,7 @@ func Decide(f Facts) Decision {
 		d.releaseCommits(f, primary)
 	}
 	if primary == nil {
+		now.Lapse = cmp.Or(f.lapseOnVolume(), now.Lapse)
 		if d.unreachableSince = f.unreachableSince; d.unreachableSince.IsZero() {
 			d.unreachableSince = f.Now
 		}
@@ -110,6 +112,18 @@ func (f Facts) lapse(primary *protocol.Report) *api.SemiSyncLapse {
 		now.Executed = before.Lapse.Executed // external replicas may stay indefinitely; avoid endless status writes
 	}
 	return now
+}
+
+// lapseOnVolume returns an unrecorded lapse that a primary still reports after it has stepped down, or nil. Its next Pod
+// may be slow to read it from the volume, so an election must find it in the status.
+func (f Facts) lapseOnVolume() *api.SemiSyncLapse {
+	st := &f.Cluster.Status
+	report := f.Reports[st.CurrentPrimary]
+	recorded := st.SemiSync != nil && st.SemiSync.Lapse != nil && st.SemiSync.Lapse.Generation == st.CurrentPrimaryGeneration
+	if report == nil || report.Lapse == nil || recorded {
+		return nil
+	}
+	return &api.SemiSyncLapse{Generation: st.CurrentPrimaryGeneration, Executed: report.MySQL.Executed.String()}
 }
 
 // releaseAfter is how long blocked commits may keep a clone from finishing. An acker may come back meanwhile.

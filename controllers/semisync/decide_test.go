@@ -408,6 +408,20 @@ func TestWritablePrimaryWithoutSemiSyncIsALapse(t *testing.T) {
 	}
 }
 
+func TestLapseOfAPrimaryThatHasSteppedDownIsRecorded(t *testing.T) {
+	f := healthy(t)
+	primary := f.Reports["c1-1"]
+	primary.Role.Name = api.RoleReplica
+	if d := Decide(f); d.Status.Lapse != nil {
+		t.Errorf("stepping down is recorded as the lapse %+v", d.Status.Lapse)
+	}
+	primary.Lapse = &protocol.Lapse{}
+	want := api.SemiSyncLapse{Generation: 3, Executed: primary.MySQL.Executed.String()}
+	if got := Decide(f).Status.Lapse; got == nil || *got != want {
+		t.Errorf("the recorded lapse is %+v, want %+v", got, want)
+	}
+}
+
 // A lapse does not carry over to a later primary.
 func TestALapseEndsWithItsGeneration(t *testing.T) {
 	f := healthy(t)

@@ -92,7 +92,7 @@ func (w *World) indebted(primary int) string {
 	for n, i := range w.inst {
 		s := i.srv
 		owes := s.owesUnknown || s.marked && s.markedBy != i.pageCache()
-		if owes && n != primary && w.isClean(n) && !st.Leaves(name(n)) && !slices.Contains(st.DivergedInstances, name(n)) && w.net.both(n, primary) {
+		if owes && s.p.alive && n != primary && w.isClean(n) && !st.Leaves(name(n)) && !slices.Contains(st.DivergedInstances, name(n)) && w.net.both(n, primary) {
 			return name(n)
 		}
 	}

@@ -84,7 +84,7 @@ func (w *World) moveNeedsNode() bool {
 		return false
 	}
 	old, successor := ordinal(stepOf(&c.Status).Instance), ordinal(stepOf(&c.Status).Successor)
-	if w.unscheduled(old) || w.unscheduled(successor) && !w.inst[successor].srv.blank {
+	if w.unscheduled(old) || w.unscheduled(successor) && (!w.inst[successor].srv.blank || w.cloningAgain(successor)) {
 		return true // its data cannot be compared with the primary's
 	}
 	named := w.cfg.Choice == old+1 || w.listed(old)
