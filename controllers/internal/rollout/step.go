@@ -221,8 +221,7 @@ func (p *pass) proven(i *Instance) bool {
 		p.r.Unproven = append(p.r.Unproven, i.Name)
 		return true
 	}
-	if i.Running() && p.whyNotServing(i) != "" && slices.ContainsFunc(p.pending(), (*Instance).failing) {
-		// It may be unable to serve until the change has repaired the others too.
+	if p.yieldsToFailing(i) {
 		return true
 	}
 	if why := cmp.Or(p.whyNotHealthy(i), p.whyOthersNotHealthy()); why != "" {
@@ -239,6 +238,15 @@ func (p *pass) proven(i *Instance) bool {
 	}
 	p.wait(api.ReasonRollingOut, "%s is updated, and must stay healthy for %s (minReadySeconds)", i.Name, p.Cluster.MinReady())
 	return p.elapsed(s.ReadySince.Time, p.Cluster.MinReady())
+}
+
+// yieldsToFailing reports whether the rollout continues with instances that fail, although this one does not serve yet. It
+// may be unable to until the change has repaired them too. Or its node or disk may keep it from starting at all.
+func (p *pass) yieldsToFailing(i *Instance) bool {
+	if p.whyNotServing(i) == "" || !slices.ContainsFunc(p.pending(), (*Instance).failing) {
+		return false
+	}
+	return i.Running() || !i.failing() && p.elapsed(p.r.Step.StartedAt.Time, podTimeout)
 }
 
 // stage is how far the step's instance is from a revision.

@@ -272,16 +272,19 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 
 // removed checks the removal of an instance from the Cluster.
 //
-// I2: as many of the remaining replicas hold each acknowledged transaction as must acknowledge a commit.
+// I2: as many of the remaining replicas hold each acknowledged transaction as must acknowledge a commit, or as
+// held it before. A failover can leave fewer.
 func (w *World) removed(a, b *api.ClusterStatus) {
 	if len(b.InstanceNames) >= len(a.InstanceNames) {
 		return
 	}
 	w.say("operator", "the instances are now %v", b.InstanceNames)
 	need := min(a.Acknowledgements(), len(b.InstanceNames)-1)
+	before := *b
+	before.InstanceNames = a.InstanceNames
 	sure := w.led.acked.minus(&w.led.alone)
 	for _, id := range sure.list() {
-		if holders := w.holders(id, b); holders < need {
+		if holders := w.holders(id, b); holders < min(need, w.holders(id, &before)) {
 			w.violate("I2", "an instance was removed, and transaction %d, which was acknowledged, is left on %d replicas", id, holders)
 			return
 		}

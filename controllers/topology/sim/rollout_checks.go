@@ -97,12 +97,9 @@ func (w *World) runs(n int, revision string) {
 //
 // R4: the rollout completes or halts, with a writable primary and every other instance running.
 func (w *World) finishRollout(p Plan) {
-	deadline := w.t + rolloutTimeout
-	if w.anyDown() && w.rolloutExcuse() != noExcuse {
-		deadline = w.t + excusedRollout
-	}
+	deadline, early := w.t+rolloutTimeout, w.t+excusedRollout
 	for w.violation == nil && (w.rolloutLacks() != "" || w.lacks() != "") {
-		if w.t >= deadline {
+		if w.t >= deadline || w.t >= early && w.anyDown() && w.rolloutExcuse() != noExcuse {
 			if !w.excuse(w.rolloutExcuse()) {
 				w.violate("R4", "%s after the primary was writable again: %s %s", rolloutTimeout, w.rolloutLacks(), w.lacks())
 			}
