@@ -99,8 +99,12 @@ func (w *World) moveNeedsNode() bool {
 // its Pod to go, and ten for the primary to return. The return to the last good revision repeats both.
 const stopWait = 2 * 15 * time.Minute
 
-// mayAwaitStop reports whether a rollout has stopped all instances while a node is lost or a fault lasts.
+// mayAwaitStop reports whether a rollout has stopped all instances while a node is lost or a fault lasts. It also waits
+// for a primary that it restarts in place, whose new manager runs but has never reached the API server.
 func (w *World) mayAwaitStop() bool {
+	if m := w.inst[w.primaryNow()].mgr; w.api.cluster.c.RestartsInPlace(name(m.n)) && m.p.alive && m.cluster == nil {
+		return true
+	}
 	lost := slices.ContainsFunc(w.inst, func(i *instance) bool { return w.nodes[i.n].lost && w.api.pods[i.n] != nil })
 	return w.volumeCases.stops > 0 && (lost || w.lasting)
 }

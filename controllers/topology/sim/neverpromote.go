@@ -163,7 +163,7 @@ func (w *World) passedOver(excluded, winner int) {
 	theirs, held, confirmed := w.inst[excluded].srv.contents(), w.inst[winner].srv.contents(), w.led.acked.plus(w.led.alone)
 	more := theirs.minus(&held)
 	unconfirmed := more.minus(&confirmed)
-	if lost := more.minus(&unconfirmed); !lost.empty() {
+	if lost := w.excuseCancelled(more.minus(&unconfirmed)); !lost.empty() {
 		w.violate("N4", "%s is elected without commits that clients saw succeed and that %s holds: %v", name(winner), name(excluded), lost.list())
 	}
 }

@@ -21,8 +21,9 @@ func primaryUpdating(p *plan.Plan) bool {
 		return false
 	}
 	step := p.Cluster.RecreateStep(name)
-	left := lifecycle.WakeTimeout - p.Snapshot.Now.Sub(step.StartedAt.Time).Abs()
-	if left <= 0 || !returning(p, p.Primary(), step.PodUID) {
+	waited := p.Snapshot.Now.Sub(step.StartedAt.Time).Abs()
+	left := lifecycle.WakeTimeout - waited
+	if left <= 0 || !returning(p, p.Primary(), step.PodUID, waited) {
 		return false
 	}
 	p.SetOutcome(api.PhaseUpgrading, api.ReasonRollingOut, "%s resumes as the primary once its new Pod is up", name)
@@ -31,16 +32,19 @@ func primaryUpdating(p *plan.Plan) bool {
 }
 
 // returning reports whether the primary is between the deletion of its old Pod and accepting writes in the new one.
-func returning(p *plan.Plan, i *snapshot.Instance, oldPod string) bool {
+func returning(p *plan.Plan, i *snapshot.Instance, oldPod string, waited time.Duration) bool {
 	if problem, _ := health.Problem(i); i.DataGone() || problem != "" {
 		return false
 	}
 	switch {
 	case i.Pod == nil:
 		return true
-	case i.Pod.UID == oldPod:
+	case i.Pod.UID == oldPod && i.Report == nil:
 		// A Pod on a lost node stays Terminating.
-		return i.Stopping() && (i.Report != nil || i.Unread < snapshot.ReturnTimeout)
+		return i.Stopping() && i.Unread < snapshot.ReturnTimeout
+	case i.Pod.UID == oldPod:
+		// So does one whose kubelet cannot reach the API server. Its manager is never told to stop.
+		return i.Stopping() && (i.Report.Stopping || waited < snapshot.ReturnTimeout)
 	}
 	if i.Report == nil {
 		return i.Unread < newPodTimeout
