@@ -109,7 +109,7 @@ var limits = [excuseCount]limit{
 	noOperator:      {"the operator does not reach the instances that could take over", guaranteesPage, "The operator does not reach the instances"},
 	countStays:      {"a replica has failed, and the primary cannot be told to wait for fewer", guaranteesPage, "cannot be told to wait for fewer"},
 	commitLost:      {"no instance that could take over holds every commit that may have been acknowledged", failoverPage, "`NoSafeCandidate`"},
-	commitsStranded: {"the old primary has lost the API server, and shows transactions that no replica received", guaranteesPage, "answers the elected replica"},
+	commitsStranded: {"the old primary cannot resume, and shows transactions that no replica received", guaranteesPage, "answers the elected replica"},
 	unknownPeer:     {"the instances that could take over are newer than the last contact with the lease holder", guaranteesPage, "unknown to the lost primary"},
 	ackersHidden:    {"dataDurability is required, and too many potential ackers cannot be read", failoverPage, "## Unreachable ackers"},
 	shutdownAwaited: {"dataDurability is required, and the primary is lost after a SHUTDOWN", guaranteesPage, "and mysqld does not return"},

@@ -44,11 +44,11 @@ func (w *World) stallExcuse() excuse {
 	return noExcuse
 }
 
-// strandedOnPrimary reports whether the old primary cannot resume because it has lost the API server, and the elected
+// strandedOnPrimary reports whether the old primary is partitioned from the operator or the API server, and the elected
 // replica can see transactions on it that this instance lacks.
 func (w *World) strandedOnPrimary(n int) bool {
 	old, t := w.inst[w.primaryNow()].srv, w.api.cluster.c.Status.PrimaryTransition
-	if t == nil || t.To == "" || !w.cutFromAPI(old.n) || w.dead(old.n) || !old.ready || !w.net.both(ordinal(t.To), old.n) {
+	if t == nil || t.To == "" || !w.cutOff(old.n) || w.dead(old.n) || !old.ready || !w.net.both(ordinal(t.To), old.n) {
 		return false
 	}
 	held := w.inst[n].srv.contents()
