@@ -48,7 +48,8 @@ func (w *World) check() {
 			i.mgr.watchHang()
 			i.mgr.watchPartition()
 		}
-		if i.srv.p.alive && i.srv.ready && !i.srv.p.paused && i.streams() {
+		// The operator does not read a former Pod.
+		if i == w.inst[n] && i.srv.p.alive && i.srv.ready && !i.srv.p.paused && i.streams() {
 			w.led.readable[n] = w.t
 		}
 		if !i.srv.accepting() || w.mayOverlap(i) {
