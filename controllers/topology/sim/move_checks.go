@@ -100,9 +100,10 @@ func (w *World) moveNeedsNode() bool {
 const stopWait = 2 * 15 * time.Minute
 
 // mayAwaitStop reports whether a rollout has stopped all instances while a node is lost or a fault lasts. It also waits
-// for a primary that it restarts in place, whose new manager runs but has never reached the API server.
+// for a primary that it restarts in place, whose new Pod cannot reach the API server.
 func (w *World) mayAwaitStop() bool {
-	if m := w.inst[w.primaryNow()].mgr; w.api.cluster.c.RestartsInPlace(name(m.n)) && m.p.alive && m.cluster == nil {
+	n := w.primaryNow()
+	if pod := w.api.pods[n]; w.api.cluster.c.RestartsInPlace(name(n)) && w.cutFromAPI(n) && pod != nil && !pod.terminating {
 		return true
 	}
 	lost := slices.ContainsFunc(w.inst, func(i *instance) bool { return w.nodes[i.n].lost && w.api.pods[i.n] != nil })
