@@ -267,7 +267,7 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	if errant = w.withoutLateWrites(errant, w.led.decided); !errant.empty() && !w.promotedByUser(a.PrimaryTransition) {
 		w.violate("I4", "%s was promoted in generation %d with transactions that the previous primary never had: %v", name(n), b.CurrentPrimaryGeneration, errant.list())
 	}
-	w.uncompare(&held)
+	w.uncompare(w.inst[ordinal(a.CurrentPrimary)].srv, w.inst[n].srv)
 	w.led.lineage = held
 }
 
