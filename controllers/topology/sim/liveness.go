@@ -62,7 +62,11 @@ func (w *World) dead(n int) bool {
 }
 
 // works reports whether an instance can run a server and learn its role.
-func (w *World) works(n int) bool { return w.member(n) && !w.dead(n) && !w.cutFromAPI(n) }
+func (w *World) works(n int) bool {
+	// The operator rolls a bad change back only where it can see the crash.
+	crashesUnseen := w.cutOff(n) && w.roll.variants[w.inst[n].files.built].broken()
+	return w.member(n) && !w.dead(n) && !w.cutFromAPI(n) && !crashesUnseen
+}
 
 // worksAsItIs reports whether it also needs no re-clone.
 func (w *World) worksAsItIs(n int) bool { return w.works(n) && w.intact(n) }

@@ -33,7 +33,7 @@ func primaryUpdating(p *plan.Plan) bool {
 
 // returning reports whether the primary is between the deletion of its old Pod and accepting writes in the new one.
 func returning(p *plan.Plan, i *snapshot.Instance, oldPod string, waited time.Duration) bool {
-	if problem, _ := health.Problem(i); i.DataGone() || problem != "" {
+	if problem, _ := health.Problem(i); i.DataGone() || problem != "" || i.StorageProblem() != "" {
 		return false
 	}
 	switch {

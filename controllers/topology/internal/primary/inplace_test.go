@@ -6,6 +6,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 func TestPrimaryThatIsRestartedInPlaceIsAwaitedUnlessItFails(t *testing.T) {
@@ -22,6 +23,7 @@ func TestPrimaryThatIsRestartedInPlaceIsAwaitedUnlessItFails(t *testing.T) {
 		"its shutdown is slow":       {func(w *World) { w.Inst(1).Report.Stopping, w.Now = true, Now.Add(time.Minute) }, true},
 		"it is never told to stop":   {func(w *World) { w.Inst(1).Pod.Terminating, w.Now = true, Now.Add(time.Minute) }, false},
 		"its server does not start":  {func(w *World) { w.Crash(1).Inst(1).Pod.UID, w.Inst(1).Report.Server.FailedStarts = "new", 1 }, false},
+		"its new Pod's disk stalls":  {func(w *World) { w.ReportHang(1, protocol.HangDisk).Inst(1).Pod.UID = "new"; w.Inst(1).Report.MySQL = nil }, false},
 		"it took too long":           {func(w *World) { w.LosePod(1).Now = Now.Add(11 * time.Minute) }, false},
 		"the user wants another one": {func(w *World) { w.LosePod(1).Cluster.Status.TargetPrimary = "c1-2" }, false},
 		"it is back":                 {func(w *World) { w.Inst(1).Pod.UID, w.Inst(1).Pod.Due = "new", "" }, false},
