@@ -199,15 +199,16 @@ func (p *pass) leftBehind(i *Instance) bool {
 	if !i.failing() || i.Pod == nil {
 		return false
 	}
-	want := p.want(i.Name)
+	want, unproven := p.want(i.Name), slices.Contains(p.r.Unproven, i.Name)
+	replaceable := !i.Stopping() && p.unfenced(i) && !p.onLostNode(i)
 	if i.Revision != p.target {
-		return p.downOnEarlierTarget(i) && want != i.Revision && want != p.target
+		mayBeTheChange := p.downOnEarlierTarget(i) || unproven && replaceable && i.failsToStart()
+		return mayBeTheChange && want != i.Revision && want != p.target
 	}
 	stable, ok := p.Cluster.WithInputs(p.r.Stable)
 	canReturn := ok && stable.Revision() != p.target && !p.keepsTarget(i)
-	replaceable := !i.Stopping() && p.unfenced(i) && !p.onLostNode(i)
 	// haltOnFailure gives any other instance time to start.
-	overlooked := want != p.target || slices.Contains(p.r.Unproven, i.Name)
+	overlooked := want != p.target || unproven
 	return canReturn && replaceable && overlooked
 }
 
