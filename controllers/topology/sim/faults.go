@@ -364,7 +364,7 @@ func (s *server) flushTables() {
 		return
 	}
 	if id, ok := s.w.fresh(); ok {
-		s.w.led.strays[id] = s.w.t
+		s.w.led.strays[id] = max(s.w.t, 1) // zero means that it is not errant
 		s.append(entry{id: id, source: s.id(), number: s.numbers(s.log)[s.id()] + 1})
 		s.kick()
 	}
