@@ -76,8 +76,9 @@ func (p *pass) progress() {
 		p.pause(why)
 		return
 	}
-	if p.r.State == api.RolloutPaused && p.r.Step != nil {
-		p.r.Step.StartedAt = p.now()
+	// A start in the future is by another operator's clock, and would put off the step's timeouts.
+	if s := p.r.Step; s != nil && (p.r.State == api.RolloutPaused || s.StartedAt.After(p.Now)) {
+		s.StartedAt = p.now()
 	}
 	p.yieldStep()
 	p.yieldToRepair()
