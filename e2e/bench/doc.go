@@ -53,6 +53,9 @@
 // -stalls measures other ways, which docs/internals/testing.md lists, with the Clusters of the first four sides running at once.
 // Its files are stalls*.go.
 //
+// -heavy measures faults after heavy work, each against a baseline, with the production profile. docs/internals/testing.md
+// lists them, and its files are heavy*.go.
+//
 // "bench load", or `make bench-load`, measures commit rates, replica lag and write gaps under sysbench instead. Its
 // files are load*.go, and docs/reference/benchmarks.md describes its method.
 //

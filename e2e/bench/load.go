@@ -69,11 +69,7 @@ func startLoad(ctx context.Context, args []string) error {
 // install prepares what both flavors share.
 func (l *loadBench) install(ctx context.Context, library []byte) (err error) {
 	e := l.b.e
-	mount, err := e.Lab.Exec(ctx, "n1", "grep", " /var/lib/local-path ", "/proc/mounts")
-	if err != nil {
-		return fmt.Errorf("finding the disk of the lab's volumes: %w", err)
-	}
-	if err := checkRealDisk(mount); err != nil {
+	if err := requireRealDisk(ctx, e.Lab); err != nil {
 		return err
 	}
 	if library != nil {

@@ -12,8 +12,18 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"cnmsql.co/operator/e2e/bench/internal/report"
+	"cnmsql.co/operator/e2e/framework"
 	"cnmsql.co/operator/e2e/internal/steal"
 )
+
+// requireRealDisk fails unless the lab's volumes flush to a disk.
+func requireRealDisk(ctx context.Context, lab framework.Lab) error {
+	mount, err := lab.Exec(ctx, "n1", "grep", " /var/lib/local-path ", "/proc/mounts")
+	if err != nil {
+		return fmt.Errorf("finding the disk of the lab's volumes: %w", err)
+	}
+	return checkRealDisk(mount)
+}
 
 // checkRealDisk rejects a line of /proc/mounts whose file system does not wait for flushes.
 func checkRealDisk(mount string) error {

@@ -80,14 +80,17 @@ func (s *subject) mark(ctx context.Context, primary *sql.DB) error {
 }
 
 // drain waits until the replicas have applied everything that is committed by now.
-func (s *subject) drain(ctx context.Context) error {
+func (s *subject) drain(ctx context.Context) error { return s.drainFor(ctx, drainWithin) }
+
+// drainFor is drain with a time limit.
+func (s *subject) drainFor(ctx context.Context, limit time.Duration) error {
 	c, err := s.connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer c.close()
 	marked := false
-	return framework.Await(ctx, "the replicas of "+string(s.side)+" to catch up", drainWithin, func(ctx context.Context) (bool, string, error) {
+	return framework.Await(ctx, "the replicas of "+string(s.side)+" to catch up", limit, func(ctx context.Context) (bool, string, error) {
 		if !marked {
 			if err := s.mark(ctx, c.primary); err != nil {
 				return false, "", err

@@ -107,13 +107,25 @@ func (l *loadBench) setUpOurs(ctx context.Context) error {
 		return err
 	}
 	l.ours = &subject{
-		side: report.Ours, db: db, service: c.ServiceName("rw"), instances: c.Status.InstanceNames,
+		side: report.Ours, flavor: l.flavor, db: db, open: db.Open, service: c.ServiceName("rw"), instances: c.Status.InstanceNames,
 		primary: func(ctx context.Context) (string, error) { return l.b.ourPrimary(ctx, loadKey) },
 	}
 	return l.fill(ctx, l.ours)
 }
 
 func (l *loadBench) setUpPlain(ctx context.Context, k kind, side report.Side) (*subject, *plain, error) {
+	s, p, err := l.startPlain(ctx, k, side)
+	if err == nil {
+		err = l.fill(ctx, s)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	return s, p, nil
+}
+
+// startPlain creates a primary and its semi-sync replicas, without tables.
+func (l *loadBench) startPlain(ctx context.Context, k kind, side report.Side) (*subject, *plain, error) {
 	p, err := l.b.createPlain(ctx, k, l.plainObjects(k, rand.Text()))
 	if err != nil {
 		return nil, nil, err
@@ -131,9 +143,7 @@ func (l *loadBench) setUpPlain(ctx context.Context, k kind, side report.Side) (*
 		side: side, db: p.database(), service: k.primaryService(), instances: p.names,
 		primary: func(context.Context) (string, error) { return primary, nil },
 	}
-	if err := l.fill(ctx, s); err != nil {
-		return nil, nil, err
-	}
+	s.flavor, s.open = l.flavor, s.db.Open
 	return s, p, nil
 }
 
@@ -146,15 +156,14 @@ func (l *loadBench) fill(ctx context.Context, s *subject) (err error) {
 			}
 		}
 	}
-	s.flavor, s.open = l.flavor, s.db.Open
 	if s.client, err = l.b.e.Sysbench(ctx, s.db, s.service, loadTables, loadRows); err != nil {
 		return err
 	}
 	if err := s.prepare(ctx); err != nil {
 		return err
 	}
-	settings, err := s.settings(ctx)
-	l.b.say("%s is ready; a replica has %s", s.side, settings)
+	settings, err := s.variables(ctx, settingsQuery)
+	l.b.say("%s is ready; a replica has %s", s.side, strings.Join(settings, " "))
 	return err
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"cnmsql.co/operator/e2e/bench/internal/report"
@@ -29,8 +28,8 @@ type subject struct {
 	marker int
 }
 
-// prepare creates the tables, and warms the servers up.
-func (s *subject) prepare(ctx context.Context) error {
+// createMarker waits for the replicas, and creates the table that measures their lag.
+func (s *subject) createMarker(ctx context.Context) error {
 	db, err := s.open(s.service)
 	if err != nil {
 		return err
@@ -51,6 +50,14 @@ func (s *subject) prepare(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// prepare creates the tables, and warms the servers up.
+func (s *subject) prepare(ctx context.Context) error {
+	if err := s.createMarker(ctx); err != nil {
+		return err
 	}
 	if err := s.client.Prepare(ctx); err != nil {
 		return err
@@ -124,29 +131,29 @@ const settingsQuery = `SHOW GLOBAL VARIABLES WHERE Variable_name IN ('innodb_buf
 'innodb_redo_log_capacity', 'innodb_log_file_size', 'replica_parallel_workers', 'slave_parallel_threads',
 'rpl_semi_sync_source_wait_point', 'rpl_semi_sync_master_wait_point', 'performance_schema')`
 
-// settings lists a replica's variables.
-func (s *subject) settings(ctx context.Context) (string, error) {
+// variables runs a SHOW VARIABLES statement on a replica, and returns name=value for each row.
+func (s *subject) variables(ctx context.Context, statement string) ([]string, error) {
 	replicas, err := s.replicas(ctx)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	db, err := s.open(replicas[0])
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	defer db.Close()
-	rows, err := db.QueryContext(ctx, settingsQuery)
+	rows, err := db.QueryContext(ctx, statement)
 	if err != nil {
-		return "", fmt.Errorf("reading the settings of %s: %w", replicas[0], err)
+		return nil, fmt.Errorf("reading the settings of %s: %w", replicas[0], err)
 	}
 	defer rows.Close()
 	var settings []string
 	for rows.Next() {
 		var name, value string
 		if err := rows.Scan(&name, &value); err != nil {
-			return "", err
+			return nil, err
 		}
 		settings = append(settings, name+"="+value)
 	}
-	return strings.Join(settings, " "), rows.Err()
+	return settings, rows.Err()
 }

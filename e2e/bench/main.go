@@ -25,6 +25,9 @@ type options struct {
 	keep      bool
 	targets   bool
 	stalls    bool
+	heavy     bool
+	works     []string
+	sizes     heavySizes
 	memory    bool
 	ways      []string
 	sides     []string
@@ -66,8 +69,12 @@ func startFailover(ctx context.Context) error {
 	flag.BoolVar(&o.trace, "trace", false, "print the stages of each run, and the timeline of the run of each way with the longest write downtime")
 	flag.BoolVar(&o.keep, "keep", false, "use what an earlier run with -keep left (with the operator of that time), and leave it")
 	waysOfStalls, sidesOfStalls := stallNames()
-	chosenWays := flag.String("ways", "", "which `ways` to measure (default all): "+strings.Join(ways, ",")+"; with -stalls: "+strings.Join(waysOfStalls, ","))
-	chosenSides := flag.String("sides", "", "which `sides` to measure (default all): "+strings.Join(sides, ","))
+	chosenWays := flag.String("ways", "", "which `ways` to measure (default all): "+strings.Join(ways, ",")+"; with -stalls: "+strings.Join(waysOfStalls, ",")+
+		"; with -heavy: "+strings.Join(heavyWays, ","))
+	chosenSides := flag.String("sides", "", "which `sides` to measure (default all): "+strings.Join(sides, ",")+"; with -heavy: "+strings.Join(loadFlavors, ","))
+	chosenWorks := flag.String("works", "", "with -heavy: which `workloads` to measure (default all): "+strings.Join(heavyWorks, ","))
+	flag.BoolVar(&o.heavy, "heavy", false, "measure faults after heavy work against their baselines, on both flavors; needs a real disk")
+	o.sizes.addFlags(flag.CommandLine)
 	flag.StringVar(&o.results, "results", "", "the `file` to which every result is added at once; only the runs that it lacks are measured (default: a new one in dist/bench-failover)")
 	flag.BoolVar(&o.targets, "targets", false, "measure only what the targets of fencing by acknowledgements need")
 	flag.BoolVar(&o.stalls, "stalls", false, "measure hangs, partial partitions and switchovers after slow statements, on both flavors")
@@ -80,14 +87,18 @@ func startFailover(ctx context.Context) error {
 		return errors.New("-proxy-sync must be positive")
 	}
 	knownWays, knownSides := ways, sides
-	if o.stalls {
-		if o.trace || o.targets || o.nodes != instances {
-			return errors.New("-stalls needs three nodes, and works with neither -trace nor -targets")
-		}
+	switch {
+	case !o.stalls && !o.heavy:
+	case o.stalls == o.heavy || o.trace || o.targets || o.nodes != instances:
+		return errors.New("-stalls and -heavy need three nodes, and work with neither -trace, -targets nor each other")
+	case o.stalls:
 		knownWays, knownSides = waysOfStalls, sidesOfStalls
+	default:
+		knownWays, knownSides = heavyWays, loadFlavors
 	}
-	o.ways, o.sides = listOr(*chosenWays, knownWays), listOr(*chosenSides, knownSides)
-	if err := errors.Join(allOf("way", o.ways, knownWays), allOf("side", o.sides, knownSides)); err != nil {
+	o.ways, o.sides, o.works = listOr(*chosenWays, knownWays), listOr(*chosenSides, knownSides), listOr(*chosenWorks, heavyWorks)
+	err := errors.Join(allOf("way", o.ways, knownWays), allOf("side", o.sides, knownSides), allOf("workload", o.works, heavyWorks), o.sizes.validate())
+	if err != nil {
 		return err
 	}
 	if o.results == "" {
@@ -141,6 +152,9 @@ func start(ctx context.Context, o options) error {
 		}
 		if o.stalls {
 			return b.runStalls(ctx)
+		}
+		if o.heavy {
+			return b.runHeavy(ctx)
 		}
 		return b.run(ctx)
 	}, "--proxy-sync", o.proxySync.String(), "--restart-delay", "10s") // otherwise repeated kills back off for minutes

@@ -33,6 +33,8 @@ type result struct {
 	rejoin rejoin
 	// steal is the share of CPU time that the hypervisor took until writes had resumed.
 	steal float64
+	// work is how long the primary took for the workload of -heavy.
+	work time.Duration
 	// trace is the run's timeline, if requested, with the start of the pause.
 	trace *timeline
 	since time.Time

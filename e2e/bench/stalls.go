@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -40,12 +39,7 @@ func (s stallSide) cluster(w stallWay) *api.Cluster {
 	}
 	c := s.flavor.SmallCluster(client.ObjectKey{Namespace: namespace, Name: name}, size)
 	c.Spec.Affinity.PodAntiAffinityType = "required"
-	// The default of Kubernetes. The lab would evict the primary after 10 s, in the middle of a run.
-	for _, taint := range []string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable} {
-		c.Spec.Affinity.Tolerations = append(c.Spec.Affinity.Tolerations, corev1.Toleration{
-			Key: taint, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoExecute, TolerationSeconds: new(int64(300)),
-		})
-	}
+	c.Spec.Affinity.Tolerations = defaultTolerations()
 	return framework.OnCSI(framework.WithFencing(c, s.fencing), 4)
 }
 

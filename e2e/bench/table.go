@@ -59,6 +59,8 @@ type record struct {
 	Rejoin rejoin `json:"rejoin,omitempty"`
 	// Steal is the share of the host's CPU time that the hypervisor took during the run.
 	Steal float64 `json:"steal,omitempty"`
+	// Work is how long the primary took for the workload of -heavy.
+	Work time.Duration `json:"work,omitempty"`
 }
 
 // openTable reads the results of earlier runs from a file, which may be missing. With an empty name, nothing is stored.
@@ -82,7 +84,7 @@ func openTable(file string) (*table, error) {
 }
 
 func (t *table) add(way, side string, r result) error {
-	line := record{way, side, r.service, r.direct, r.lost, r.pss, r.rejoin, r.steal}
+	line := record{way, side, r.service, r.direct, r.lost, r.pss, r.rejoin, r.steal, r.work}
 	t.note(line)
 	if t.file == "" {
 		return nil

@@ -20,9 +20,14 @@ func Numbers(n int) string {
 
 // Run executes statements in one session through the rw Service, with a long timeout. It returns the duration of the last.
 func (d *Database) Run(ctx context.Context, statements ...string) (last time.Duration, err error) {
+	return d.RunOn(ctx, d.cluster.Name+"-rw", statements...)
+}
+
+// RunOn is Run for any Service or instance.
+func (d *Database) RunOn(ctx context.Context, host string, statements ...string) (last time.Duration, err error) {
 	patient := *d
 	patient.Patience = 10 * time.Minute
-	db, err := patient.Service("rw")
+	db, err := patient.Open(host)
 	if err != nil {
 		return 0, err
 	}
