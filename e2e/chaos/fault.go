@@ -29,6 +29,8 @@ func (s *scene) make(f plan.Fault) fault {
 	switch f.Kind {
 	case plan.KillServer:
 		return kill{lab, c, framework.Server}
+	case plan.KillRepeatedly:
+		return killRepeatedly{kill{lab, c, framework.Server}, f.Seed}
 	case plan.KillTogether, plan.KillTwo, plan.KillAll:
 		return s.killServers(f.Kind, name)
 	case plan.KillManager:

@@ -34,6 +34,7 @@ type options struct {
 	archiving bool
 	flavor    framework.Flavor
 	sysbench  bool
+	heavy     bool
 	rate      int
 	flush     api.RelayLogFlush
 	fencing   api.FencingMethod
@@ -62,6 +63,7 @@ func main() {
 	flag.BoolVar(&o.async, "async", false, "disable semi-sync: count the writes that failovers lose; a partitioned primary acknowledges writes until it self-fences")
 	flag.BoolVar(&o.archiving, "archiving", false, "archive the binary log to an S3 server, and end in a recovery that must match the ledger")
 	flag.BoolVar(&o.sysbench, "sysbench", false, "run sysbench's oltp_write_only through the -rw Service, beside the ledger")
+	flag.BoolVar(&o.heavy, "heavy", false, "run a long ALTER TABLE, large updates or a DELETE without a key before and during each round, and crash the primary repeatedly")
 	flag.IntVar(&o.rate, "sysbench-rate", 100, "sysbench's `transactions` a second")
 	flag.StringVar((*string)(&o.flush), "relay-log-flush", string(api.FlushBackground), "semiSync.relayLogFlush: background or everyEvent")
 	flag.StringVar((*string)(&o.fencing), "fencing", string(api.FencingLease), "failoverPolicy.fencing: lease or acknowledgements")
@@ -120,6 +122,8 @@ func (o *options) expectProfile() {
 
 func (o *options) validate() error {
 	switch {
+	case o.heavy && o.group:
+		return errors.New("-heavy exceeds a group's transaction size limit: remove -heavy or -mode")
 	case o.profile && o.async:
 		return errors.New("-profile enables semi-sync: remove -async")
 	case o.flush != api.FlushBackground && o.flush != api.FlushEveryEvent:
@@ -148,6 +152,8 @@ func (o *options) setMode(mode string) (err error) {
 // defaultKinds are the faults without -kinds. MySQL's stay as they are, so that its seeds keep their meaning.
 func (o *options) defaultKinds() []plan.Kind {
 	switch {
+	case o.heavy:
+		return plan.ForHeavyWork()
 	case o.group:
 		return plan.ForGroups()
 	case o.flavor.Name == api.FlavorMariaDB:
@@ -198,6 +204,10 @@ func start(ctx context.Context, o options) error {
 		return fmt.Errorf("creating the folder for logs: %w", err)
 	}
 	lab := framework.Lab{Script: filepath.Join(root, "e2e/lab/lab")}
+	volumes := "2048"
+	if o.heavy {
+		volumes = "16384" // for the binary logs
+	}
 	return lab.During(ctx, o.nodes, filepath.Join(folder, "lab"), func() error {
 		e, err := framework.Open(ctx, lab, filepath.Join(root, "bin"))
 		if err != nil {
@@ -209,7 +219,7 @@ func start(ctx context.Context, o options) error {
 		}
 		r := &runner{options: o, e: e, archive: filepath.Join(root, o.archive), folder: folder, out: io.MultiWriter(os.Stdout, text)}
 		return errors.Join(r.run(ctx), text.Close())
-	}, "--volumes", "2048", "--restart-delay", "10s")
+	}, "--volumes", volumes, "--restart-delay", "10s")
 }
 
 // print shows the rounds of a seed.

@@ -134,10 +134,16 @@ type result struct {
 func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 	res := &result{plan: p}
 	defer r.load.pause()
+	defer r.work.pause()
 	var s *scene
 	err := r.resumeLoad(ctx)
 	if err == nil {
 		s, err = r.stage(ctx)
+	}
+	if err == nil && r.heavy {
+		if err = r.startHeavyWork(ctx); err == nil {
+			s, err = r.look(ctx) // the faults' times count from now
+		}
 	}
 	if err != nil {
 		res.broken = err
@@ -156,6 +162,7 @@ func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 	}
 	end := time.Now()
 	res.load = r.load.pause()
+	r.work.pause()
 	res.took = end.Sub(s.began)
 	res.since, res.service = r.clients.service.Pause(s.began, end)
 	res.direct = r.clients.direct.Gap(s.began, end)

@@ -45,6 +45,7 @@ type runner struct {
 	history *history
 	clients *clients
 	load    load
+	work    heavyWork
 	db      *framework.Database
 
 	// With archiving: the store, and the ID of the backup from before the first fault.
@@ -159,7 +160,7 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 	if err := r.startClients(ctx); err != nil {
 		return err
 	}
-	if err := r.prepareLoad(ctx); err != nil {
+	if err := errors.Join(r.prepareLoad(ctx), r.prepareHeavyWork(ctx)); err != nil {
 		r.clients.stop()
 		return err
 	}
@@ -264,6 +265,9 @@ func (r *runner) only() string {
 	}
 	if r.sysbench {
 		text += fmt.Sprintf(" with -sysbench -sysbench-rate %d", r.rate)
+	}
+	if r.heavy {
+		text += " with -heavy"
 	}
 	if r.flush != api.FlushBackground {
 		text += " with -relay-log-flush " + string(r.flush)

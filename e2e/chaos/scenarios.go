@@ -24,9 +24,13 @@ func (o *options) fixedRounds() []plan.Round {
 	return rounds
 }
 
-// scenarios returns those of -only, or all in a run with the default faults.
+// scenarios returns those of -only, or all in a run with the default faults. Heavy work has its own.
 func (o *options) scenarios() []plan.Fault {
-	if len(o.selected) == 0 && o.hasApps() && slices.Equal(o.kinds, o.defaultKinds()) {
+	switch {
+	case len(o.selected) > 0 || !slices.Equal(o.kinds, o.defaultKinds()):
+	case o.heavy:
+		return plan.Crashes()
+	case o.hasApps():
 		return plan.Scenarios()
 	}
 	return o.selected

@@ -16,7 +16,7 @@ const resumeWithin = 2 * time.Minute
 
 // stallRounds are the rounds before the seed's.
 func (o *options) stallRounds() []plan.Round {
-	if !o.stalls || o.group || o.async || !slices.Equal(o.kinds, o.defaultKinds()) {
+	if !o.stalls || o.heavy || o.group || o.async || !slices.Equal(o.kinds, o.defaultKinds()) {
 		return nil
 	}
 	return plan.Stalls()

@@ -12,7 +12,7 @@ import (
 )
 
 func TestADefaultRunHasEveryKindThatNoSeedDraws(t *testing.T) {
-	o, seen := options{stalls: true, kinds: plan.Original()}, slices.Concat(plan.ForMariaDB(), plan.ForGroups())
+	o, seen := options{stalls: true, kinds: plan.Original()}, slices.Concat(plan.ForMariaDB(), plan.ForGroups(), plan.ForHeavyWork())
 	for _, r := range o.stallRounds() {
 		seen = append(seen, r.Faults[0].Kind)
 	}

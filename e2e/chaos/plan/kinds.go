@@ -12,6 +12,7 @@ type Kind string
 // Kinds of faults, each with what happens.
 const (
 	KillServer         Kind = "kill-server"          // kill -9 of mysqld
+	KillRepeatedly     Kind = "kill-repeatedly"      // the same three times, up to 20 s apart
 	KillTogether       Kind = "kill-together"        // kill -9 of the servers of the primary and of one replica at once
 	KillTwo            Kind = "kill-two"             // the same of the target and the next instance: a group loses its majority
 	KillAll            Kind = "kill-all"             // the same of all instances
@@ -74,6 +75,7 @@ func control(area string, shortest, longest time.Duration, idle bool) about {
 // Kinds are all of them.
 var Kinds = map[Kind]about{
 	KillServer:         lasting("", 0, 0),
+	KillRepeatedly:     {targets: []Target{Primary}, weights: []int{1}},
 	KillTogether:       {targets: replicas, weights: anyReplica},
 	KillTwo:            {targets: instances, weights: []int{1, 1, 1}},
 	KillAll:            control("", 0, 0, false),
@@ -117,8 +119,8 @@ func ForMariaDB() []Kind { return allBut(KillTwo, KillAll) }
 // ForGroups are the kinds for Group Replication, which has no watchdog. KillTwo covers KillTogether.
 func ForGroups() []Kind { return allBut(HangWatchdog, KillTogether) }
 
-// allBut also leaves out the kinds that only Stalls has, so that published seeds keep their rounds.
+// allBut also leaves out the kinds that only Stalls and ForHeavyWork have, so that published seeds keep their rounds.
 func allBut(kinds ...Kind) []Kind {
-	kinds = append(kinds, WedgeServer, WedgeReplicas, FreezeVolume, FlushStatus, SlowSwitchover)
+	kinds = append(kinds, WedgeServer, WedgeReplicas, FreezeVolume, FlushStatus, SlowSwitchover, KillRepeatedly)
 	return slices.DeleteFunc(All(), func(k Kind) bool { return slices.Contains(kinds, k) })
 }
