@@ -116,6 +116,10 @@ type ClusterStatus struct {
 	// become writable. It is cleared with primaryFailingSince.
 	// +optional
 	PrimaryOpening *PrimaryOpening `json:"primaryOpening,omitempty"`
+	// PrimaryResumedAt is when the current primary last took the role back from an elected replica. For 10 minutes, it
+	// does that again only on request.
+	// +optional
+	PrimaryResumedAt *metav1.MicroTime `json:"primaryResumedAt,omitempty"`
 	// PrimaryShutdown is set after a semi-sync primary was shut down outside the operator, which confirms its waiting
 	// commits to their clients. It is removed once enough replicas hold those, or the primary is replaced.
 	// +optional

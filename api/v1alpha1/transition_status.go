@@ -84,6 +84,10 @@ type PrimaryTransition struct {
 	// has lost any of it since, as after a crash of its node.
 	// +optional
 	ElectedGTIDSet string `json:"electedGTIDSet,omitempty"`
+	// Recalled is true if the target is slow to apply its relay log, or you requested the old primary. The old primary
+	// then starts without waiting for the promotion, and takes the role back if it is ready first.
+	// +optional
+	Recalled bool `json:"recalled,omitempty"`
 	// Revocation is set in a failover that fences the old primary by acknowledgements.
 	// +optional
 	Revocation *Revocation `json:"revocation,omitempty"`

@@ -1151,6 +1151,10 @@ func (in *ClusterStatus) DeepCopyInto(out *ClusterStatus) {
 		*out = new(PrimaryOpening)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.PrimaryResumedAt != nil {
+		in, out := &in.PrimaryResumedAt, &out.PrimaryResumedAt
+		*out = (*in).DeepCopy()
+	}
 	if in.PrimaryShutdown != nil {
 		in, out := &in.PrimaryShutdown, &out.PrimaryShutdown
 		*out = new(PrimaryShutdown)

@@ -37,6 +37,8 @@ const (
 	CapabilityAuthentication Capability = "authentication"
 	// CapabilityProfile means that the manager applies spec.profile.
 	CapabilityProfile Capability = "profile"
+	// CapabilityRecall means that the manager of a crashed primary follows status.primaryTransition.recalled.
+	CapabilityRecall Capability = "recall"
 )
 
 // Capabilities lists the capabilities of this version's manager.
@@ -45,7 +47,7 @@ func Capabilities() []Capability {
 		CapabilityReload, CapabilityUpgradeCheck, CapabilityAccounts, CapabilityRotation, CapabilityMonitoring, CapabilityLogins, CapabilityStoreCheck,
 		CapabilityCloudStores, CapabilityResize, CapabilityPreflight, CapabilityWithoutData, CapabilityExclusion,
 		CapabilityTuning, CapabilityTuningV2, CapabilityRevocation, CapabilityErrantCopy, CapabilityReplicaCluster, CapabilityProfile,
-		CapabilityLocalRoot, CapabilitySnapshot, CapabilityBaseFormats, CapabilityRehearsal, CapabilityAuthentication,
+		CapabilityLocalRoot, CapabilitySnapshot, CapabilityBaseFormats, CapabilityRehearsal, CapabilityAuthentication, CapabilityRecall,
 	}
 }
 

@@ -36,6 +36,7 @@ var Fields = map[string]string{
 	"primaryFailingSince":        `"2026-01-02T03:30:00.000000Z"`,
 	"demotionWait":               `{since: "2026-01-02T03:30:00.000000Z"}`,
 	"primaryOpening":             `{since: "2026-01-02T03:30:00.000000Z"}`,
+	"primaryResumedAt":           `"2026-01-02T03:30:00.000000Z"`,
 	"primaryShutdown":            `{generation: 4}`,
 	"primaryUnroutedSince":       `"2026-01-02T03:30:00.000000Z"`,
 	"primaryHealthySince":        `null`,

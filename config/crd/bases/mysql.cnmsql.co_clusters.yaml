@@ -7017,6 +7017,12 @@ spec:
                 required:
                 - since
                 type: object
+              primaryResumedAt:
+                description: |-
+                  PrimaryResumedAt is when the current primary last took the role back from an elected replica. For 10 minutes, it
+                  does that again only on request.
+                format: date-time
+                type: string
               primaryShutdown:
                 description: |-
                   PrimaryShutdown is set after a semi-sync primary was shut down outside the operator, which confirms its waiting
@@ -7077,6 +7083,8 @@ spec:
                     type: boolean
                   reason:
                     type: string
+                  recalled:
+                    type: boolean
                   revocation:
                     properties:
                       id:
