@@ -57,7 +57,9 @@ func TestElectionPrefersAnInstanceWhosePurgedLogsAreArchived(t *testing.T) {
 		{"not over one that holds more", func(w *World) { w.Holds(2, "1:1-101", "") }, "c1-2"},
 		{"not over the user's preference", func(w *World) { w.Cluster.Spec.FailoverPolicy.PreferredPrimary = []string{"c1-2"} }, "c1-2"},
 		{"without waiting for one", func(w *World) { w.Inst(3).Report.MySQL.Purged = GTIDs("1:1-90") }, "c1-2"},
-		{"not while archiving is off", func(w *World) { w.Cluster.Status.ContinuousArchiving.Enabled = false }, "c1-2"},
+		{"not while archiving is off", func(w *World) {
+			w.Holds(3, "1:1-95", "1:96-100").Cluster.Status.ContinuousArchiving.Enabled = false
+		}, "c1-2"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := FailedPrimary().Archive("1:1-80", "")

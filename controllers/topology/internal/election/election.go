@@ -46,6 +46,8 @@ type candidate struct {
 	otherSeries bool
 	// unarchived reports whether its binary log lacks transactions that the archive lacks too.
 	unarchived bool
+	// purged is how many transactions precede its oldest binary log.
+	purged uint64
 	// ineligible is why it cannot be promoted; empty when it can.
 	ineligible string
 	// passed is why another, equally eligible candidate wins.
@@ -256,7 +258,7 @@ func consider(view *plan.View, i *snapshot.Instance, acks *durability.Assessment
 	m := i.Report.MySQL
 	c.otherSeries, c.lacksAckers, c.withoutData = otherSeries(view, i), health.LacksAckers(view, i.Name), m.WithoutData
 	c.held, c.backlog = acks.HeldBy(i.Name), m.Unapplied().Count()
-	c.missing, c.unarchived = acks.Missing(i.Name), health.PurgedUnarchived(view, i)
+	c.missing, c.unarchived, c.purged = acks.Missing(i.Name), health.PurgedUnarchived(view, i), purgedCount(i)
 	if lag, known := health.LagAtFailure(view, i); known {
 		c.lag, c.late = new(health.RoundLag(view, lag)), lag > snapshot.ReturnTimeout && applies(m.Replication, snapshot.ReturnTimeout)
 	}

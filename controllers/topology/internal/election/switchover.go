@@ -136,7 +136,7 @@ func BestReplica(view *plan.View, may func(*snapshot.Instance) bool) string {
 	var least uint64
 	for n := range view.Snapshot.Instances {
 		i := &view.Snapshot.Instances[n]
-		if i.Name == view.Status.CurrentPrimary || SwitchoverBlocker(view, i.Name) != "" || may != nil && !may(i) {
+		if !mayTarget(view, i, may) {
 			continue
 		}
 		behind := view.LastSeen().Minus(i.Report.MySQL.Executed).Count()
@@ -148,6 +148,11 @@ func BestReplica(view *plan.View, may func(*snapshot.Instance) bool) string {
 		return ""
 	}
 	return best.Name
+}
+
+// mayTarget reports whether an instance is an eligible replica that passes the filter may, which can be nil.
+func mayTarget(view *plan.View, i *snapshot.Instance, may func(*snapshot.Instance) bool) bool {
+	return i.Name != view.Status.CurrentPrimary && SwitchoverBlocker(view, i.Name) == "" && (may == nil || may(i))
 }
 
 // betterTarget reports whether an instance is a better target of a switchover than another.
@@ -162,5 +167,5 @@ func betterTarget(view *plan.View, i *snapshot.Instance, behind uint64, than *sn
 	case behind != least:
 		return behind < least
 	}
-	return Rank(view, i.Name) < Rank(view, than.Name)
+	return cmp.Or(Rank(view, i.Name)-Rank(view, than.Name), CompareHistory(i, than)) < 0
 }

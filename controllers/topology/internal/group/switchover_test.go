@@ -155,6 +155,12 @@ func TestGroupSwitchesOverWithoutARequest(t *testing.T) {
 			given: func(w *GroupWorld) { w.Inst(1).Pod.Cordoned, w.Inst(2).Report.Group().Backlog = true, 5000 },
 			code:  "PrimaryCordoned", phase: api.PhaseSwitchover, to: "c1-3", does: handingOver,
 		},
+		"cordoned, and a secondary is a fresh clone": {
+			given: func(w *GroupWorld) {
+				w.Inst(1).Pod.Cordoned, w.Inst(2).Report.MySQL.Purged = true, w.Inst(2).Report.MySQL.Executed
+			},
+			code: "PrimaryCordoned", phase: api.PhaseSwitchover, to: "c1-3", does: handingOver,
+		},
 		"cordoned like all others": {
 			given: func(w *GroupWorld) {
 				w.Inst(1).Pod.Cordoned, w.Inst(2).Pod.Cordoned, w.Inst(3).Pod.Cordoned = true, true, true

@@ -97,7 +97,8 @@ func targets(view *plan.View, may func(*snapshot.Instance) bool) []string {
 	slices.SortStableFunc(all, func(a, b string) int {
 		i, k := view.Instance(a), view.Instance(b)
 		return cmp.Or(trueFirst(i.Pod.Ready, k.Pod.Ready), trueFirst(!i.Pod.Cordoned, !k.Pod.Cordoned),
-			trueFirst(catchup.Ready(view, i), catchup.Ready(view, k)), election.Rank(view, a)-election.Rank(view, b))
+			trueFirst(catchup.Ready(view, i), catchup.Ready(view, k)), election.Rank(view, a)-election.Rank(view, b),
+			election.CompareHistory(i, k))
 	})
 	return all
 }

@@ -13,6 +13,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/failover"
 	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/switchover/catchup"
 	"cnmsql.co/operator/controllers/topology/internal/transition"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
@@ -56,11 +57,13 @@ func preferredEligible(p *plan.Plan) string {
 		}
 	}
 	if p.Cluster.Spec.NeverPromotes(p.Status.CurrentPrimary) {
-		// The first by ordinal, so that a wait for its backlog keeps its target.
-		for _, name := range p.Status.InstanceNames {
-			if name != p.Status.CurrentPrimary && election.SwitchoverBlocker(p.View, name) == "" && MayStay(p, p.Instance(name)) {
-				return name
-			}
+		// Lag does not count, so that a wait for the backlog keeps its target.
+		eligible := p.Names(func(i *snapshot.Instance) bool {
+			return i.Name != p.Status.CurrentPrimary && election.SwitchoverBlocker(p.View, i.Name) == "" && MayStay(p, i)
+		})
+		if len(eligible) > 0 {
+			longest := slices.MinFunc(eligible, func(a, b string) int { return election.CompareHistory(p.Instance(a), p.Instance(b)) })
+			return catchup.Keep(p.View, eligible, longest)
 		}
 	}
 	return ""
