@@ -57,7 +57,7 @@ func kindsOfManifests(t *testing.T) map[schema.GroupVersionKind]projectKind {
 			kinds[version.WithKind(d.Spec.Names.Kind)] = k
 		}
 	}
-	delete(hooked, schema.GroupVersionResource{Version: "v1", Resource: "pods"}) // the sidecar's injection
+	delete(hooked, schema.GroupVersionResource{Version: "v1", Resource: "pods"}) // the sidecar's injection, and deletions
 	if len(hooked) > 0 {
 		t.Errorf("webhooks without a CRD: %v", hooked)
 	}

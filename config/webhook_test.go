@@ -72,8 +72,13 @@ func TestOnlySpecChangesDependOnTheOperator(t *testing.T) {
 	var validating admissionv1.ValidatingWebhookConfiguration
 	unmarshal(t, parts[0], &mutating)
 	unmarshal(t, parts[1], &validating)
-	if len(mutating.Webhooks) != 2 || len(validating.Webhooks) != 7 {
+	if len(mutating.Webhooks) != 2 || len(validating.Webhooks) != 9 {
 		t.Fatalf("%d and %d webhooks", len(mutating.Webhooks), len(validating.Webhooks))
+	}
+	for _, w := range validating.Webhooks {
+		if strings.HasPrefix(w.Rules[0].Resources[0], "pods") && *w.FailurePolicy != admissionv1.Ignore {
+			t.Errorf("%s blocks the removal of Pods while the operator is down", w.Name)
+		}
 	}
 	if scale := validating.Webhooks[6]; scale.Rules[0].Resources[0] != "clusters/scale" || *scale.FailurePolicy != admissionv1.Ignore {
 		t.Errorf("scaling must not depend on the operator: %+v", scale)

@@ -35,6 +35,8 @@ patches:
     - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/4/namespaceSelector}
     - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/5/namespaceSelector}
     - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/6/namespaceSelector}
+    - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/7/namespaceSelector}
+    - {op: copy, from: /webhooks/0/namespaceSelector, path: /webhooks/8/namespaceSelector}
 - target: {group: admissionregistration.k8s.io, kind: ValidatingAdmissionPolicyBinding}
   patch: |-
     - op: add

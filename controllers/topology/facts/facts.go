@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/rules/deletion"
 	"cnmsql.co/operator/webhooks/validate"
 )
 
@@ -237,7 +238,8 @@ func (f *Facts) instance(name string, classes *storageClasses, w *timeouts) snap
 	pod := f.pods[name]
 	if pod != nil {
 		i.Pod = podFacts(pod, objects.TemplateHash(f.Cluster, name, f.Objects), w)
-		i.Pod.Cordoned = f.Cordoned[pod.Spec.NodeName]
+		i.Pod.DeletionRequested = deletion.Requested(pod.Annotations, f.Now)
+		i.Pod.Cordoned = f.Cordoned[pod.Spec.NodeName] || i.Pod.DeletionRequested
 		i.Pod.OtherImage = !objects.RunsWantedServer(f.Cluster, pod)
 		MarkRollout(f.Cluster, name, pod.Annotations[api.AnnotationRevision], i.Pod)
 		i.Pod.Repelled = i.Pod.TroubleReason == api.ReasonPodUnschedulable && relaxesAntiAffinity(f.Cluster, name)

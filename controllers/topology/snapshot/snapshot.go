@@ -108,8 +108,10 @@ type Pod struct {
 	SidecarUnstable bool `json:"sidecarUnstable,omitempty"`
 	// Node is empty until it is scheduled.
 	Node string `json:"node,omitempty"`
-	// Cordoned is set if its node is unschedulable.
+	// Cordoned is set if the Pod is about to be removed: its node is unschedulable, or DeletionRequested is set.
 	Cordoned bool `json:"cordoned,omitempty"`
+	// DeletionRequested is set while the webhook delays the Pod's deletion or eviction for a switchover.
+	DeletionRequested bool `json:"deletionRequested,omitempty"`
 	// EndedBoots are the boot IDs of the managers whose containers have exited. None of their processes still runs.
 	EndedBoots []string `json:"endedBoots,omitempty"`
 	// Running is set if the server's container is running now.

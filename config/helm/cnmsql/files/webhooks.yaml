@@ -238,3 +238,56 @@ webhooks:
     - clusters/scale
   sideEffects: None
   timeoutSeconds: 2
+- admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: operator-webhook
+      namespace: system
+      path: /delay-v1-pod-deletion
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: has(request.name) && !has(request.options.preconditions) && !(has(request.options.gracePeriodSeconds)
+      && request.options.gracePeriodSeconds == 0) && !(has(oldObject.metadata.annotations)
+      && 'mysql.cnmsql.co/deletion-requested' in oldObject.metadata.annotations)
+    name: first-plain-deletion
+  matchPolicy: Equivalent
+  name: writer.deletions.mysql.cnmsql.co
+  objectSelector:
+    matchLabels:
+      mysql.cnmsql.co/role: primary
+  rules:
+  - apiGroups:
+    - ""
+    apiVersions:
+    - v1
+    operations:
+    - DELETE
+    resources:
+    - pods
+  sideEffects: NoneOnDryRun
+  timeoutSeconds: 10
+- admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: operator-webhook
+      namespace: system
+      path: /delay-v1-pod-deletion
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: request.name.matches('-[1-9][0-9]{0,3}$')
+    name: named-like-an-instance
+  matchPolicy: Equivalent
+  name: writer.evictions.mysql.cnmsql.co
+  rules:
+  - apiGroups:
+    - ""
+    apiVersions:
+    - v1
+    operations:
+    - CREATE
+    resources:
+    - pods/eviction
+  sideEffects: NoneOnDryRun
+  timeoutSeconds: 10

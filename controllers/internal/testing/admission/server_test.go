@@ -44,6 +44,8 @@ func TestAdmission(t *testing.T) {
 		{"a group scales to nine instances", groupsScaleToNine},
 		{"a refused scaling names the remedy", refusedScalingNamesTheRemedy},
 		{"a failover calls no webhook", failoverCallsNoWebhook},
+		{"deleting the primary waits for a switchover", deletingThePrimaryWaitsForASwitchover},
+		{"deletions need no switchover", deletionsNeedNoSwitchover},
 		{"references need permission", referencesNeedPermission},
 		{"the label injects the sidecar", theLabelInjectsTheSidecar},
 		{"an unusable label refuses the Pod", anUnusableLabelRefusesThePod},

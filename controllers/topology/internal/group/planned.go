@@ -23,10 +23,10 @@ func primaryCordoned(p *plan.Plan) bool {
 	}
 	to, why := plannedTarget(p, func(i *snapshot.Instance) bool { return !i.Pod.Cordoned && i.Pod.Ready })
 	if to == "" || !switchover.MayStart(p, api.CauseCordoned, to) {
-		p.Note = plan.Join("the primary's node is cordoned", why)
+		p.Note = plan.Join(switchover.CordonCause(p), why)
 		return false
 	}
-	startSwitchover(p, api.CauseCordoned, to, "the primary's node is cordoned")
+	startSwitchover(p, api.CauseCordoned, to, switchover.CordonCause(p))
 	return true
 }
 

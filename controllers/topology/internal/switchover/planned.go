@@ -64,7 +64,15 @@ func PrimaryStopping(p *plan.Plan) bool {
 	return true
 }
 
-// PrimaryCordoned switches over from a healthy primary whose node is about to be drained.
+// CordonCause returns why a primary whose Pod counts as cordoned must move.
+func CordonCause(p *plan.Plan) string {
+	if p.Primary().Pod.DeletionRequested {
+		return "the primary's Pod is about to be deleted"
+	}
+	return "the primary's node is cordoned"
+}
+
+// PrimaryCordoned switches over from a healthy primary whose node is about to be drained, or whose Pod to be deleted.
 func PrimaryCordoned(p *plan.Plan) bool {
 	i := p.Primary()
 	if i == nil || i.Pod == nil || !i.Pod.Cordoned || !p.SwitchoverOnDrain() || p.Pending() != nil {
@@ -72,16 +80,16 @@ func PrimaryCordoned(p *plan.Plan) bool {
 	}
 	elsewhere := func(i *snapshot.Instance) bool { return !i.Pod.Cordoned && i.Pod.Ready }
 	if election.BestReplica(p.View, elsewhere) == "" {
-		p.Note = "the primary's node is cordoned, and no replica on another node can take over"
+		p.Note = CordonCause(p) + ", and no replica on another node can take over"
 		return false
 	}
 	to, why := successor(p, elsewhere)
 	if to == "" || !MayStart(p, api.CauseCordoned, to) {
-		p.Note = plan.Join("the primary's node is cordoned", why)
+		p.Note = plan.Join(CordonCause(p), why)
 		return false
 	}
-	transition.StartSwitchover(p, api.CauseCordoned, to, "the primary's node is cordoned")
-	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s because the primary's node is cordoned", i.Name, to)
+	transition.StartSwitchover(p, api.CauseCordoned, to, CordonCause(p))
+	p.Event(api.EventSwitchoverStarted, "switching over from %s to %s because %s", i.Name, to, CordonCause(p))
 	return true
 }
 
@@ -93,7 +101,7 @@ func successor(p *plan.Plan, may func(*snapshot.Instance) bool) (to, why string)
 		return i.Name != p.Status.CurrentPrimary && election.SwitchoverBlocker(p.View, i.Name) == "" && may(i)
 	}
 	ready := func(i *snapshot.Instance) bool { return eligible(i) && catchup.Ready(p.View, i) }
-	to = catchup.Keep(p.View, p.Names(ready), election.BestReplica(p.View, ready))
+	to = catchup.Keep(p.View, p.Names(ready), election.BestCaughtUp(p.View, ready))
 	if to == "" {
 		late := p.Names(eligible)
 		if len(late) == 0 {

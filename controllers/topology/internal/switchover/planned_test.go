@@ -17,6 +17,7 @@ func TestPrimarySwitchesOverFromACordonedNode(t *testing.T) {
 		check  Check
 	}{
 		{"a replica on another node", func(*World) {}, "c1-2", HasCode("PrimaryCordoned")},
+		{"its deletion is requested", func(w *World) { w.Inst(1).Pod.DeletionRequested = true }, "c1-2", HasMessage("the primary's Pod is about to be deleted")},
 		{"only one is on another node", func(w *World) { w.Inst(2).Pod.Cordoned = true }, "c1-3", nil},
 		{"the preferred instance breaks a tie", func(w *World) { w.Prefer("c1-3") }, "c1-3", nil},
 		{"the primary is the preferred one", func(w *World) { w.Prefer("c1-1") }, "c1-2", nil},
