@@ -28,39 +28,48 @@ func explainCommand(o Options) *cobra.Command {
 			" For a Cluster named failover, use `kubectl cnmsql explain -- failover`.",
 		Example: "  kubectl cnmsql explain demo\n" +
 			"  kubectl cnmsql explain --file snapshot.yaml",
-	}, func(e view.Explained) (answer, error) { return e, nil })
+	}, false)
 	cmd.AddCommand(explanation(o, &cobra.Command{
 		Use:   "failover [CLUSTER]",
 		Short: "Show what would happen if the primary failed now",
-		Long: "Show which replica would be promoted if the primary failed now and why, or what would block the failover. " +
-			"Nothing is changed. " + explainsFile + " " + namesCluster,
+		Long: "Show which replica would be promoted if the primary failed now, why, and how long writes would stop, or what would block the failover. " +
+			"If that replica has a backlog, its apply rate is measured for a few seconds. Nothing is changed. " + explainsFile + " " + namesCluster,
 		Example: "  kubectl cnmsql explain failover demo",
-	}, func(e view.Explained) (answer, error) { return view.NewFailover(e) }))
+	}, true))
 	return cmd
 }
 
 const explainsFile = "With --file, explain the output of `kubectl cnmsql debug snapshot` instead of a live Cluster."
 
-// explanation completes a command, given the part of an explanation that it shows.
-func explanation(o Options, cmd *cobra.Command, part func(view.Explained) (answer, error)) *cobra.Command {
+// explanation completes a command that shows an explanation, or only its failover.
+func explanation(o Options, cmd *cobra.Command, onlyFailover bool) *cobra.Command {
 	output, file := format(""), ""
 	cmd.Args, cmd.ValidArgsFunction = arguments(0, 1), complete(o)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if file != "" && len(args) > 0 {
 			return errors.New("use CLUSTER or --file, not both")
 		}
-		s, notes, err := (&observer{o: o, lenient: true}).snapshot(cmd.Context(), file, first(args))
+		w := &observer{o: o, lenient: true}
+		s, notes, err := w.snapshot(cmd.Context(), file, first(args))
 		if apierrors.IsForbidden(err) && output == "" {
 			return showRecorded(cmd.Context(), o, first(args), err)
 		}
 		if err != nil {
 			return err
 		}
-		a, err := part(view.Explained{Explanation: explain.Explain(s), Notes: notes})
+		e := view.Explained{Explanation: explain.Explain(s), Notes: notes}
+		if !onlyFailover {
+			return show(o, e, output)
+		}
+		if d := e.Downtime; d != nil && d.Backlog > 0 && file == "" {
+			*d = w.measureBacklog(cmd.Context(), &s, *d)
+			e.Notes = w.notes
+		}
+		f, err := view.NewFailover(e)
 		if err != nil {
 			return err
 		}
-		return show(o, a, output)
+		return show(o, f, output)
 	}
 	output.flag(cmd)
 	cmd.Flags().StringVarP(&file, "file", "f", "", "snapshot file to explain, or - for standard input")

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -415,5 +416,30 @@ func TestExplainRefusesWhatItCannotRead(t *testing.T) {
 		if _, _, err := l.call(args...); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%v: %v, want %q", args, err, says)
 		}
+	}
+}
+
+func TestExplainFailoverMeasuresTheBacklog(t *testing.T) {
+	for perSecond, want := range map[int]string{
+		0:   "unknown, because of the backlog",
+		2:   "40s if mysqld crashes, 40s if its node is lost",
+		100: "1s if mysqld crashes, 15s if its node is lost",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l, began := newLive(t), time.Now()
+			var out bytes.Buffer
+			o := l.options(&out, &out)
+			o.Ask = func(_ context.Context, _ control.Dialer, _ pki.Identity, _ string, pod *corev1.Pod) (r *protocol.Report, err error) {
+				if r = l.report(pod.Name); r.MySQL.Replication != nil {
+					r.ReadAt, r.MySQL.Replication.Received = time.Now(), r.MySQL.Executed
+					r.MySQL.Executed, err = gtid.Parse(fmt.Sprint(sourceA, ":1-", 20+int(time.Since(began).Seconds()*float64(perSecond))))
+				}
+				return r, err
+			}
+			root := New(o)
+			root.SetArgs([]string{"explain", "failover"})
+			err := root.ExecuteContext(t.Context())
+			wantAll(t, out.String(), err, "has not applied: 80", want)
+		})
 	}
 }

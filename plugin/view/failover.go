@@ -15,14 +15,16 @@ type Failover struct {
 	Primary string `json:"primary"`
 	// Steps are the predicted decisions, in order.
 	Steps []explain.Step `json:"steps"`
-	Notes []string       `json:"notes,omitempty"`
+	// Downtime is absent if no instance would be promoted.
+	Downtime *explain.Downtime `json:"downtime,omitempty"`
+	Notes    []string          `json:"notes,omitempty"`
 
 	whole Explained
 }
 
 // NewFailover extracts it from an explanation. It returns an error if there is no prediction.
 func NewFailover(e Explained) (Failover, error) {
-	f := Failover{Cluster: e.Cluster, Primary: e.Primary, Steps: e.Failover, Notes: e.Notes, whole: e}
+	f := Failover{Cluster: e.Cluster, Primary: e.Primary, Steps: e.Failover, Downtime: e.Downtime, Notes: e.Notes, whole: e}
 	switch {
 	case e.Primary == "":
 		return f, fmt.Errorf("%s has no primary to fail over from; see kubectl cnmsql explain", e.Cluster)
@@ -38,7 +40,7 @@ func NewFailover(e Explained) (Failover, error) {
 func (f Failover) Text(on Screen) string {
 	var b strings.Builder
 	f.whole.headText(&b)
-	for _, step := range f.Steps {
+	for n, step := range f.Steps {
 		o := step.Outcome
 		fmt.Fprintf(&b, "\n%s would be promoted if %s\n", cmp.Or(o.Winner, "No instance"), step.Assuming)
 		w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -49,6 +51,9 @@ func (f Failover) Text(on Screen) string {
 		_, _ = fmt.Fprintf(w, "  reason\t%s\n", because)
 		if o.WaysOn != "" {
 			_, _ = fmt.Fprintf(w, "  next\t%s\n", o.WaysOn)
+		}
+		if d := f.Downtime; d != nil && n == len(f.Steps)-1 {
+			_, _ = fmt.Fprintf(w, "  backlog\t%s\n  downtime\t%s\n", backlogText(d), downtimeText(d))
 		}
 		_ = w.Flush()
 		if o.Election != nil {

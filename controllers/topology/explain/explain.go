@@ -44,6 +44,8 @@ type Explanation struct {
 	NotAsked []string `json:"notAsked,omitempty"`
 	// Failover is like WithoutPrimary, but is also set if its first step is the current decision.
 	Failover []Step `json:"-"`
+	// Downtime is how long that failover would stop writes; nil if it promotes no instance.
+	Downtime *Downtime `json:"-"`
 }
 
 // Outcome describes a decision for the user.
@@ -108,7 +110,7 @@ func Explain(s snapshot.Snapshot) Explanation {
 		return e
 	}
 	e.Failover = m.failover(p, v)
-	e.WithoutPrimary = e.Failover
+	e.WithoutPrimary, e.Downtime = e.Failover, downtimeOf(p, v, e.Failover, m)
 	if e.Failover[0].Outcome.same(e.Decision) {
 		e.WithoutPrimary = e.Failover[1:]
 	}

@@ -1,6 +1,8 @@
 package explain
 
 import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/election"
 	"cnmsql.co/operator/controllers/topology/internal/failover"
@@ -19,6 +21,8 @@ type mode struct {
 	failover      func(*plan.Plan, health.Verdict) []Step
 	targetBlocker func(*plan.View, string) string
 	primaryHad    func(*plan.Plan) gtid.Set
+	// waits returns how long the operator waits before an election. It is nil if the operator holds none.
+	waits func(*plan.Plan, health.Verdict) (crash, nodeLoss *metav1.Duration)
 }
 
 func modeOf(c *api.Cluster) mode {
@@ -33,6 +37,6 @@ func modeOf(c *api.Cluster) mode {
 		describe:      describeLease,
 		evidence:      func(p *plan.Plan) health.Verdict { return failover.Evidence(p, p.Primary()) },
 		failover:      func(p *plan.Plan, v health.Verdict) []Step { return follow(withoutPrimary(p, v)) },
-		targetBlocker: election.TargetBlocker, primaryHad: primaryHad,
+		targetBlocker: election.TargetBlocker, primaryHad: primaryHad, waits: waits,
 	}
 }
