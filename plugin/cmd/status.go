@@ -20,7 +20,8 @@ func statusCommand(o Options) *cobra.Command {
 		Use:   "status [CLUSTER]",
 		Short: "Show a Cluster's primary, instances and problems",
 		Long: "Show a Cluster's state, primary and instances, and any problems with their remedies. " +
-			"As far as your permissions allow, it also queries the instances for their disk use and for why a replica lags. " + namesCluster,
+			"As far as your permissions allow, it also queries the instances for their disk use, for why a replica lags or writes stall, " +
+			"and for large tables without a primary key. " + namesCluster,
 		Example: "  kubectl cnmsql status\n" +
 			"  kubectl cnmsql status demo --watch\n" +
 			"  kubectl cnmsql status -A",

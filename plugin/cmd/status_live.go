@@ -30,6 +30,8 @@ type inspection struct {
 	observer
 	flags   []string
 	cluster *api.Cluster
+	// searchKeys includes the search for tables without a key.
+	searchKeys bool
 }
 
 func (i *inspection) read(ctx context.Context, pods []corev1.Pod) (r diagnosis.Readings) {
@@ -43,19 +45,36 @@ func (i *inspection) read(ctx context.Context, pods []corev1.Pod) (r diagnosis.R
 		return r
 	}
 	r.Reports = i.reports(ctx, running)
-	if primary := i.cluster.Status.CurrentPrimary; i.dial != nil && r.Reports[primary] != nil && r.Reports[primary].MySQL != nil {
+	primary := i.cluster.Status.CurrentPrimary
+	if i.dial != nil && r.Reports[primary] != nil && r.Reports[primary].MySQL != nil {
 		s := topSources{client: i.c, dial: i.o.Dial, cluster: i.cluster}
 		r.Counters = map[string]activity.Counters{primary: liveview.Collector{Scrape: s.scrape}.Counters(ctx, primary, reportsTimeout)}
 	}
-	// An instance that is silent while others answer would only cost another timeout.
-	maps.DeleteFunc(running, func(name string, _ *corev1.Pod) bool {
-		return !r.NeedsSessions(i.cluster, name) || len(r.Reports) > 0 && r.Reports[name] == nil
-	})
+	maps.DeleteFunc(running, func(name string, _ *corev1.Pod) bool { return !i.needsSample(r, name) })
 	r.Samples = queryAll(ctx, sessionsTimeout, running, i.sample, func(name string, err error) {
-		i.note(fmt.Sprintf("the sessions of %s were not read: %s", name, err))
+		what := "sessions"
+		if name == primary && i.searchKeys {
+			what = "sessions and tables"
+		}
+		i.note(fmt.Sprintf("the %s of %s were not read: %s", what, name, err))
 	})
+	if s := r.Samples[primary]; s != nil {
+		if r.Keyless = s.Keyless; s.KeylessProblem != "" {
+			i.note("tables were not checked for a primary key: " + s.KeylessProblem)
+		}
+	}
 	r.Notes = slices.Sorted(slices.Values(i.notes))
 	return r
+}
+
+// needsSample reports whether an instance's server is worth a query.
+func (i *inspection) needsSample(r diagnosis.Readings, name string) bool {
+	report := r.Reports[name]
+	if report == nil && len(r.Reports) > 0 {
+		return false // It is silent while others answer, and would only cost another timeout.
+	}
+	readablePrimary := name == i.cluster.Status.CurrentPrimary && report != nil && report.MySQL != nil
+	return readablePrimary && (i.searchKeys || r.PrimaryMayWait(i.cluster)) || r.NeedsSessions(i.cluster, name)
 }
 
 func (i *inspection) reports(ctx context.Context, pods map[string]*corev1.Pod) map[string]*protocol.Report {
@@ -86,7 +105,11 @@ func (i *inspection) sample(ctx context.Context, pod *corev1.Pod) (*activity.Sam
 		return nil, err
 	}
 	s := topSources{client: i.c, stream: i.o.stream, flags: i.flags, cluster: i.cluster, dialect: d}
-	r := liveview.Collector{Dialect: d, Client: s.runClient}.Sample(ctx, pod.Name, sessionsTimeout)
+	more := []liveview.Addition{(*activity.Reader).AddTables}
+	if i.searchKeys && pod.Name == i.cluster.Status.CurrentPrimary {
+		more = append(more, (*activity.Reader).AddKeyless)
+	}
+	r := liveview.Collector{Dialect: d, Client: s.runClient}.Sample(ctx, pod.Name, sessionsTimeout, more...)
 	if r.Problem != nil {
 		return nil, errors.New(r.Problem.Message)
 	}
@@ -124,6 +147,9 @@ func queryAll[T any](ctx context.Context, timeout time.Duration, pods map[string
 // inspectEvery is the pause between the inspections of status --watch.
 const inspectEvery = 5 * time.Second
 
+// keysEvery limits how often status --watch searches for tables without a key.
+const keysEvery = 5 * time.Minute
+
 // sidecarsEvery limits how often status --watch lists a whole namespace. No label selects the sidecars of proxy patch.
 const sidecarsEvery = 30 * time.Second
 
@@ -144,6 +170,10 @@ type statusReader struct {
 	listed  time.Time
 	pods    corev1.PodList
 	listErr error
+
+	// The last search for tables without a key. Only inspect uses it.
+	searched time.Time
+	keyless  *activity.Keyless
 }
 
 func (r *statusReader) read(ctx context.Context, o Options, c client.Client, namespace, name string) (answer, string, error) {
@@ -176,7 +206,19 @@ func (r *statusReader) read(ctx context.Context, o Options, c client.Client, nam
 
 func (r *statusReader) inspect(ctx context.Context, o Options, c client.Client, in view.Input) diagnosis.Readings {
 	i := inspection{observer: observer{o: o, c: c}, flags: r.flags, cluster: in.Cluster}
-	return i.read(ctx, in.Pods)
+	switch {
+	case in.Cluster.UsesGroup(): // It refuses writes to a table without a key.
+	case o.Now().Sub(r.searched) >= keysEvery:
+		i.searchKeys, r.searched = true, o.Now()
+	case r.keyless == nil:
+		i.note("tables were not checked for a primary key; that is tried every " + keysEvery.String())
+	}
+	readings := i.read(ctx, in.Pods)
+	if i.searchKeys {
+		r.keyless = readings.Keyless
+	}
+	readings.Keyless = r.keyless
+	return readings
 }
 
 func (r *statusReader) follow(ctx context.Context, o Options, c client.Client) {

@@ -1,10 +1,13 @@
 package cmd
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
 	"io"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,6 +28,10 @@ import (
 
 // liveStatus runs status on three running instances, whose SQL clients never answer.
 func liveStatus(ctx context.Context, t *testing.T, out io.Writer, flag string, ask func(context.Context, string) (*protocol.Report, error)) {
+	statusWith(ctx, t, out, flag, ask, func(ctx context.Context, _ io.Reader, _ io.Writer, _ ...string) error { <-ctx.Done(); return nil })
+}
+
+func statusWith(ctx context.Context, t *testing.T, out io.Writer, flag string, ask func(context.Context, string) (*protocol.Report, error), sql streamFunc) {
 	c := cluster("a", "c1")
 	all := []client.Object{c, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: c.ClientTLSSecretName()}}}
 	for _, name := range c.Status.InstanceNames {
@@ -37,7 +44,7 @@ func liveStatus(ctx context.Context, t *testing.T, out io.Writer, flag string, a
 	o.Ask = func(ctx context.Context, _ control.Dialer, _ pki.Identity, _ string, pod *corev1.Pod) (*protocol.Report, error) {
 		return ask(ctx, pod.Name)
 	}
-	o.stream = func(ctx context.Context, _ io.Reader, _ io.Writer, _ ...string) error { <-ctx.Done(); return nil }
+	o.stream = sql
 	root := New(o)
 	root.SetArgs([]string{"status", flag})
 	if err := root.ExecuteContext(ctx); err != nil {
@@ -79,6 +86,54 @@ func TestAWatchedStatusIsDrawnBeforeTheInstancesAnswer(t *testing.T) {
 		wantAll(t, out.String(), nil, "a/c1")
 		<-ctx.Done()
 		wantAll(t, out.String(), nil, protocol.HangStopped.Describe())
+	})
+}
+
+// keylessServer is a SQL client whose search for tables without a key prints a line.
+func keylessServer(line string, searches *atomic.Int32) streamFunc {
+	return func(_ context.Context, in io.Reader, out io.Writer, _ ...string) error {
+		pending := ""
+		for lines := bufio.NewScanner(in); lines.Scan(); {
+			switch query := lines.Text(); {
+			case strings.Contains(query, "SELECT 'server'"):
+				pending += "server\t0\t100\t\t0\nThreads_connected\t1\n"
+			case strings.Contains(query, "SELECT 'candidate'"):
+				searches.Add(1)
+				pending += line + "\n"
+			case strings.Contains(query, "SELECT 'column0'"):
+				pending += "column0\tint\t0\t1\t0\tid\n"
+			case strings.HasPrefix(query, "SELECT 'end'"):
+				io.WriteString(out, pending+"end\n")
+				pending = ""
+			}
+		}
+		return nil
+	}
+}
+
+func idleInstances(context.Context, string) (*protocol.Report, error) {
+	return &protocol.Report{MySQL: &protocol.MySQL{}}, nil
+}
+
+func TestStatusNamesTablesWithoutAKeyOrWhyItCannot(t *testing.T) {
+	for line, want := range map[string]string{
+		"candidate\tshop\tlog\t50000\t0":          "shop.log, about 50000 rows\n    ALTER TABLE `shop`.`log` ADD PRIMARY KEY (`id`);\n",
+		"ERROR 3024 (HY000) at line 1: timed out": "tables were not checked for a primary key: error 3024",
+	} {
+		var out bytes.Buffer
+		statusWith(t.Context(), t, &out, "c1", idleInstances, keylessServer(line, &atomic.Int32{}))
+		wantAll(t, out.String(), nil, want)
+	}
+}
+
+func TestAWatchedStatusRarelySearchesTheTables(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		out, searches := &syncWriter{}, &atomic.Int32{}
+		ctx, stop := context.WithTimeout(t.Context(), keysEvery+time.Minute)
+		defer stop()
+		statusWith(ctx, t, out, "--watch", idleInstances, keylessServer("candidate\tshop\tlog\t50000\t0", searches))
+		gomega.NewWithT(t).Expect(searches.Load()).To(gomega.BeEquivalentTo(2))
+		wantAll(t, out.String(), nil, "shop.log")
 	})
 }
 

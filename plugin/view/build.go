@@ -53,7 +53,7 @@ func New(in Input) Status {
 		Backup: backupSummary(c), Recovery: st.Recovery, Rollout: openRollout(in.Cluster), Resizing: st.ResizingPVC,
 		Wanted: c.Spec.Instances, Conditions: conditions(st), Notes: append([]string{}, in.Readings.Notes...),
 		NextMaintenanceWindow: st.NextMaintenanceWindow, FailoverDelaySeconds: c.Spec.FailoverDelay,
-		Sidecars: sidecars(c, in.NamespacePods),
+		Sidecars: sidecars(c, in.NamespacePods), Keyless: in.Readings.Keyless,
 	}
 	if at := st.GTIDExecutedUpdatedAt; at != nil {
 		s.RecordedAt = &at.Time
@@ -67,6 +67,9 @@ func New(in Input) Status {
 		i := instance(c, name, pods[name], in.PodsProblem == "")
 		i.Trouble = append(trouble(c, name, in.Readings.OutOfSpace(name)), i.Trouble...)
 		i.NeverPromote, i.Live = c.Spec.NeverPromotes(name), in.Readings.Live(c.Name, name)
+		if name == st.CurrentPrimary && i.Live != nil {
+			i.Live.Problems = append(i.Live.Problems, in.Readings.LongWrites(c)...)
+		}
 		if behind, lag, known := in.Readings.Position(c, name); known && i.Behind != nil {
 			i.Behind, i.LagMillis, i.Stale, i.current = &behind, lag, false, true
 		}

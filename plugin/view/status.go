@@ -4,6 +4,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/sql/activity"
 	"cnmsql.co/operator/plugin/internal/diagnosis"
 )
 
@@ -55,6 +56,8 @@ type Status struct {
 	RecordedAt *time.Time `json:"recordedAt"`
 	// Sidecars are the proxies in the Cluster's namespace.
 	Sidecars []Sidecar `json:"sidecars,omitempty"`
+	// Keyless are the large tables without a key; absent if they were not searched.
+	Keyless *activity.Keyless `json:"keyless,omitempty"`
 
 	Conditions []Condition `json:"conditions"`
 	// AllConditions makes Text include those that need no attention.

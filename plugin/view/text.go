@@ -48,7 +48,7 @@ func (s Status) Text(on Screen) string {
 	for _, n := range s.Notes {
 		fmt.Fprintf(&b, "\nNote: %s\n", n)
 	}
-	return on.Fit(b.String())
+	return on.Fit(b.String()) + s.keylessText(on)
 }
 
 type rowFunc func(label, format string, args ...any)

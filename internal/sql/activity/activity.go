@@ -18,6 +18,11 @@ type Sample struct {
 	Period   time.Duration
 	// Notes name what is incomplete.
 	Notes []string
+	// Tables are those that the appliers and the large transactions work on, by session. See Reader.AddTables.
+	Tables map[int64][]UsedTable
+	// Keyless is nil unless Reader.AddKeyless succeeded. KeylessProblem is why it failed.
+	Keyless        *Keyless
+	KeylessProblem string
 }
 
 // Counters are a server's totals.

@@ -21,6 +21,10 @@ type queries struct {
 	idleWorkers string
 	// undigested read the totals of the statements that get no digest.
 	undigested []string
+	// tableLocks has the tables that each thread works on.
+	tableLocks string
+	// noWait precedes a statement that would otherwise wait for DDL.
+	noWait string
 }
 
 var queriesOf = map[flavor.Flavor]queries{
@@ -34,6 +38,7 @@ var queriesOf = map[flavor.Flavor]queries{
 		// data_locks would name the table, but reading it visits every locked row.
 		rowWaits:    "SELECT 'rowWait', requesting_engine_transaction_id, blocking_engine_transaction_id FROM performance_schema.data_lock_waits",
 		idleWorkers: "0",
+		tableLocks:  "(SELECT * FROM performance_schema.metadata_locks WHERE object_type = 'TABLE' AND lock_type = 'SHARED_WRITE')",
 	},
 	flavor.MariaDB: {
 		timeout:  "max_statement_time = 2",
@@ -44,6 +49,9 @@ var queriesOf = map[flavor.Flavor]queries{
 		idleWorkers: "(SELECT COUNT(*) FROM information_schema.processlist WHERE state = 'Waiting for work from SQL thread')",
 		undigested: []string{`SELECT 'digest', 'prepared', '', '', count_star, sum_timer_wait DIV 1000000, sum_rows_examined
 			FROM performance_schema.events_statements_summary_global_by_event_name WHERE event_name = 'statement/com/Execute'`},
+		// Metadata locks are not instrumented by default. These last only for a statement.
+		tableLocks: "performance_schema.table_handles",
+		noWait:     "SET STATEMENT lock_wait_timeout = 0 FOR ",
 	},
 }
 

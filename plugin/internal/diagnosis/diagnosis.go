@@ -17,6 +17,8 @@ import (
 type Readings struct {
 	Reports map[string]*protocol.Report
 	Samples map[string]*activity.Sample
+	// Keyless are the primary's large tables without a key; nil if unknown.
+	Keyless *activity.Keyless
 	// Counters are read only from the primary.
 	Counters map[string]activity.Counters
 	// Notes are what could not be read.
@@ -114,6 +116,8 @@ type replica struct {
 	// unreceived is known only if compared is true.
 	unapplied, unreceived uint64
 	compared              bool
+	// sourceFailed is true during a failover, when no receiver can be connected. awaited is true for the next primary.
+	sourceFailed, awaited bool
 }
 
 // replica returns false for an instance that is not expected to replicate, or whose server does not answer.
@@ -130,7 +134,9 @@ func (r Readings) replica(c *api.Cluster, name string) (replica, bool) {
 	case report == nil:
 		return e, true
 	}
-	timeline := protocol.TimelineOf(st)
+	timeline, t := protocol.TimelineOf(st), st.PendingTransition()
+	e.sourceFailed = st.PrimaryFailingSince != nil || t != nil && t.Kind == api.TransitionFailover
+	e.awaited = t != nil && t.To == name || st.CatchUp != nil && st.CatchUp.Instance == name
 	e.server = report.MySQL.Resolved(timeline)
 	e.unapplied = e.server.Unapplied().Count()
 	if g := e.server.Group; g != nil {
@@ -181,8 +187,13 @@ func (e replica) noise() time.Duration { return max(LagsFrom, 3*e.cluster.Heartb
 // groupBacklog is the number of transactions from which a group member, whose lag is not measured, counts as lagging.
 const groupBacklog = 1000
 
+// lags reports whether the instance is behind. During a failover the heartbeat's age only measures the outage, so the
+// backlog decides. Any backlog of the next primary is a delay.
 func (e replica) lags() bool {
-	return e.lag >= e.noise() || e.group.Joined() && e.unapplied+e.unreceived >= groupBacklog
+	if e.sourceFailed {
+		return e.unapplied > 0
+	}
+	return e.awaited && e.unapplied > 0 || e.lag >= e.noise() || e.group.Joined() && e.unapplied+e.unreceived >= groupBacklog
 }
 
 // NeedsSessions reports whether the server's sessions could explain an instance's lag.

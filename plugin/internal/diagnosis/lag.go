@@ -91,9 +91,9 @@ func channelHeld(e replica) *Lag {
 		return because(Paused, "its applier is paused for a snapshot backup or for verify, and resumes by itself")
 	case known && !c.SQLRunning:
 		return because(ApplierStopped, "its applier is stopped, without an error")
-	case known && c.Broken():
+	case known && !e.sourceFailed && c.Broken():
 		return because(Disconnected, "%s", c.Fault())
-	case known && !c.Connected && e.unapplied == 0:
+	case known && !e.sourceFailed && !c.Connected && e.unapplied == 0:
 		return because(Disconnected, "its receiver is not connected to the primary: %s", cmp.Or(c.Unconnected(), "it is stopped or still connecting"))
 	case e.delay > 0 && e.lags() && e.lag <= e.delay+e.noise():
 		return because(Delayed, "it is configured to apply transactions %s late", e.delay)
@@ -106,9 +106,9 @@ func backlog(e replica) *Lag {
 	switch {
 	case !e.lags():
 		return nil
-	case e.channel.Queueing && e.channel.HeartbeatAgeMillis >= LagsFrom.Milliseconds():
+	case !e.sourceFailed && e.channel.Queueing && e.channel.HeartbeatAgeMillis >= LagsFrom.Milliseconds():
 		return because(SlowReceiver, "it has been receiving one transaction for %ds: that is large, or the network or its disk is slow", e.channel.HeartbeatAgeMillis/1000)
-	case e.unreceived > e.unapplied:
+	case !e.sourceFailed && e.unreceived > e.unapplied:
 		return because(SlowReceiver, "its receiver is behind (transactions not received: %d, not applied: %d): a large transaction, a slow network or a slow disk",
 			e.unreceived, e.unapplied)
 	case e.sample == nil && e.unapplied > 0:
@@ -121,8 +121,9 @@ func backlog(e replica) *Lag {
 		return because(Delayed, "it is configured to apply transactions %s late; the rest is a pause in the primary's writes, "+
 			"as during a restart, or an applier that does not keep up", e.delay)
 	case e.unapplied > 0:
-		return because(Overloaded, "its applier is behind (transactions not applied: %d), and waits for no lock or large transaction now; "+
-			"unless the lag is falling, check its CPU, disk and applier workers", e.unapplied)
+		return because(Overloaded, "its applier is behind%s (transactions not applied: %d), and waits for no lock or large transaction now; %s",
+			onTables(e.appliedTables()), e.unapplied,
+			cmp.Or(keylessHint(e.appliedTables()), "unless the lag is falling, check its CPU, disk and applier workers"))
 	case e.compared:
 		return because(Unknown, "it has all of the primary's transactions; check that the primary can commit, and the nodes' clocks")
 	}

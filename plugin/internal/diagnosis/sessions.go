@@ -8,11 +8,9 @@ import (
 
 	"cnmsql.co/operator/internal/sql/activity"
 	"cnmsql.co/operator/internal/sql/sqltoken"
+	"cnmsql.co/operator/internal/text/redact"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
-
-// largeRows is the number of changed rows from which a transaction is large, however young it is.
-const largeRows = 10000
 
 // appliers returns the busy applier threads. Unless the instance is known to lag, it leaves out brief work.
 func (e replica) appliers() []activity.Session {
@@ -104,7 +102,7 @@ func describe(s activity.Session) string {
 	}
 	text := fmt.Sprintf("session %d (%s, %s for %ds", s.ID, excerpt(s.User+"@"+s.Host), state, s.Seconds)
 	if s.Statement != "" {
-		text += before + excerpt(s.Statement)
+		text += before + statement(s)
 	}
 	return text + ")"
 }
@@ -118,11 +116,27 @@ func excerpt(text string) string {
 	return text
 }
 
+// statement is the start of a session's statement, without its values.
+func statement(s activity.Session) string { return excerpt(redact.Values(s.Statement)) }
+
+func isDDL(statement string) bool {
+	r := sqltoken.Mode{MariaDBComments: true}.Reader(statement)
+	if r.Take("SET", "STATEMENT") {
+		r.SkipPast("FOR")
+	}
+	return r.Is("ALTER", "CREATE", "DROP", "OPTIMIZE", "RENAME", "REPAIR", "TRUNCATE")
+}
+
 func runsDDL(e replica) *Lag {
 	for _, s := range e.appliers() {
-		if (sqltoken.Mode{MariaDBComments: true}).Reader(s.Statement).TakeAny("ALTER", "CREATE", "DROP", "OPTIMIZE", "RENAME", "REPAIR", "TRUNCATE") {
-			return because(DDL, "its applier runs DDL, and later transactions wait for it: %s", excerpt(s.Statement))
+		if !isDDL(s.Statement) {
+			continue
 		}
+		running := ""
+		if s.Transaction != nil { // The session's own time includes the lag.
+			running = fmt.Sprintf(" for %ds so far", s.Transaction.Seconds)
+		}
+		return because(DDL, "its applier runs DDL%s, and later transactions wait for it%s: %s", running, e.backlogText(" (%s)"), statement(s))
 	}
 	return nil
 }
@@ -131,7 +145,7 @@ func runsDDL(e replica) *Lag {
 func largeTransaction(e replica) *Lag {
 	large := slices.DeleteFunc(e.appliers(), func(s activity.Session) bool {
 		t := s.Transaction
-		return t == nil || t.Seconds < int64(LagsFrom.Seconds()) && t.RowsModified < largeRows
+		return t == nil || t.Seconds < int64(LagsFrom.Seconds()) && t.RowsModified < activity.LargeRows
 	})
 	if len(large) == 0 {
 		return nil
@@ -139,7 +153,43 @@ func largeTransaction(e replica) *Lag {
 	s := slices.MaxFunc(large, func(a, b activity.Session) int {
 		return cmp.Compare(a.Transaction.RowsModified, b.Transaction.RowsModified)
 	})
-	return because(LargeTransaction, "its applier has been in one transaction for %ds (rows changed so far: %d; %s); "+
-		"a table without a primary key makes that slow, and a restart would begin it again",
-		s.Transaction.Seconds, s.Transaction.RowsModified, excerpt(cmp.Or(s.Statement, s.State)))
+	tables := e.sample.Tables[s.ID]
+	return because(LargeTransaction, "its applier has been in one transaction%s for %ds (rows changed so far: %d%s): %s; %s",
+		onTables(tables), s.Transaction.Seconds, s.Transaction.RowsModified, e.backlogText("; %s"), cmp.Or(statement(s), excerpt(s.State)),
+		cmp.Or(keylessHint(tables), "a restart would begin it again"))
+}
+
+// backlogText puts the size of the backlog in a format. It is empty if that is unknown.
+func (e replica) backlogText(format string) string {
+	if e.unapplied == 0 {
+		return ""
+	}
+	return fmt.Sprintf(format, fmt.Sprint("transactions not applied: ", e.unapplied))
+}
+
+// appliedTables returns the tables that any applier works on.
+func (e replica) appliedTables() (all []activity.UsedTable) {
+	for _, s := range e.appliers() {
+		for _, t := range e.sample.Tables[s.ID] {
+			if !slices.Contains(all, t) {
+				all = append(all, t)
+			}
+		}
+	}
+	return all
+}
+
+func onTables(tables []activity.UsedTable) string {
+	if len(tables) == 0 {
+		return ""
+	}
+	return " on " + shortlist.Of(tables)
+}
+
+// keylessHint names the first table that is known to have no key, or is empty.
+func keylessHint(tables []activity.UsedTable) string {
+	if n := slices.IndexFunc(tables, func(t activity.UsedTable) bool { return t.Keyless }); n >= 0 {
+		return fmt.Sprintf("%s has no primary key, so each updated or deleted row may need a table scan", tables[n])
+	}
+	return ""
 }

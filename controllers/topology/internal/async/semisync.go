@@ -23,7 +23,7 @@ func blockedWrites(p *plan.Plan) (reason, text string) {
 	}
 	if i.Report.CommitsWait() {
 		return api.ReasonCommitsWait, "commits on " + i.Name + " do not complete, and none waits for an acknowledgement " +
-			"(check SHOW PROCESSLIST for a lock, and the disk; after a full volume mysqld retries once a minute)"
+			"(check kubectl cnmsql status for a large transaction, SHOW PROCESSLIST for a lock, and the disk; after a full volume mysqld retries once a minute)"
 	}
 	// The replicas of a new primary need a moment to connect, so their number alone is no proof.
 	s, c := i.Report.MySQL.SemiSync, meta.FindStatusCondition(p.Status.Conditions, api.ConditionSemiSyncReady)
@@ -34,6 +34,9 @@ func blockedWrites(p *plan.Plan) (reason, text string) {
 	text = fmt.Sprintf("each commit on %s waits for %s (connected semi-sync replicas: %d)", i.Name, api.Acknowledgements(s.WaitFor), s.Clients)
 	if p.Cluster.Spec.Flavor == api.FlavorMariaDB {
 		text += ", and new connections may get error 1203"
+	}
+	if s.CanAcknowledge() {
+		text += "; if a large transaction is the cause, kubectl cnmsql status names it"
 	}
 	return api.ReasonSemiSyncStalled, text
 }

@@ -56,9 +56,12 @@ func (c Collector) sources(instance string) []source {
 	return []source{&sqlSource{Collector: c, instance: instance}, metricsSource{c, instance}}
 }
 
+// Addition reads more into a sample, as activity.Reader.AddTables does.
+type Addition func(*activity.Reader, *activity.Sample) error
+
 // Sample reads one instance's sessions and waits once.
-func (c Collector) Sample(ctx context.Context, instance string, timeout time.Duration) dashboard.Reading {
-	s := &sqlSource{Collector: c, instance: instance}
+func (c Collector) Sample(ctx context.Context, instance string, timeout time.Duration, more ...Addition) dashboard.Reading {
+	s := &sqlSource{Collector: c, instance: instance, more: more}
 	defer s.close()
 	return readWithin(ctx, s, timeout)
 }

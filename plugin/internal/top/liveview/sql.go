@@ -15,6 +15,7 @@ const errTooManyConnections = 1040
 type sqlSource struct {
 	Collector
 	instance string
+	more     []Addition
 	reader   *activity.Reader
 	stop     func()
 }
@@ -25,6 +26,11 @@ func (s *sqlSource) read(ctx context.Context) dashboard.Reading {
 	}
 	defer context.AfterFunc(ctx, s.stop)()
 	sample, err := s.reader.Read()
+	for _, add := range s.more {
+		if err == nil {
+			err = add(s.reader, &sample)
+		}
+	}
 	// A full server has one connection left for administrators, which the user needs for KILL.
 	if err != nil || sample.Counters.Full() {
 		s.close()

@@ -114,7 +114,16 @@ func describe(c *api.CatchUpStatus) string {
 	if c.ApplyRate == nil {
 		return text
 	}
-	text += fmt.Sprintf("; it applies %d per second", *c.ApplyRate)
+	switch {
+	case *c.ApplyRate == 0 && c.Transactions > 0:
+		return text + "; it has finished none since the last check, and kubectl cnmsql status shows the statement, table or lock"
+	case *c.ApplyRate == 0:
+		return text
+	case *c.ApplyRate == 1:
+		text += "; it applies up to 1 per second" // the rate is rounded up
+	default:
+		text += fmt.Sprintf("; it applies %d per second", *c.ApplyRate)
+	}
 	if c.CommitRate != nil {
 		text += fmt.Sprintf(" and the primary commits %d", *c.CommitRate)
 	}
@@ -122,8 +131,6 @@ func describe(c *api.CatchUpStatus) string {
 	case c.SecondsLeft != nil:
 		text += fmt.Sprintf(", so it needs about %s", time.Duration(*c.SecondsLeft)*time.Second)
 	case c.Transactions == 0:
-	case *c.ApplyRate == 0:
-		text += ", so check it for a lock or a large transaction"
 	case c.CommitRate != nil:
 		text += ", so the gap is not closing: reduce the write load, or give it more CPU or applier workers"
 	}
