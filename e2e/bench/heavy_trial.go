@@ -88,7 +88,7 @@ func (t *heavyTrial) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	if t.side.operated {
-		if err := t.keepPrimary(ctx, keep); err != nil {
+		if err := errors.Join(t.keepPrimary(ctx, keep), t.replaceResumedPrimary(ctx)); err != nil {
 			return err
 		}
 	}

@@ -120,17 +120,21 @@ func relief(all []repair, primary string, replicas []string) string {
 }
 
 // stage returns the scene of the next round. It first switches away from a primary that has reached the daily limit of
-// automatic re-clones, because a run has far more failovers than that limit is meant for.
+// automatic re-clones, because a run has far more failovers than that limit is meant for. With heavy work, it also
+// switches away from one that has taken the role back, and so would not do that again.
 func (r *runner) stage(ctx context.Context) (*scene, error) {
 	s, err := r.look(ctx)
 	if err != nil {
 		return nil, err
 	}
-	to := relief(r.history.repaired(), s.primary, s.replicas)
+	to, why := relief(r.history.repaired(), s.primary, s.replicas), "has no automatic re-clone left today"
+	if to == "" && r.heavy && s.resumed {
+		to, why = s.replicas[0], "has taken the role back"
+	}
 	if to == "" {
 		return s, nil
 	}
-	r.say("%s has no automatic re-clone left today: switching over to %s", s.primary, to)
+	r.say("%s %s: switching over to %s", s.primary, why, to)
 	if _, err := r.e.Plugin(ctx, r.key.Namespace, "promote", r.key.Name, to, "--wait"); err != nil {
 		return nil, err
 	}

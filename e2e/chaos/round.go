@@ -44,6 +44,8 @@ type scene struct {
 	allNodes   []string
 	generation int64
 	began      time.Time
+	// resumed is true if the primary has taken the role back from an elected replica.
+	resumed bool
 }
 
 func (s *scene) instance(t plan.Target) string {
@@ -70,7 +72,7 @@ func (r *runner) look(ctx context.Context) (*scene, error) {
 		return nil, err
 	}
 	s := &scene{r: r, primary: c.Status.CurrentPrimary, generation: c.Status.CurrentPrimaryGeneration, nodes: map[string]string{}, began: time.Now()}
-	s.volumes = map[string]framework.Volume{}
+	s.volumes, s.resumed = map[string]framework.Volume{}, c.Status.PrimaryResumedAt != nil
 	for _, p := range pods {
 		if r.onCSI() {
 			if s.volumes[p.Name], err = r.e.DataVolume(ctx, client.ObjectKeyFromObject(&p)); err != nil {
