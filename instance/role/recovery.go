@@ -67,8 +67,11 @@ type Crash struct {
 	RewindOff bool
 	// Failover is how far the operator has come with replacing the current primary.
 	Failover Progress
-	// Keep is what a current MySQL primary had executed at its promotion, or nil if that is unknown. It has no heartbeat
-	// GTIDs. It is not nil if the decision is TruncateTail and Cuts is true.
+	// Recalled reports whether the current primary is to start although Target is being promoted.
+	Recalled bool
+	// Keep is what a current MySQL primary had executed at its promotion or, for one that is recalled, what Target held at
+	// its election. It is nil if that is unknown, and has no heartbeat GTIDs. It is not nil if the decision is
+	// TruncateTail and Cuts is true.
 	Keep *gtid.Set
 }
 
@@ -81,8 +84,13 @@ func (c Crash) WithCluster(cluster *api.Cluster) Crash {
 	c.CurrentPrimary, c.Generation, c.Target = s.CurrentPrimary, s.CurrentPrimaryGeneration, ""
 	c.SemiSync, c.Alone, c.FailoverDelayed = cluster.SemiSyncEnabled() && !s.FollowsSource(), len(s.InstanceNames) < 2, cluster.Spec.FailoverDelay > 0
 	c.RewindOff, c.Failover = !cluster.Spec.RewindEnabled(), progressOf(cluster)
+	c.Recalled = false
+	kept := s.PromotionGTIDExecuted
 	if t := s.PendingTransition(); t != nil {
-		c.Target = t.To
+		c.Target, c.Recalled = t.To, t.Recalled && s.CurrentPrimary == c.Instance
+		if c.Recalled {
+			kept = t.ElectedGTIDSet
+		}
 	}
 	c.Tenures, c.Keep = nil, nil
 	if !c.Cuts {
@@ -94,13 +102,13 @@ func (c Crash) WithCluster(cluster *api.Cluster) Crash {
 	for _, p := range s.RecentPromotions() {
 		c.Tenures = append(c.Tenures, Tenure(p))
 	}
-	if keep, err := gtid.Parse(s.PromotionGTIDExecuted); err == nil && !keep.IsEmpty() {
+	if keep, err := gtid.Parse(kept); err == nil && !keep.IsEmpty() {
 		c.Keep = &keep
 	}
 	return c
 }
 
-// DecideRecovery decides how a server starts. It truncates only if the status proves that the current primary has every
+// DecideRecovery decides how a server starts. It truncates only if the status proves that its successor has every
 // commit that this instance confirmed. On MySQL, DecideRewind returns the same decision with its reason.
 func DecideRecovery(c Crash) Recovery {
 	if c.Cuts {
@@ -111,7 +119,7 @@ func DecideRecovery(c Crash) Recovery {
 		undecided = AwaitSuccessor
 	}
 	switch {
-	case !c.Unclean || c.Replica || c.Refused || c.Lapsed || c.RewindOff:
+	case !c.Unclean || c.Replica || c.Refused || c.Lapsed || c.RewindOff || c.Recalled:
 		return KeepTail
 	case c.CurrentPrimary == "":
 		return undecided // A restarted container has not read the Cluster yet.

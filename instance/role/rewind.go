@@ -120,6 +120,8 @@ func unreplaced(c Crash) Rewind {
 		return awaitAPIServer()
 	case c.Failover == NeedsPrimary:
 		return Rewind{KeepTail, "the Cluster may need this instance's data"}
+	case c.Failover == Promoting && c.Recalled:
+		return recalled(c)
 	case c.Failover == Promoting:
 		limit, why = PromotionWait, "waiting for "+c.Target+" to become the primary"
 	case c.Failover == AwaitsLease:
@@ -131,6 +133,15 @@ func unreplaced(c Crash) Rewind {
 		return Rewind{KeepTail, still}
 	}
 	return Rewind{AwaitSuccessor, why}
+}
+
+// recalled decides for a primary that starts during a lossless promotion. It is cut back to what its successor holds, so
+// that either of them can follow the other.
+func recalled(c Crash) Rewind {
+	if c.Keep == nil || c.Acks.Generation != c.Generation || !c.Keep.Contains(c.Acks.Exempt) {
+		return Rewind{KeepTail, "this instance may take the role back, and " + c.Target + " is not known to hold all that it confirmed"}
+	}
+	return Rewind{TruncateTail, c.Target + " holds every commit that this instance confirmed to a client"}
 }
 
 // mayHoldConfirmed returns why the tail of a replaced primary may have the only copy of a confirmed commit, or "".

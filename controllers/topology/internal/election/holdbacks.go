@@ -58,7 +58,7 @@ type holdback struct {
 var Holdbacks = []HoldbackRule{
 	{
 		"Would it be writable before the primary is back?",
-		"waits up to 45 s for a killed primary that is restarting, if every replica needs longer to apply its relay log",
+		"waits up to 45 s for a killed primary that is restarting under an older instance manager, if every replica needs longer to apply its relay log",
 		[]string{api.ReasonPrimaryFailed}, "the primary's return; the timeout; or request another primary", primaryReturns,
 	},
 	{
@@ -233,11 +233,15 @@ func handedOff(view *plan.View) bool {
 }
 
 // primaryReturns waits for a failed primary that is restarting, when the best candidate has such a backlog that it
-// would become writable much later. The candidate keeps applying meanwhile, so waiting costs little.
+// would become writable much later. The candidate keeps applying meanwhile, so waiting costs little. It applies only to a
+// manager that cannot be recalled, and so would not start its server during the promotion.
 func primaryReturns(view *plan.View, _ *Result, c *candidate) *holdback {
 	old, left := view.Primary(), snapshot.ReturnTimeout
 	if since := view.Status.PrimaryFailingSince; since != nil {
 		left -= view.Snapshot.Now.Sub(since.Time)
+	}
+	if old == nil || cmp.Or(old.Report, old.LastReport).Can(protocol.CapabilityRecall) || !MayResume(view) {
+		return nil
 	}
 	if !c.late || left <= 0 || view.Pending() != nil || view.RequestedPrimary() != "" || view.Fenced(view.Status.CurrentPrimary) || !health.Restarting(old) && !containerRestarting(view, old) {
 		return nil

@@ -11,9 +11,9 @@ import (
 )
 
 // Rank is an instance's position in failoverPolicy.preferredPrimary. Unlisted instances rank last, and the requested
-// primary ranks first.
+// or recalled primary ranks first.
 func Rank(view *plan.View, name string) int {
-	if name == view.RequestedPrimary() {
+	if name == view.RequestedPrimary() || recalled(view, name) {
 		return -1
 	}
 	list := Preferred(view)

@@ -110,9 +110,10 @@ func EndHealthyPeriod(p *plan.Plan, at time.Time) {
 	p.Status.LastFailoverSettled = &settled
 }
 
-// StartsCooldown reports whether a promotion starts the cooldown: only automatic responses to a failure do.
+// StartsCooldown reports whether a promotion starts the cooldown: only the automatic replacement of a failed primary does.
 func StartsCooldown(t *api.PrimaryTransition) bool {
-	return t.Cause == api.CauseFailed || t.Cause == api.CauseUnreachable || t.Cause == "" && t.Kind == api.TransitionFailover
+	automatic := t.Cause == api.CauseFailed || t.Cause == api.CauseUnreachable || t.Cause == "" && t.Kind == api.TransitionFailover
+	return automatic && t.To != t.From
 }
 
 // blockedByCooldown blocks an automatic failover during the cooldown. It returns false if the failover may proceed.

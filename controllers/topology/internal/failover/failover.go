@@ -126,17 +126,25 @@ func Elect(p *plan.Plan, why string) {
 		p.Recheck(5 * time.Second)
 		return
 	}
-	if e.Winner == p.Status.CurrentPrimary {
-		transition.Abort(p)
-		if o := p.Status.PrimaryOpening; o != nil {
-			// It could not become writable during the transition, so its time for that starts now.
-			p.Status.PrimaryOpening = &api.PrimaryOpening{Server: o.Server, Since: p.Now()}
-		}
-		p.Event(api.EventPrimaryRecovered, "%s came back and resumes as primary: %s", e.Winner, e.Verdict)
-		p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s came back and resumes as primary", e.Winner)
-		return
+	switch {
+	case e.Winner != p.Status.CurrentPrimary:
+		promoteWinner(p, e, why)
+	case needsPromotion(p):
+		takeBack(p, e, why)
+	default:
+		keepPrimary(p, e)
 	}
-	promoteWinner(p, e, why)
+}
+
+// keepPrimary ends a failover whose election the old primary has won.
+func keepPrimary(p *plan.Plan, e election.Result) {
+	transition.Abort(p)
+	if o := p.Status.PrimaryOpening; o != nil {
+		// It could not become writable during the transition, so its time for that starts now.
+		p.Status.PrimaryOpening = &api.PrimaryOpening{Server: o.Server, Since: p.Now()}
+	}
+	p.Event(api.EventPrimaryRecovered, "%s came back and resumes as primary: %s", e.Winner, e.Verdict)
+	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s came back and resumes as primary", e.Winner)
 }
 
 // mustStopFirst reports whether an election has a winner only once the primary is known to have stopped.
@@ -154,7 +162,7 @@ func promoteWinner(p *plan.Plan, e election.Result, why string) {
 	p.Decision.Risk = e.Risk
 	p.Warn(api.EventFailoverStarted, "the primary %s has failed (%s); promoting %s: %s", p.Status.CurrentPrimary, why, e.Winner, e.Verdict)
 	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted in place of %s", e.Winner, p.Status.CurrentPrimary)
-	if !DeletesLate(p, p.Pending()) {
+	if !DeletesLate(p, p.Pending()) && !mayWinTheRace(p, p.Pending()) {
 		DeleteUnreachable(p, p.Pending())
 	}
 }

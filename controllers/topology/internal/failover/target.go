@@ -38,9 +38,15 @@ func Running(p *plan.Plan) bool {
 		return true
 	}
 	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s is being promoted in place of %s", t.To, cmp.Or(t.From, "an unknown primary"))
+	if t.To == t.From {
+		p.Outcome.Message = t.To + " came back and resumes as primary"
+	}
 	why := TargetLost(p, t)
 	i := p.Instance(t.To)
 	if why == "" {
+		if Resume(p, t) {
+			return true
+		}
 		if full := i.StorageProblem(); full != "" {
 			p.Outcome.Message += ", but must wait: " + full
 		}

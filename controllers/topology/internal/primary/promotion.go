@@ -50,6 +50,9 @@ func CompleteTransition(p *plan.Plan) {
 		failover.DeleteUnreachable(p, t)
 	}
 	p.Status.PrimaryOpening = nil
+	if t.To != t.From {
+		p.Status.PrimaryResumedAt = nil
+	}
 	if transition.DropLateCancel(p, t) {
 		p.Warn(api.EventSwitchoverRefused, "the request for %s came too late to cancel the promotion of %s; to switch back, repeat it", t.From, t.To)
 	}

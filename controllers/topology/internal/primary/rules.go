@@ -98,10 +98,11 @@ var Rules = []Rule{
 		Phases: []api.Phase{api.PhaseSwitchover, api.PhaseFailingOver, api.PhaseBlocked},
 	},
 	// Waits for the promotion, and elects again if the winner cannot finish. If the old primary must stop first, waits
-	// for that and then elects.
+	// for that and then elects. While the winner applies its relay log, an old primary that is back and holds everything
+	// takes the role back: once in ten minutes, or on request. The same applies to a switchover from a stopping Pod.
 	{
 		Code: "FailoverRunning", Name: "a failover is running", apply: failover.Running,
-		Does:   "Waits for the elected instance, and elects another if it cannot finish.",
+		Does:   "Waits for the elected instance; elects again if it cannot finish, or the old primary is ready first.",
 		Phases: []api.Phase{api.PhaseFailingOver, api.PhaseBlocked},
 	},
 	// The user requested it (mysql.cnmsql.co/hibernation). No instance is promoted and no Pod is created. After waking,

@@ -38,7 +38,9 @@ func Running(p *plan.Plan) bool {
 	}
 	if why == "" {
 		p.Recheck(left)
-		boundPause(p, t)
+		if t.WaitingSince != nil || !failover.Resume(p, t) {
+			boundPause(p, t)
+		}
 		return true
 	}
 	if targetHasLease {

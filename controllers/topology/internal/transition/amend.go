@@ -21,6 +21,9 @@ func AcceptLoss(p *plan.Plan) { p.Pending().Cause = api.CauseAcceptedLoss }
 // GrantLease lets the target take over the lease of a revoked primary, if it is still as the election saw it.
 func GrantLease(p *plan.Plan) { p.Pending().Revocation.LeaseVersion = p.Snapshot.Lease.Version }
 
+// Recall makes the old primary start, and rank first in an election. That lasts until the next attempt.
+func Recall(p *plan.Plan) { p.Pending().Recalled = true }
+
 // Classify records on a transition that this decision starts whether it is lossless.
 func Classify(p *plan.Plan) {
 	if t := p.Pending(); t != nil && t.Attempt == p.Snapshot.NewAttempt && !p.Status.FollowsSource() {

@@ -6,6 +6,8 @@
 //	StopPrimary, Revoke  the primary steps down, or loses its ackers     StartFailover, Abort or Withdraw
 //	StartFailover        the target takes the lease, without a handoff   Complete, Abort or another StartFailover
 //
+// The target of StartFailover may be the old primary, which thereby takes the role back.
+//
 // Each start is a new attempt, which voids the instances' answers to the one before. A revocation outlives attempts.
 //
 // The package also keeps status.targetPrimary (target.go), takes the lease from a holder that keeps it (evict.go), and

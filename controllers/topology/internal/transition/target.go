@@ -18,10 +18,16 @@ func DropRequestFor(p *plan.Plan, name string) {
 	}
 }
 
+// KeepTarget drops a request for the old primary of the pending transition.
+func KeepTarget(p *plan.Plan) {
+	t := p.Pending()
+	p.Status.TargetPrimary, t.Recalled = t.To, p.Cluster.Status.PrimaryTransition.Recalled
+}
+
 // DropLateCancel drops a request for the former primary of a completed transition, and reports whether there was one.
 // It was meant to cancel the transition, and must not start a switchover back.
 func DropLateCancel(p *plan.Plan, completed *api.PrimaryTransition) bool {
-	if p.Status.TargetPrimary != completed.From {
+	if p.Status.TargetPrimary != completed.From || completed.From == completed.To {
 		return false
 	}
 	p.Status.TargetPrimary = completed.To
