@@ -25,6 +25,7 @@ func promoteCommand(o Options) *cobra.Command {
 		Long: "Make another instance the primary (switchover). No acknowledged write is lost; writes pause for a second or two. " +
 			"A lagging instance first catches up while writes continue, for up to spec.maxSwitchoverDelay. " +
 			"If the primary has failed, this skips failoverDelay and minTimeBetweenFailovers, provided the instance has every transaction that the others have. " +
+			"While an elected replica still applies its relay log, promoting the old primary lets it take the role back; the command then always waits for the result. " +
 			"With Group Replication, the instance must be an ONLINE member of a group with quorum. " +
 			asynchronous + " " + namesInstance + " " + namesCluster,
 		Example: `  kubectl cnmsql promote demo 2 --wait
@@ -42,7 +43,7 @@ func promoteCommand(o Options) *cobra.Command {
 			if err != nil || done {
 				return err
 			}
-			if w.wait {
+			if w.wait || p.contested {
 				undo := fmt.Sprintf("kubectl cnmsql promote %s %s (while it is still the primary)", p.cluster.Name, p.before)
 				if err := p.complete(cmd.Context(), w, undo, p.look); err != nil {
 					return err
@@ -64,6 +65,9 @@ type promotion struct {
 	// before is the primary at the time of the request.
 	before  string
 	started time.Time
+	// contested is true if the instance is the primary and is being replaced. Only the outcome shows whether the request
+	// came in time.
+	contested bool
 }
 
 // ask writes the target, unless there is nothing to do. done reports whether there is nothing to wait for.
@@ -79,6 +83,7 @@ func (p *promotion) ask(ctx context.Context) (done bool, err error) {
 			return err
 		}
 		p.before, readOnly = c.Status.CurrentPrimary, c.Status.ReadOnly()
+		p.contested = p.instance == p.before && c.Status.PendingTransition() != nil
 		if done = settled(c, p.instance); done {
 			return nil
 		}
@@ -99,6 +104,9 @@ func (p *promotion) ask(ctx context.Context) (done bool, err error) {
 	case done:
 		p.say("%s is already the primary of %s: nothing to do", p.instance, p.cluster.Name)
 		return true, nil
+	case p.contested:
+		p.say("%s is being replaced; it stays the primary of %s only if it is ready first and holds every commit", p.instance, p.cluster.Name)
+		return false, nil
 	}
 	p.say("switchover of %s to %s requested", p.cluster.Name, p.instance)
 	if readOnly {

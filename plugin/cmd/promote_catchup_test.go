@@ -1,9 +1,13 @@
 package cmd
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -30,6 +34,27 @@ func TestPromoteWaitsUntilTheOperatorHasEndedTheTransition(t *testing.T) {
 		p := promotion{request: request{o: Options{Now: time.Now}, c: newWorld(t, c, pod).client, cluster: client.ObjectKeyFromObject(c)}, instance: "c1-2"}
 		if done, how, err := p.look(t.Context()); done != want || err != nil {
 			t.Errorf("with %+v: done %t, %q, %v", transition, done, how, err)
+		}
+	}
+}
+
+func TestPromotingThePrimaryThatIsBeingReplacedReportsTheOutcome(t *testing.T) {
+	refusal := &corev1.Event{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "e"}, InvolvedObject: corev1.ObjectReference{UID: "uid-c1"},
+		Reason: api.EventSwitchoverRefused, Message: "c1-1 cannot take the role back", EventTime: metav1.NewMicroTime(time.Now().Add(time.Minute)),
+	}
+	for want, answer := range map[string]func(*api.ClusterStatus){
+		"c1-1 is the primary of c1 after": func(s *api.ClusterStatus) { s.PrimaryTransition, s.CurrentPrimaryGeneration = nil, 2 },
+		refusal.Message:                   func(s *api.ClusterStatus) { s.TargetPrimary = "c1-2" },
+	} {
+		c := cluster("a", "c1")
+		c.Status.TargetPrimary = "c1-2"
+		c.Status.PrimaryTransition = &api.PrimaryTransition{Kind: api.TransitionFailover, From: "c1-1", To: "c1-2", Generation: 2}
+		w := newWorld(t, c, primaryPod("c1-1"), refusal.DeepCopy())
+		w.operator("c1", func(c *api.Cluster) { answer(&c.Status) })
+		out, err := w.call("promote", "c1", "1")
+		if got := fmt.Sprint(out, err); !strings.Contains(got, want) || strings.Contains(got, "requested") || (err != nil) != (want == refusal.Message) {
+			t.Errorf("got %q, %v; want %q", out, err, want)
 		}
 	}
 }
