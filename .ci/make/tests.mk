@@ -166,7 +166,7 @@ test-scaffold: ## Add a kind with kubebuilder in a copy, and run its operator
 	@assets=$(envtest-assets); KUBEBUILDER_ASSETS=$$assets .ci/scaffold
 
 sim-flags = -flavor $(FLAVOR) -seed $(SEED) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) \
-  $(if $(RAISING),-raising) $(if $(REVOKING),-revoking) $(if $(ROLLING),-rolling) $(if $(FLUSHING),-flushing) $(if $(REWINDING),-rewinding) \
+  $(if $(RAISING),-raising) $(if $(REVOKING),-revoking) $(if $(ROLLING),-rolling) $(if $(FLUSHING),-flushing) $(if $(REWINDING),-rewinding) $(if $(RESUMING),-resuming) \
   $(if $(RECLONING),-recloning) $(if $(LISTING),-listing) $(if $(FOLLOWING),-following) $(if $(UPGRADING),-upgrading) \
   $(if $(RANDOM),-random) $(if $(STOPPING),-stopping) $(if $(LIMITING),-limiting) $(if $(SURGING),-surging) $(if $(READING),-reading) $(if $(RETURNING),-returning) \
   $(if $(MOVING),-moving) $(if $(RECREATING),-recreating) $(if $(ACCEPTING),-accepting) $(if $(CANCELLING),-cancelling) \

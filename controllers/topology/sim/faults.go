@@ -116,6 +116,9 @@ func (w *World) strike(f Fault) (repair func()) {
 	w.say("FAULT", "%s (%s)", f.Kind, name(f.A))
 	w.noteFlows()
 	defer w.brokenFlows()
+	if slices.Contains(heavyKinds, f.Kind) {
+		return w.workHeavily(f)
+	}
 	if l, _ := lastingOf(f.Kind); l.strike != nil {
 		return l.strike(w, f)
 	}

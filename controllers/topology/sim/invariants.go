@@ -12,7 +12,7 @@ import (
 // Violation is a violated invariant, and the time of the violation.
 type Violation struct {
 	// Invariant is the name: I1 to I7, A1 for the archive, B1 and B2 for the loss limits, F1 and F2 for fencing, L1 for lasting faults, T1 for the model, N1 to N4 for neverPromote, P1 for the profile,
-	// M1 for moves, M2 for accepted losses, S1 to S6 for replica clusters, R1 to R4 for rollouts, V1 for stale reads, W1 and W2 for rewinds, X1 for execs, or C1 to C6 for a contract.
+	// M1 for moves, M2 for accepted losses, S1 to S6 for replica clusters, R1 to R4 for rollouts, V1 for stale reads, W1 and W2 for rewinds, X1 for execs, or C1 to C7 for a contract.
 	Invariant string
 	At        time.Duration
 	Text      string
@@ -227,6 +227,7 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 		w.replicaWritten(a, b)
 	}
 	w.countReplicaCases(a, b)
+	w.countTakeBack(a, b)
 	w.revocations.written(a, b)
 	w.noteChecked(b)
 	w.madeKnown(a, b)

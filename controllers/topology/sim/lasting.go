@@ -111,6 +111,8 @@ func (p Plan) lasting() FaultKind {
 // lasts returns how long a fault delays the final repair.
 func (f Fault) lasts() time.Duration {
 	switch {
+	case slices.Contains(heavyKinds, f.Kind):
+		return min(f.For, heavyWorkLasts)
 	case f.For != ForGood:
 		return min(f.For, 25*time.Second)
 	case slices.Contains(lastingCuts, f.Kind), f.Kind == Isolate, f.Kind == cutSomeLinks:

@@ -139,22 +139,22 @@ func (s *server) queue(source *server) int {
 	return len(more)
 }
 
-// applyStrictly executes the relay log, unless a local write has taken its next sequence number.
+// applyStrictly executes n transactions of the relay log, unless a local write has taken the next sequence number.
 //
 // One case differs: a real receiver skips a GTID of its own server that is already in the binary log. The manager then
 // finds the local write only if it read the server before that; docs/topics/mariadb.md lists the rest as an exception to I4.
-func (s *server) applyStrictly() {
+func (s *server) applyStrictly(n int) {
 	if len(s.relay) > 0 && len(s.log) != s.queued.number-len(s.relay) {
 		s.w.say(name(s.n), "the applier stops: a local write has taken the next sequence number")
 		s.sql, s.sqlErrno, s.replaying = false, errOutOfOrder, false
 		s.pod.mgr.noticed()
 		return
 	}
-	for _, e := range s.relay {
+	for _, e := range s.relay[:n] {
 		s.append(e)
 		s.applied = positionOf(s.log)
 	}
-	if s.relay = nil; s.replaying {
+	if s.relay = s.relay[n:]; s.replaying && len(s.relay) == 0 {
 		s.sql, s.replaying = false, false
 		s.pod.mgr.noticed()
 	}

@@ -25,6 +25,7 @@ var overlays = []func(uint64, *Rules) Plan{
 	Moving,
 	Recreating,
 	Cancelling,
+	Resuming,
 }
 
 // waivers are the faults with which the user gives up the guarantee of the profile, or that break one of its

@@ -167,6 +167,10 @@ func (s *server) apply() {
 	if !s.p.alive || s.applying || !s.sql || s.sourceOn || s.cannotWrite() || len(s.relay) == 0 {
 		return
 	}
+	if s.quickPrefix() == 0 {
+		s.applyHeavy()
+		return
+	}
 	s.applying = true
 	late := s.w.between(time.Millisecond, 10*time.Millisecond)
 	if s.lateApply > 0 || s.w.chance(3) {
@@ -174,22 +178,28 @@ func (s *server) apply() {
 	}
 	s.w.after(s.p, late, func() {
 		s.applying = false
-		if s.w.t < s.busyUntil || !s.sql || s.sourceOn || s.cannotWrite() {
-			return
-		}
-		if s.w.cfg.MariaDB {
-			s.applyStrictly()
-			return
-		}
-		have := s.numbers(s.log)
-		for _, e := range s.relay {
-			if e.number > have[e.source] {
-				s.append(e)
-			}
-		}
-		s.relay = nil
-		s.kick()
+		s.applyFirst(s.quickPrefix())
 	})
+}
+
+// applyFirst executes the first n transactions of the relay log, and goes on with the rest.
+func (s *server) applyFirst(n int) {
+	if s.w.t < s.busyUntil || !s.sql || s.sourceOn || s.cannotWrite() {
+		return
+	}
+	defer s.apply()
+	if s.w.cfg.MariaDB {
+		s.applyStrictly(n)
+		return
+	}
+	have := s.numbers(s.log)
+	for _, e := range s.relay[:n] {
+		if e.number > have[e.source] {
+			s.append(e)
+		}
+	}
+	s.relay = s.relay[n:]
+	s.kick()
 }
 
 // startReplica starts both threads, or the applier alone. It reports whether the manager allows that.

@@ -56,7 +56,7 @@ var (
 )
 
 // revokes are the capabilities of a manager in a world without rollouts. They are never modified.
-var revokes = []protocol.Capability{protocol.CapabilityWithoutData, protocol.CapabilityRevocation, protocol.CapabilityReplicaCluster, protocol.CapabilityExclusion, protocol.CapabilityErrantCopy}
+var revokes = []protocol.Capability{protocol.CapabilityWithoutData, protocol.CapabilityRevocation, protocol.CapabilityReplicaCluster, protocol.CapabilityExclusion, protocol.CapabilityErrantCopy, protocol.CapabilityRecall}
 
 // noAttempt is reported by a manager that knows of no transition. It is never modified.
 var noAttempt = new("")

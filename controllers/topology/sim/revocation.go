@@ -110,6 +110,7 @@ func (w *World) leaseMoved(before, after *leaseObject) {
 			i.deposed = deposal{}
 		case before.holder:
 			if after.takenOver {
+				w.checkTakeOver(i)
 				i.deposed = deposal{at: w.t, first: w.txns}
 				w.revocations.TakenOver++
 				w.revocations.Overlapped += oneIf(i.srv.accepting())

@@ -213,11 +213,11 @@ func (w *World) rejoined() bool {
 // rewoundAfter are the faults of a primary after which it must rejoin.
 var rewoundAfter = []FaultKind{KillServer, KillContainer, CrashMachine, Isolate, IsolatePod}
 
-// failsOnlyThePrimary reports whether the plan's only fault, apart from slow receivers, kills or partitions a primary
+// failsOnlyThePrimary reports whether the plan's only fault, apart from slow replicas, kills or partitions a primary
 // whose commits have always waited. With failoverDelay, the server restarts at once in order to resume, and may be
 // replaced nevertheless.
 func (p Plan) failsOnlyThePrimary() bool {
-	faults := slices.DeleteFunc(slices.Clone(p.Faults), func(f Fault) bool { return f.Kind == SlowReceiver })
+	faults := slices.DeleteFunc(slices.Clone(p.Faults), func(f Fault) bool { return f.Kind == SlowReceiver || slices.Contains(heavyKinds, f.Kind) })
 	if c := p.Config; len(faults) != 1 || c.SemiSync == 0 || c.AckTimeout > 0 || c.Unwaited || c.FailoverDelay > 0 {
 		return false
 	}

@@ -24,7 +24,7 @@ type configuration struct {
 	reloading bool
 }
 
-var capabilities = []protocol.Capability{protocol.CapabilityWithoutData, protocol.CapabilityReload, protocol.CapabilityRevocation, protocol.CapabilityErrantCopy}
+var capabilities = []protocol.Capability{protocol.CapabilityWithoutData, protocol.CapabilityReload, protocol.CapabilityRevocation, protocol.CapabilityErrantCopy, protocol.CapabilityRecall}
 
 // revisionOf is the revision that an instance is built from.
 func (w *World) revisionOf(s *stored, n int) string {

@@ -83,6 +83,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 	p.Config = w.cfg
 	w.onlyExecs, w.lasting = p.onlyExecs(), p.lasting() != "" && p.Config.Source == NoSource
 	w.onlyPlanned, w.onlyCutsOff = p.onlyPlanned(), p.onlyCutsOff()
+	w.watchRestart(p.restartsAfterHeavyWork())
 	repairs := map[int]func(){}
 	end := time.Duration(0)
 	for n, f := range p.Faults {

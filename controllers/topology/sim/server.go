@@ -109,6 +109,7 @@ type server struct {
 	applying bool
 	// busyUntil is when the applier finishes a slow transaction.
 	busyUntil time.Duration
+	heavy     heavyApply
 	// stuck is true while a commit waits for disk space, which keeps the server from becoming read-only.
 	stuck bool
 	// deadlocked is true if this process answers reads, but completes no commit. mute is true if it is paused by a
@@ -255,6 +256,7 @@ func (s *server) crash(lost int) {
 		s.leavePrepared()
 	}
 	s.p.kill()
+	s.dropHeavy()
 	s.ready, s.closing, s.applying, s.stuck, s.deadlocked, s.mute = false, false, false, false, false, false
 	s.waiting, s.clients, s.connected, s.handoverLock = 0, 0, 0, false
 	s.channel.stop()

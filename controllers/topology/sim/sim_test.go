@@ -123,7 +123,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 		return // not all mutants ran
 	}
 	// A check that never fails would let everything pass.
-	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "A1", "F1", "F2", "L1", "M1", "M2", "N1", "N2", "N3", "N4", "R1", "R2", "R3", "R4", "S1", "S2", "S3", "S4", "S5", "S6", "V1", "W1", "W2", "X1", "C1", "C2", "C3", "C4", "C5", "C6"} {
+	for _, invariant := range []string{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "A1", "F1", "F2", "L1", "L5", "L6", "M1", "M2", "N1", "N2", "N3", "N4", "R1", "R2", "R3", "R4", "S1", "S2", "S3", "S4", "S5", "S6", "V1", "W1", "W2", "X1", "C1", "C2", "C3", "C4", "C5", "C6", "C7"} {
 		if !found[invariant] {
 			t.Errorf("no mutant violates %s", invariant)
 		}

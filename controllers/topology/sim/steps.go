@@ -51,7 +51,7 @@ func (m *manager) take(mo *moment, d role.Decision) {
 	case role.StopReceiver:
 		m.statement(pace.StepTimeout, func() bool { s.stopReceiver(); return true }, done)
 	case role.StopReplica:
-		m.statement(pace.StepTimeout, func() bool { s.stopReceiver(); s.sql = false; return true }, done)
+		m.statement(pace.StepTimeout, func() bool { s.stopReceiver(); return s.stopApplier() }, done)
 	case role.StartReplica:
 		m.statement(pace.StepTimeout, func() bool { return s.mayAttach() && s.startReplica(true) }, done)
 	case role.StartApplier:

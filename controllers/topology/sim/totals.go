@@ -95,7 +95,7 @@ func (t *Totals) String() string {
 		violations += n
 	}
 	fmt.Fprintf(&b, "schedules %d, faults injected %d, violations %d\n", t.Schedules, faults, violations)
-	for _, k := range slices.Concat(Kinds, RolloutKinds, ReplicaKinds, execKinds, volumeKinds, []FaultKind{ListNeverPromote, ChangeFlush, LosePower, DamageFiles}) {
+	for _, k := range slices.Concat(Kinds, RolloutKinds, ReplicaKinds, execKinds, volumeKinds, heavyKinds, []FaultKind{ListNeverPromote, ChangeFlush, LosePower, DamageFiles}) {
 		fmt.Fprintf(&b, "  %8d  %s\n", t.Faults[k], k)
 	}
 	fmt.Fprintf(&b, "promotions %d, decisions of the operator %d, of instances %d, events %d\n", t.Promotions, t.Passes, t.Turns, t.Events)

@@ -140,6 +140,10 @@ type World struct {
 	onlyCutsOff bool
 	// onlyPlanned is true if nothing in the plan fails, so that L2 applies.
 	onlyPlanned bool
+	// applyTimes is how long a replica takes for each heavy transaction. takenBack counts the promotions that were
+	// withdrawn in favor of the old primary.
+	applyTimes map[txn]time.Duration
+	takenBack  int
 	// lasting is true if the plan has a lasting fault.
 	lasting bool
 	// base is the index in uuid of the first instance.

@@ -89,6 +89,7 @@ var generators = []generator{
 	{"recloning", sim.Recloning, "make instances diverge or damage them in each schedule, with automatic re-clones"},
 	{"flushing", sim.Flushing, "crash nodes in each schedule while replicas have unflushed relay logs"},
 	{"rewinding", sim.Rewinding, "kill or partition the primary in each schedule while its commits wait"},
+	{"resuming", sim.Resuming, "restart the primary, also repeatedly, in each schedule while its replicas apply heavy work"},
 	{"listing", sim.Listing, "list instances in failoverPolicy.neverPromote in each schedule"},
 	{"upgrading", sim.Upgrading, "make managers exec a new binary in each schedule"},
 	{"stopping", sim.Stopping, "run SHUTDOWN on the primary in each schedule while its commits wait"},
