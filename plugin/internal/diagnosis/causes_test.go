@@ -14,7 +14,7 @@ import (
 // applies gives the first applier a statement, a transaction and a table.
 func (s *scene) applies(statement string, rows int64, keyless bool) {
 	a := &s.sample.Sessions[0]
-	a.Statement, a.Transaction = statement, &activity.Transaction{Seconds: rows / 1000, RowsModified: rows}
+	a.Statement, a.Transaction = statement, &activity.Transaction{Seconds: rows / 1000, RowsModified: rows, RowsLocked: rows}
 	s.sample.Tables = map[int64][]activity.UsedTable{a.ID: {{Table: activity.Table{Database: "shop", Name: "log"}, Keyless: keyless}}}
 }
 
@@ -53,6 +53,9 @@ func TestTheLagNamesTheRealStatementOrTable(t *testing.T) {
 		},
 		"keyless delete":      {func(s *scene) { s.applies("", 30000, true) }, []string{"shop.log has no primary key"}, nil},
 		"small keyless scans": {func(s *scene) { s.applies("", 1, true) }, []string{"shop.log has no primary key"}, nil},
+		"keyless inserts": {
+			func(s *scene) { s.applies("", 30000, true); s.sample.Sessions[0].Transaction.RowsLocked = 0 }, []string{"shop.log"}, []string{"primary key"},
+		},
 		"DDL": {
 			func(s *scene) {
 				s.applies("SET STATEMENT a = 1 FOR ALTER TABLE log ADD c TEXT DEFAULT 'secret'", 30000, true)

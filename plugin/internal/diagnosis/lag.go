@@ -123,7 +123,7 @@ func backlog(e replica) *Lag {
 	case e.unapplied > 0:
 		return because(Overloaded, "its applier is behind%s (transactions not applied: %d), and waits for no lock or large transaction now; %s",
 			onTables(e.appliedTables()), e.unapplied,
-			cmp.Or(keylessHint(e.appliedTables()), "unless the lag is falling, check its CPU, disk and applier workers"))
+			cmp.Or(e.keylessHint(e.appliers()...), "unless the lag is falling, check its CPU, disk and applier workers"))
 	case e.compared:
 		return because(Unknown, "it has all of the primary's transactions; check that the primary can commit, and the nodes' clocks")
 	}

@@ -153,10 +153,9 @@ func largeTransaction(e replica) *Lag {
 	s := slices.MaxFunc(large, func(a, b activity.Session) int {
 		return cmp.Compare(a.Transaction.RowsModified, b.Transaction.RowsModified)
 	})
-	tables := e.sample.Tables[s.ID]
 	return because(LargeTransaction, "its applier has been in one transaction%s for %ds (rows changed so far: %d%s): %s; %s",
-		onTables(tables), s.Transaction.Seconds, s.Transaction.RowsModified, e.backlogText("; %s"), cmp.Or(statement(s), excerpt(s.State)),
-		cmp.Or(keylessHint(tables), "a restart would begin it again"))
+		onTables(e.sample.Tables[s.ID]), s.Transaction.Seconds, s.Transaction.RowsModified, e.backlogText("; %s"),
+		cmp.Or(statement(s), excerpt(s.State)), cmp.Or(e.keylessHint(s), "a restart would begin it again"))
 }
 
 // backlogText puts the size of the backlog in a format. It is empty if that is unknown.
@@ -186,10 +185,15 @@ func onTables(tables []activity.UsedTable) string {
 	return " on " + shortlist.Of(tables)
 }
 
-// keylessHint names the first table that is known to have no key, or is empty.
-func keylessHint(tables []activity.UsedTable) string {
-	if n := slices.IndexFunc(tables, func(t activity.UsedTable) bool { return t.Keyless }); n >= 0 {
-		return fmt.Sprintf("%s has no primary key, so each updated or deleted row may need a table scan", tables[n])
+// keylessHint names the first table without a key in which one of the appliers searches for rows, or is empty. A
+// transaction that only inserts searches for none, and has no row locks.
+func (e replica) keylessHint(appliers ...activity.Session) string {
+	for _, s := range appliers {
+		for _, t := range e.sample.Tables[s.ID] {
+			if t.Keyless && s.Transaction != nil && s.Transaction.RowsLocked > 0 {
+				return fmt.Sprintf("%s has no primary key, so each updated or deleted row may need a table scan", t)
+			}
+		}
 	}
 	return ""
 }

@@ -161,6 +161,14 @@ func TestTables(t *testing.T) {
 			})
 		})
 	}
+	t.Run("only a transaction that searches for rows locks any", func(t *testing.T) {
+		inserts := open(t, p.primary, "BEGIN", "INSERT INTO shop.small VALUES (7)").id
+		deletes := open(t, p.primary, "BEGIN", "DELETE FROM shop.log LIMIT 1").id
+		await(t, onPrimary, func(g Gomega, s activity.Sample) {
+			g.Expect(find(s, inserts).Transaction).To(And(Not(BeNil()), HaveField("RowsLocked", BeZero())))
+			g.Expect(find(s, deletes).Transaction).To(And(Not(BeNil()), HaveField("RowsLocked", Not(BeZero()))))
+		})
+	})
 	t.Run("an applier shows its DDL", func(t *testing.T) {
 		p.sync(t)
 		open(t, p.replica, "BEGIN", "SELECT * FROM shop.keyed")
