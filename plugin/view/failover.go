@@ -54,6 +54,9 @@ func (f Failover) Text(on Screen) string {
 		}
 		if d := f.Downtime; d != nil && n == len(f.Steps)-1 {
 			_, _ = fmt.Fprintf(w, "  backlog\t%s\n  downtime\t%s\n", backlogText(d), downtimeText(d))
+			if d.Backlog > 0 && d.Wait != nil && d.Successor != f.Primary {
+				_, _ = fmt.Fprintf(w, "  \tit can be shorter if %s restarts first and takes the role back\n", f.Primary)
+			}
 		}
 		_ = w.Flush()
 		if o.Election != nil {

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"strings"
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -36,4 +37,11 @@ func TestStatusShowsWhatTheInstancesReport(t *testing.T) {
 		}},
 	}
 	golden(t, "lagging-80", New(in).Text(Screen{Now: now, Width: 80}))
+}
+
+func TestAPrimaryThatTakesTheRoleBackIsShownAsResuming(t *testing.T) {
+	s := Status{Transition: &Transition{Kind: string(api.TransitionFailover), From: "c1-1", To: "c1-1", Since: now}}
+	if text := s.Text(Screen{Now: now}); !strings.Contains(text, "c1-1 as the primary") || strings.Contains(text, "→") {
+		t.Errorf("got this, want c1-1 to resume:\n%s", text)
+	}
 }

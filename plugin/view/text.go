@@ -132,6 +132,8 @@ func (s Status) primaryText(row rowFunc, now time.Time) {
 		row("Starting", "the group on %s (running for %s)", cmp.Or(t.To, "an instance that is not chosen yet"), age(now.Sub(t.Since)))
 	case t.From == "":
 		row("Promoting", "%s as the first primary (running for %s)", t.To, age(now.Sub(t.Since)))
+	case t.From == t.To:
+		row("Resuming", "%s as the primary (running for %s: %s)", t.To, age(now.Sub(t.Since)), t.Why)
 	default:
 		row("Promoting", "%s → %s (%s, running for %s: %s)", t.From, cmp.Or(t.To, "undecided"), t.Kind, age(now.Sub(t.Since)), t.Why)
 	}
