@@ -64,6 +64,8 @@ type LoopOptions struct {
 	Follower *follower.Follower
 	// OpenOffline makes the server writable and refuses clients. Without it, Server.OpenWrites admits them at once.
 	OpenOffline func(ctx context.Context) error
+	// DiscardBacklog deletes a relay log that holds nothing outside known. Without it, the relay log is always applied.
+	DiscardBacklog func(ctx context.Context, known gtid.Set) error
 	// OutageMarker is a file that outlasts the container but not the Pod. It records an API server outage, and may be "".
 	OutageMarker string
 	// BeforeStep is called before each step; it may be nil.
@@ -95,6 +97,7 @@ type Loop struct {
 	offline       clock.Since // a writable server refuses clients
 	handover      clock.Since // a fenced primary is read-only and has released the lease
 	leaving       clock.Since // scaling down takes this instance out
+	refetch       clock.Since // the relay log keeps this replica from acknowledging a new primary
 	succession    role.Succession
 	attempt       attempt     // of the current primary transition
 	acks          clock.Stall // commits wait for acknowledgements

@@ -59,6 +59,7 @@ func (l *Loop) observe(ctx context.Context) moment {
 	f.ApplierLocked = l.applierLocked(ctx, &f, m.intent, now)
 	f.Misled = l.hasMisroutedClients(ctx, &f, m.intent, now)
 	f.StaleLogin = l.o.StaleLogin != nil && f.MySQL != nil && l.o.StaleLogin(f.MySQL.Replication)
+	f.RefetchDue = l.refetch.Track(l.o.DiscardBacklog != nil && role.MayRefetch(f, m.intent), now) >= role.RefetchAfter
 	f.RetryDue = l.retryDue(f.MySQL, now)
 	f.LatelyPrimary = l.latelyPrimary(m.intent.MayRouteTo(l.o.Name), now)
 	if l.refusal != nil && l.refusal.Attempt == "" && now-l.refusedAt > pace.RefusalLasts {

@@ -199,7 +199,13 @@ func (l *Loop) follow(ctx context.Context, d role.Decision) error {
 	if err != nil {
 		return err
 	}
-	err = l.o.Server.Follow(ctx, source, d.Step.Executed.Position())
+	known := d.Step.Executed.Position()
+	if d.Step.Discard {
+		err = l.o.DiscardBacklog(ctx, known)
+	}
+	if err == nil {
+		err = l.o.Server.Follow(ctx, source, known)
+	}
 	if errors.Is(err, mysql.ErrReceivedMore) {
 		return fmt.Errorf("%w: %w", errStale, err)
 	}

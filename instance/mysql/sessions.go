@@ -54,17 +54,18 @@ func (s *Server) KillRefusedWriters(ctx context.Context) error {
 	return s.sessions.Disconnect(ctx, func(c processlist.Session) bool { return s.sessions.IsClient(c) && slices.Contains(ids, c.ID) })
 }
 
-// PrepareStop refuses clients and kills every session that would delay a clean shutdown. mysqld waits 2 s for any
-// session, including the manager's own, and 8 s for replicas that read its binary log. Call it last before SIGTERM,
-// after any step-down. Afterwards the manager's connections are closed after each use, until WaitReady sees a server.
+// PrepareStop stops the applier, refuses clients and kills every session that would delay a clean shutdown. mysqld waits
+// 2 s for any session, including the manager's own, and 8 s for replicas that read its binary log. Call it last before
+// SIGTERM, after any step-down. Afterwards the manager's connections are closed after each use, until WaitReady sees a server.
 func (s *Server) PrepareStop(ctx context.Context) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
 	defer s.keepIdle(0, 0)
+	applierErr := s.stopApplierForShutdown(ctx)
 	for {
 		err := s.endAll(ctx)
 		if !connectionLost(err) || processlist.Pause(ctx) != nil {
-			return err
+			return errors.Join(applierErr, err)
 		}
 	}
 }

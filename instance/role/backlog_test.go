@@ -49,3 +49,37 @@ func TestRelayLogIsAppliedBeforeSourceChangePurgesIt(t *testing.T) {
 		}, role.Wait, nil},
 	})
 }
+
+func TestRelayLogIsFetchedAgainOnlyFromAPrimaryThatWaitsAndHasIt(t *testing.T) {
+	with := func(change func(*scenario, *role.Peer)) func(*scenario) {
+		return func(s *scenario) {
+			newPrimary(s)
+			s.f.PurgesRelayLog, s.f.RefetchDue, s.f.SemiSync, s.f.MySQL.SemiSync.ReplicaEnabled = true, true, true, true
+			s.f.MySQL.Replication.IORunning, s.f.MySQL.Replication.SQLRunning = false, true
+			s.f.MySQL.Replication.Received = s.set(uuidA + ":50-105")
+			s.f.Peers = &role.Peers{Answers: []role.Peer{{
+				Instance: s.i.CurrentPrimary, Generation: s.i.Generation, Executed: s.set(uuidA + ":1-105"), LacksAckers: true,
+			}}}
+			change(s, &s.f.Peers.Answers[0])
+		}
+	}
+	discards := func(t *testing.T, _ *scenario, d role.Decision) {
+		t.Helper()
+		if !d.Step.Discard {
+			t.Errorf("the step keeps the relay log: %+v", d.Step)
+		}
+	}
+	runCases(t, []ruleCase{
+		{"its commits wait", healthyReplica, with(func(*scenario, *role.Peer) {}), role.Follow, discards},
+		{"an interrupted attempt is repeated", healthyReplica, with(func(s *scenario, _ *role.Peer) {
+			s.f.MySQL.Replication.SQLRunning, s.f.MySQL.Replication.SQLErrno = false, 1927
+		}), role.Follow, discards},
+		{"it is asked first", healthyReplica, with(func(s *scenario, _ *role.Peer) { s.f.Peers = nil }), role.AskPeers, nil},
+		{"a short backlog is applied", healthyReplica, with(func(s *scenario, _ *role.Peer) { s.f.RefetchDue = false }), role.Wait, nil},
+		{"another replica acknowledges", healthyReplica, with(func(_ *scenario, p *role.Peer) { p.LacksAckers = false }), role.Wait, nil},
+		{"it is unreachable", healthyReplica, with(func(s *scenario, _ *role.Peer) { s.f.Peers.Answers = nil }), role.Wait, nil},
+		{"it is in another generation", healthyReplica, with(func(_ *scenario, p *role.Peer) { p.Generation++ }), role.Wait, nil},
+		{"it lacks a transaction", healthyReplica, with(func(s *scenario, p *role.Peer) { p.Executed = s.set(uuidA + ":1-104") }), role.Wait, nil},
+		{"it has purged one", healthyReplica, with(func(s *scenario, p *role.Peer) { p.Purged = s.set(uuidA + ":1-103") }), role.Wait, nil},
+	})
+}

@@ -9,7 +9,8 @@
 //     Cluster and the Lease from the API server.
 //   - With required semi-sync, a primary admits clients only once enough ackers hold its transactions.
 //   - The lease is released only when the server is provably not writable.
-//   - A relay log with unapplied transactions is never discarded while its source is gone or the primary is changing.
+//   - A relay log with unapplied transactions is never discarded while its source is gone or the primary is changing,
+//     unless a writable primary has just been seen to have all of them in its binary log.
 //   - A replica confirms a revocation only with its receiver stopped, and does not start it while that is pending.
 //   - An instance with transactions that the primary lacks is neither promoted nor attached.
 //   - A replica cluster enables no writes. Only its primary runs the source channel or holds the handover lock, and it

@@ -33,7 +33,9 @@ type Facts struct {
 	SemiSync bool
 	// PurgesRelayLog reports whether changing the source or the delay deletes the relay log: the flavor lacks KeepsRelayLog.
 	PurgesRelayLog bool
-	Lease          LeaseFacts
+	// RefetchDue is true if MayRefetch has held for RefetchAfter.
+	RefetchDue bool `json:",omitzero"`
+	Lease      LeaseFacts
 	// Peers holds the other instances' latest answers. It is nil if they have not been queried since the last step that
 	// changed something.
 	Peers *Peers
@@ -173,6 +175,10 @@ type Peer struct {
 	RolledBack gtid.Set `json:",omitzero"`
 	// NonAcker is true if the peer has confirmed that it no longer acknowledges commits.
 	NonAcker bool `json:",omitzero"`
+	// LacksAckers is true if the peer is writable, and its commits wait for replicas that are not connected.
+	LacksAckers bool `json:",omitzero"`
+	// Purged is what the peer's binary log no longer has.
+	Purged gtid.Set `json:",omitzero"`
 	// Source is what the primary of a replica cluster last read of its source, or nil.
 	Source *protocol.SourceState
 }
@@ -187,7 +193,7 @@ func PeerOf(r *protocol.Report, errant gtid.Set) (p Peer, ok bool) {
 	p = Peer{
 		Instance: r.Instance, ServerUUID: m.ServerUUID, Generation: r.Role.Generation,
 		Executed: m.Executed, Held: m.Held(), ReadOnly: m.Closed(), Errant: errant, WithoutData: m.WithoutData,
-		NonAcker: r.Role.NonAcker != 0,
+		NonAcker: r.Role.NonAcker != 0, LacksAckers: m.Writable() && !m.SemiSync.CanAcknowledge(), Purged: m.Purged,
 	}
 	if m.Replication != nil {
 		p.Received, p.SourceUUID = m.Replication.Received, m.Replication.SourceUUID

@@ -50,6 +50,9 @@ func replicate(f Facts, i Intent, attached bool) Decision {
 	if d, due := awaitRetry(f, i); attached && due {
 		return d
 	}
+	if d, due := refetch(f, i); due {
+		return d
+	}
 	if d, due := replaying(f); due {
 		return d
 	}

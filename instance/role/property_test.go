@@ -312,7 +312,11 @@ var preconditions = map[role.StepKind]func(role.Facts, role.Intent, role.Decisio
 		switch {
 		case pending(i) != nil:
 			return "the primary is being changed"
-		case unapplied(f) && (!f.MySQL.Replication.SQLRunning || f.MySQL.Replication.SQLErrno != 0):
+		case d.Step.Discard && (f.Peers == nil || !slices.ContainsFunc(f.Peers.Answers, func(p role.Peer) bool {
+			return p.Instance == i.CurrentPrimary && !p.ReadOnly && p.Executed.Contains(f.MySQL.Held())
+		})):
+			return "the relay log is discarded although no writable primary has all of it"
+		case !d.Step.Discard && unapplied(f) && (!f.MySQL.Replication.SQLRunning || f.MySQL.Replication.SQLErrno != 0):
 			return "what was received is not being applied and would be thrown away"
 		case !f.MySQL.SuperReadOnly || i.Diverged || i.Leaving:
 			return "it may not follow now"

@@ -37,7 +37,7 @@ const (
 	EndSessions  StepKind = "end sessions"
 	ResetReplica StepKind = "reset replica"
 	// Follow changes the source to Step.Source. Everything received from the old source must be applied or being
-	// applied, and must be within Step.Executed, the set that was compared with the new source.
+	// applied, unless Step.Discard is set. It must be within Step.Executed, the set that was compared with the new source.
 	Follow StepKind = "follow"
 	// TuneSemiSync applies the settings that both semi-sync sides need: Intent.AckTimeoutMillis and durable commits.
 	TuneSemiSync StepKind = "tune semi-sync"
@@ -103,7 +103,8 @@ type Step struct {
 	Offline bool `json:",omitzero"`
 	// LeaseVersion makes AcquireLease take over this version of a lease that has not expired.
 	LeaseVersion string
-	// Discard makes StartSource delete the relay log, because the source lacks some of its transactions.
+	// Discard makes StartSource delete the relay log, because the source lacks some of its transactions. It makes Follow
+	// delete it too, because the new source will send them again.
 	Discard bool
 }
 

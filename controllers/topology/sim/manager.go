@@ -73,7 +73,9 @@ type manager struct {
 	// leavingAt is when it learned that it is being removed. waitsAt is the time since which commits have waited
 	// without any completing, and ended is how many had completed by then.
 	leavingAt, waitsAt time.Duration
-	ended              uint64
+	// refetchAt is since when its relay log has kept it from acknowledging a new primary.
+	refetchAt time.Duration
+	ended     uint64
 	// let is when it last released commits whose acknowledgements had timed out, and letFor is the generation of that.
 	let    time.Duration
 	letFor int64
@@ -124,7 +126,7 @@ type moment struct {
 // boot starts a new manager process.
 func (m *manager) boot() {
 	p, w := m.p, m.w
-	*m = manager{w: w, n: m.n, pod: m.pod, p: p, stale: m.stale, startedAt: m.now(), backoff: pace.FirstRestart, silentAt: -1, unclosedAt: -1, steppedAt: -1, killedAt: -1, offlineAt: -1, leavingAt: -1, waitsAt: -1}
+	*m = manager{w: w, n: m.n, pod: m.pod, p: p, stale: m.stale, startedAt: m.now(), backoff: pace.FirstRestart, silentAt: -1, unclosedAt: -1, steppedAt: -1, killedAt: -1, offlineAt: -1, leavingAt: -1, refetchAt: -1, waitsAt: -1}
 	p.start()
 	m.leaseHolder = leaseHolder{m: m, state: lease.New(m.pod.holder(), w.rules.Times)}
 	m.leaseHolder.reportPromiseEnd()
@@ -258,6 +260,7 @@ func (m *manager) moment(facts *protocol.MySQL) moment {
 		lasts(&m.unclosedAt, role.Unclosed(f, mo.intent), now) >= pace.CloseBound(s.noRoom())
 	f.HandoverOverdue = lasts(&m.steppedAt, role.HandingOver(f, mo.intent), now) >= pace.HandoffBound
 	f.LeavingOverdue = lasts(&m.leavingAt, mo.intent.Leaving, now) >= pace.LeaveBound
+	f.RefetchDue = lasts(&m.refetchAt, role.MayRefetch(f, mo.intent), now) >= role.RefetchAfter
 	m.succession = m.succession.Observe(m.me(), mo.intent)
 	f.Succession = m.succession
 	f.OfflineFor = lasts(&m.offlineAt, facts.Writable() && facts.Offline, now)

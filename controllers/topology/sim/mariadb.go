@@ -181,6 +181,16 @@ func (s *server) keepsReceiverStopped(receiver bool) bool {
 	return s.replaying
 }
 
+// discardBacklog deletes the relay log before a change of source. The instance owes its transactions.
+func (s *server) discardBacklog() {
+	if len(s.relay) == 0 {
+		return
+	}
+	s.w.say(name(s.n), "discards its relay log to follow the new primary")
+	s.owed = s.owed.Union(s.heldSet())
+	s.relay, s.queued, s.unflushed, s.replaying = nil, positionOf(s.log), 0, false
+}
+
 // crashed notes how much of the binary log InnoDB had not committed on disk: the waiting commits, and possibly some that
 // clients saw succeed.
 func (s *server) crashed() {

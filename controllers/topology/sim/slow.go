@@ -20,7 +20,7 @@ const (
 	noticeSlow = 2500 * time.Millisecond
 )
 
-// commitSlowly commits a transaction that keeps every applier busy.
+// commitSlowly commits a transaction that keeps every applier busy, and a slow one for longer.
 func (w *World) commitSlowly(Fault) (repair func()) {
 	s := w.inst[w.primaryNow()].srv
 	if !s.accepting() || s.offline || w.waking(s.n) {
@@ -28,8 +28,9 @@ func (w *World) commitSlowly(Fault) (repair func()) {
 	}
 	for _, i := range w.inst {
 		if i.srv != s {
-			i.srv.busyUntil = w.t + slowApply
-			w.after(nil, slowApply, i.srv.apply)
+			takes := slowApply + 2*i.srv.lateApply
+			i.srv.busyUntil = w.t + takes
+			w.after(nil, takes, i.srv.apply)
 		}
 	}
 	s.write()

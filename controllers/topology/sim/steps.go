@@ -158,6 +158,12 @@ func (m *manager) follow(d role.Decision, done func(bool)) {
 		held := s.held()
 		s.stopReceiver()
 		fits := known.Position().Contains(s.heldSet())
+		if fits && d.Step.Discard {
+			if !s.stopApplier() {
+				return false
+			}
+			s.discardBacklog()
+		}
 		moved = fits && s.follow(source, held)
 		return true
 	}, func(ok bool) {

@@ -70,6 +70,7 @@ func newAsync(o *Options, events *scheduler.Scheduler, eventSwitch *scheduler.Sw
 		Source: o.Credentials.Source, StaleLogin: keyring.StaleLogin, Publish: a.publish, Dialect: o.Dialect,
 		NoRoom: o.Reports.NoRoom, Follower: a.follower, BeforeStep: o.Backup.Pauser.Interrupt, Proxies: o.Proxies.Progress,
 		OpenOffline: a.tracked.openOffline, OutageMarker: filepath.Join(o.Paths.Run, "api-outage"), Log: o.Log.WithName("role"),
+		DiscardBacklog: a.relayLog.DiscardBacklog,
 	})
 	acks := o.ackOptions(a.Loop)
 	a.acks, a.reconnect = ackrequest.New(acks), ackrequest.NewReconnector(acks)

@@ -38,6 +38,10 @@ func channelState(columns flavor.ReplicaColumns, show map[string]string) (*proto
 	if r.IOErrno, err = strconv.Atoi(show[columns.IOErrno]); err != nil {
 		return nil, fmt.Errorf("the receiver's error number: %w", err)
 	}
+	if !r.IORunning && retriedByReceiver(r.IOErrno) {
+		// A statement stopped the receiver while it was reconnecting. That is no fault, and must not delay its next start.
+		r.IOErrno, r.IOError = 0, ""
+	}
 	if r.SQLErrno, err = strconv.Atoi(show[columns.SQLErrno]); err != nil {
 		return nil, fmt.Errorf("the applier's error number: %w", err)
 	}
@@ -52,6 +56,18 @@ func channelState(columns flavor.ReplicaColumns, show map[string]string) (*proto
 		r.SecondsBehind = &seconds
 	}
 	return r, nil
+}
+
+// retriedByReceiver reports whether an error is that of a failed or lost connection, which a receiver retries forever.
+func retriedByReceiver(errno int) bool {
+	const (
+		firstClientError, lastClientError   = 2000, 2999
+		firstNetworkError, lastNetworkError = 1158, 1161
+		tooManyConnections, shuttingDown    = 1040, 1053
+	)
+	client := errno >= firstClientError && errno <= lastClientError
+	network := errno >= firstNetworkError && errno <= lastNetworkError
+	return client || network || errno == tooManyConnections || errno == shuttingDown || errno == flavor.ErrnoAccessDenied
 }
 
 // Runs parses whether a replication thread is running. A receiver that is still connecting counts as running.

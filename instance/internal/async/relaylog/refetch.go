@@ -1,0 +1,30 @@
+package relaylog
+
+import (
+	"context"
+	"fmt"
+
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/protocol"
+)
+
+// DiscardBacklog rolls back the applier's transactions and deletes the relay log, so that MariaDB can change its source
+// at once. The new source must have all of known in its binary log, and the receiver must be stopped. The instance
+// reports RelayLogLost until it has received the transactions again.
+func (g *Guard) DiscardBacklog(ctx context.Context, known gtid.Set) error {
+	return g.step(ctx, func(m *protocol.MySQL, _ backlog) error {
+		if err := g.refuseLocalWrite(ctx, m); err != nil || m.Unapplied().IsEmpty() {
+			return err
+		}
+		if m.Replication.IORunning || !known.Contains(m.Held()) {
+			return fmt.Errorf("discarding the relay log: %w", mysql.ErrReceivedMore)
+		}
+		g.o.Log.Info("discarding the relay log to acknowledge the new primary, which will send its transactions again",
+			"received", m.Replication.Received.String())
+		if err := mysql.StopApplier(ctx, g.Server); err != nil {
+			return err
+		}
+		return g.useGTIDs(ctx)
+	})
+}
