@@ -243,16 +243,16 @@ func primaryReturns(view *plan.View, _ *Result, c *candidate) *holdback {
 	if old == nil || cmp.Or(old.Report, old.LastReport).Can(protocol.CapabilityRecall) || !MayResume(view) {
 		return nil
 	}
-	if !c.late || left <= 0 || view.Pending() != nil || view.RequestedPrimary() != "" || view.Fenced(view.Status.CurrentPrimary) || !health.Restarting(old) && !containerRestarting(view, old) {
+	if !c.late || left <= 0 || view.Pending() != nil || view.RequestedPrimary() != "" || view.Fenced(view.Status.CurrentPrimary) || !health.Restarting(old) && !ContainerRestarting(view, old) {
 		return nil
 	}
 	return &holdback{reason: api.ReasonPrimaryFailed, awaiting: old.Name, left: left, verdict: fmt.Sprintf(
 		"it is restarting; waiting up to %d s for it, because %s needs longer to apply its relay log", int(snapshot.ReturnTimeout.Seconds()), c.name)}
 }
 
-// containerRestarting reports whether the container of the last lease holder has exited and the kubelet is restarting it, or just
+// ContainerRestarting reports whether the container of the last lease holder has exited and the kubelet is restarting it, or just
 // has: its manager is not reachable yet, or has not started the server yet.
-func containerRestarting(view *plan.View, i *snapshot.Instance) bool {
+func ContainerRestarting(view *plan.View, i *snapshot.Instance) bool {
 	if i == nil || i.Pod == nil || i.Stopping() || i.Pod.Ended != "" || i.Pod.Stuck || !slices.Contains(i.Pod.EndedBoots, view.Snapshot.Lease.Boot) {
 		return false
 	}

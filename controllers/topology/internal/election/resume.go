@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"cnmsql.co/operator/controllers/topology/internal/plan"
-	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // ResumeCooldown is how long a primary that has taken the role back gets no further chance.
@@ -43,9 +42,4 @@ func (e Result) Objection(name string) string {
 		return "it may have lost commits that clients saw succeed"
 	}
 	return "it does not win the election: " + e.Verdict
-}
-
-// RestartsInItsPod reports whether the kubelet is restarting the container of the failed primary.
-func RestartsInItsPod(view *plan.View, i *snapshot.Instance) bool {
-	return containerRestarting(view, i)
 }

@@ -116,5 +116,5 @@ func takeBack(p *plan.Plan, e election.Result, why string) {
 
 // mayWinTheRace reports whether the Pod of the old primary is kept, because its container restarts and the target is behind.
 func mayWinTheRace(p *plan.Plan, t *api.PrimaryTransition) bool {
-	return election.MayResume(p.View) && hasBacklog(p.Instance(t.To)) && election.RestartsInItsPod(p.View, p.Primary())
+	return election.MayResume(p.View) && hasBacklog(p.Instance(t.To)) && election.ContainerRestarting(p.View, p.Primary())
 }
