@@ -24,7 +24,7 @@ bench-clients: build image bin/kubectl ## Measure five drivers and the proxy sid
 	@bin/bench-clients -flavor $(FLAVOR) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' $(BENCH)
 
 ##@ Benchmarks without the lab
-.PHONY: bench-backup bench-seed bench-same-data bench-fleet bench
+.PHONY: bench-backup bench-seed bench-same-data bench-warm-up bench-fleet bench
 bench-backup: ## Measure backup and restore (SIZE=2GiB LARGE= BENCH=FullBackup); needs zstd
 	@command -v zstd >/dev/null || { echo "install zstd, which the backup is compared with" >&2; exit 1; }
 	@$(if $(BENCH),,go build -o bin/bench-instance ./cmd/instance &&) go test -c -o bin/bench-backup ./instance/job
@@ -42,6 +42,10 @@ bench-same-data: ## Measure kubectl cnmsql verify beside pt-table-checksum (SIZE
 	@root=$$($(server-root)) && toolkit=$$($(LAB) percona-toolkit) && \
 	GOGC=100 CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_BENCH_SIZE=$(patsubst %B,%,$(or $(SIZE),2GiB)) \
 	  "$(CURDIR)"/bin/bench-verify -test.run '^$$' -test.bench '$(or $(BENCH),.)' -test.benchtime 1x -tables $(or $(TABLES),10000)
+
+bench-warm-up: ## Measure a cold and a warmed successor at 3,000 IOPS (BENCH="-hot-mib 512"); needs root
+	@go test -c -o bin/bench-warm-up ./instance/internal/warmup
+	@root=$$($(server-root)) && CNMSQL_MYSQL_ROOT=$$root bin/bench-warm-up -test.run '^$$' -test.bench Successor -test.benchtime 1x $(BENCH)
 
 bench-fleet: build bin/envtest ## Measure the operator with 300 Clusters (BENCH="-sizes 30,120")
 	@$(TELL) "compiling the benchmark" go build -o bin/bench-fleet ./instance/internal/testing/fleet/bench

@@ -69,7 +69,9 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 
 	m.dbServer = dbserver.New(dbserver.Options{Env: env, Credentials: logins, Callbacks: &back.server})
 	m.control = control.New(control.Options{Env: env, ReloadTLS: m.dbServer.ReloadTLS, Address: c.Listen, HostsFile: c.HostsFile})
-	m.configuration = configuration.New(configuration.Options{Env: env, Server: m.dbServer, MemoryLimit: c.MemoryLimit, Mysqld: c.Mysqld})
+	m.configuration = configuration.New(configuration.Options{
+		Env: env, Server: m.dbServer, Peers: m.control.Peers, MemoryLimit: c.MemoryLimit, Mysqld: c.Mysqld,
+	})
 	m.accounts = accounts.New(accounts.Options{Env: env, Server: m.dbServer, Credentials: logins, Listen: c.Listen})
 	m.replicaCluster = replicacluster.New(replicacluster.Options{
 		Env: env, Server: m.dbServer, Lease: &back.lease, ArchiveReader: c.ArchiveReader,

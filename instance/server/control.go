@@ -11,6 +11,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/verify/unlogged"
+	"cnmsql.co/operator/instance/internal/warmup"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/rehearsal"
 	"cnmsql.co/operator/internal/verify/comparison"
@@ -63,6 +64,8 @@ type Control struct {
 	Errant Binlogs
 	// Catalogs may be nil; unlogged.Path is then not served.
 	Catalogs catalogs
+	// BufferPool may be nil; warmup.Path is then not served.
+	BufferPool bufferPool
 	// Fingerprints may be nil; protocol.PathFingerprints is then not served.
 	Fingerprints Binlogs
 	// Copies may be nil; protocol.PathCopy is then not served.
@@ -112,6 +115,9 @@ func (c *Control) Handler() http.Handler {
 	}
 	if c.Catalogs != nil {
 		mux.HandleFunc("POST "+unlogged.Path, c.reader(c.catalog))
+	}
+	if c.BufferPool != nil {
+		mux.HandleFunc("GET "+warmup.Path, c.reader(c.hotIndexes))
 	}
 	if c.Fingerprints != nil {
 		mux.HandleFunc("POST "+protocol.PathFingerprints, func(w http.ResponseWriter, r *http.Request) { c.export(c.Fingerprints, w, r) })

@@ -16,7 +16,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// This file keeps the dump of InnoDB's buffer pool recent, and reports while a server loads it.
+// This file keeps the dump of InnoDB's buffer pool recent, and reports while a server loads it, and then
+// the primary's hot indexes.
 //
 // The server loads the dump when it starts, but writes it only at a clean shutdown. Without periodic dumps, a killed
 // server and a clone of a long-running one would load an old dump or none. A dump lists page numbers, not contents.
@@ -33,6 +34,8 @@ type BufferPoolOptions struct {
 	Ask    func(ctx context.Context, query string, row func(columns []string, values []sql.RawBytes)) error
 	// SetGlobal runs a SET GLOBAL statement. It may skip it if the moment is bad.
 	SetGlobal func(ctx context.Context, statement string) error
+	// WarmUp runs once after the load, until protocol.MaxWarmUp after the start at the latest.
+	WarmUp func(ctx context.Context) error
 	// Changed is called when the result of Report has changed.
 	Changed func()
 	Log     logr.Logger
@@ -83,6 +86,10 @@ func (k *BufferPoolKeeper) follow(ctx context.Context, started time.Time, change
 			return
 		}
 	}
+	if err := k.warmUp(ctx, started, changed); err != nil {
+		k.o.Log.Info("the primary's hot indexes were not all loaded", "reason", err.Error())
+	}
+	k.publish(nil)
 	for pause(dumpInterval) {
 		if err := k.dump(ctx); err != nil {
 			k.o.Log.Error(err, "dumping the buffer pool")
@@ -90,7 +97,28 @@ func (k *BufferPoolKeeper) follow(ctx context.Context, started time.Time, change
 	}
 }
 
-// loading updates the report, and returns false once the load is known to have ended.
+// warmUp runs WarmUp as part of the load, unless the user has turned dumps off. It stops when the server's state changes.
+func (k *BufferPoolKeeper) warmUp(ctx context.Context, started time.Time, changed <-chan struct{}) error {
+	if time.Since(started) >= protocol.MaxWarmUp {
+		return nil
+	}
+	ctx, cancel := context.WithDeadline(ctx, started.Add(protocol.MaxWarmUp))
+	defer cancel()
+	go func() {
+		select {
+		case <-ctx.Done():
+		case <-changed:
+			cancel()
+		}
+	}()
+	if wanted, err := k.value(ctx, flavor.BufferPoolDumpWanted); err != nil || wanted != "1" {
+		return err
+	}
+	k.publish(&protocol.BufferPoolLoad{})
+	return k.o.WarmUp(ctx)
+}
+
+// loading reports a load that is in progress, and returns false once it is known to have ended.
 func (k *BufferPoolKeeper) loading(ctx context.Context, overdue bool) bool {
 	status, err := k.value(ctx, flavor.BufferPoolLoadStatus)
 	switch {
@@ -101,7 +129,6 @@ func (k *BufferPoolKeeper) loading(ctx context.Context, overdue bool) bool {
 		}
 	// The server has only a text for this state: "Loading buffer pool(s) from FILE", then "Loaded 128/512 pages".
 	case !strings.HasPrefix(status, "Loading buffer pool") && !strings.HasPrefix(status, "Loaded "):
-		k.publish(nil)
 		return false
 	}
 	k.publish(&protocol.BufferPoolLoad{Overdue: overdue})

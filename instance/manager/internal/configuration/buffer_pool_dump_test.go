@@ -60,6 +60,7 @@ func (s *server) options() configuration.BufferPoolOptions {
 			s.with(func() { s.dumps++ })
 			return nil
 		},
+		WarmUp:  func(context.Context) error { return nil },
 		Changed: func() {}, Log: logr.Discard(),
 	}
 }
@@ -97,5 +98,34 @@ func TestTheLoadIsReportedAndNeverOverwrittenByADump(t *testing.T) {
 		after(2*time.Second, "", nil, 2)
 		s.become(protocol.ServerRunning)
 		after(2*time.Second, "Loading of buffer pool not started", nil, 2)
+	})
+}
+
+func TestAPromotionWaitsForTheWarmUpWithinTheSameLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, g := &server{changed: make(chan struct{}), dumpWanted: "1", status: "Loaded 1/512 pages"}, NewWithT(t)
+		o := s.options()
+		o.WarmUp = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
+		k := configuration.NewBufferPoolKeeper(o)
+		go func() { _ = k.Run(t.Context()) }()
+		waitsAfter := func(d time.Duration) bool {
+			<-time.After(d)
+			synctest.Wait()
+			return (&protocol.Report{BufferPoolLoad: k.Report()}).WarmingUp()
+		}
+		s.become(protocol.ServerRunning)
+		g.Expect(waitsAfter(time.Minute)).To(BeTrue(), "while the dump is loaded")
+		s.with(func() { s.status = "Buffer pool(s) load completed at 300102 03:04:05" })
+		g.Expect(waitsAfter(protocol.MaxWarmUp-time.Minute-time.Second)).To(BeTrue(), "during the warm-up")
+		g.Expect(waitsAfter(time.Second)).To(BeFalse(), "at the limit")
+
+		s.become(protocol.ServerRunning)
+		g.Expect(waitsAfter(time.Second)).To(BeTrue(), "after a restart")
+		s.become(protocol.ServerDown)
+		g.Expect(waitsAfter(time.Second)).To(BeFalse(), "after a crash")
+
+		s.with(func() { s.dumpWanted = "0" })
+		s.become(protocol.ServerRunning)
+		g.Expect(waitsAfter(time.Second)).To(BeFalse(), "without dumps")
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"cnmsql.co/operator/instance/internal/config"
 	"cnmsql.co/operator/instance/internal/config/drift"
 	"cnmsql.co/operator/instance/internal/config/upgrade"
+	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/internal/control/report"
 	"cnmsql.co/operator/instance/manager/internal/dbserver"
 	"cnmsql.co/operator/instance/manager/internal/subsystem"
@@ -20,6 +21,7 @@ import (
 type Options struct {
 	subsystem.Env
 	Server *dbserver.Subsystem
+	Peers  *peers.Client
 	// MemoryLimit is in bytes, 0 without a limit.
 	MemoryLimit uint64
 	// Mysqld returns the command that runs the server binary.
@@ -65,7 +67,7 @@ func (s *Subsystem) Hooks() subsystem.Hooks {
 			o.Configuration, o.Settings = s.Configurer.Configuration, s.settingsReport
 			o.Upgrade, o.BufferPoolLoad = s.upgradeReport, s.bufferPool.Report
 		},
-		Routes: func(c *server.Control) { c.Definitions = s },
+		Routes: func(c *server.Control) { c.Definitions, c.BufferPool = s, s.warmUpServer() },
 		Save:   s.save,
 		Resume: s.resume,
 	}

@@ -32,7 +32,7 @@ func (s *Subsystem) settledInRole() bool {
 
 func (s *Subsystem) newBufferPoolKeeper() *BufferPoolKeeper {
 	return NewBufferPoolKeeper(BufferPoolOptions{
-		Server: s.Server.Supervisor.Watch, Ask: s.Server.SQL.Ask, Changed: s.Reports.Wake, Log: s.Log.WithName("buffer-pool"),
+		Server: s.Server.Supervisor.Watch, Ask: s.Server.SQL.Ask, WarmUp: s.warmUp, Changed: s.Reports.Wake, Log: s.Log.WithName("buffer-pool"),
 		SetGlobal: func(ctx context.Context, statement string) error {
 			if s.Reports.NoRoom() {
 				return nil
