@@ -134,6 +134,8 @@ func primary(c *api.Cluster) Primary {
 	case p.Instance == "":
 	case p.Generation <= 1:
 		p.Why = "initial primary"
+	case st.PrimaryResumedAt != nil:
+		p.Why = "took the role back during a failover"
 	case byFailover(st):
 		p.Why = "promoted by a failover" + verdict(st)
 	case byFence(st):

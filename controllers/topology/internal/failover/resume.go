@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"fmt"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -68,7 +69,11 @@ func hasBacklog(i *snapshot.Instance) bool {
 // recallIsDue reports whether the old primary is recalled without a request. It is not if it was replaced on purpose, or
 // because clients or replicas could not reach it.
 func recallIsDue(p *plan.Plan, t *api.PrimaryTransition) bool {
-	if t.Cause != api.CauseFailed && t.Cause != api.CauseStopping || wasIsolated(p, t) || !election.MayResume(p.View) {
+	if t.Cause != api.CauseFailed && t.Cause != api.CauseStopping || wasIsolated(p, t) {
+		return false
+	}
+	if !election.MayResume(p.View) {
+		p.AddNote(fmt.Sprintf("%s has failed again, and takes the role back only on request (kubectl cnmsql promote %s %[1]s)", t.From, p.Cluster.Name))
 		return false
 	}
 	if lag, known := health.LagAtFailure(p.View, p.Instance(t.To)); known && health.RoundLag(p.View, lag) >= role.SuccessorWait {

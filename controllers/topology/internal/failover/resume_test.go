@@ -70,7 +70,7 @@ func TestOldPrimaryTakesTheRoleBackOnlyIfItIsReadyFirstAndHoldsEverything(t *tes
 		{"it had its chance, and is requested", requested(resumed(time.Minute)), "c1-1", nil},
 
 		{"its replicas could not reach it", failbackPaused(time.Second), "c1-2", nil},
-		{"it had its chance", resumed(time.Minute), "c1-2", nil},
+		{"it had its chance", resumed(time.Minute), "c1-2", HasMessage("kubectl cnmsql promote c1 c1-1")},
 		{"it is still down", func(w *World) { w.Crash(1) }, "c1-2", HasMessage("c1-1 takes the role back if")},
 		{"it is still writable", func(w *World) { w.Inst(1).Report.MySQL.ReadOnly, w.Inst(1).Report.MySQL.SuperReadOnly = false, false }, "c1-2", nil},
 		{"it has lost commits", lostCommits, "c1-2", HasMessage("c1-1 cannot take the role back")},
