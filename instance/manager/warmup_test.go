@@ -37,6 +37,8 @@ func TestAStartingReplicaLoadsATableThatOnlyThePrimaryHasInMemory(t *testing.T) 
 	replica.await("a warm replica", 3*time.Minute, func(r protocol.Report) bool { return following("c-1")(r) && !r.WarmingUp() })
 	hot, err := primary.routes().BufferPool.Hot(t.Context())
 	c.must(err)
-	g.Expect(hot).To(gomega.ContainElement(gomega.HaveField("Table", "hot")))
-	g.Expect(replica.routes().BufferPool.Hot(t.Context())).To(gomega.ContainElements(hot))
+	g.Expect(hot).To(gomega.HaveExactElements(gomega.HaveField("Table", "hot")))
+	// MySQL's counters can differ by a page for the same index.
+	g.Expect(replica.routes().BufferPool.Hot(t.Context())).To(gomega.HaveExactElements(gomega.And(
+		gomega.HaveField("Table", "hot"), gomega.HaveField("Pages", gomega.BeNumerically("~", hot[0].Pages, 2)))))
 }
