@@ -79,7 +79,7 @@ func (w *World) watchRestart(restarts int) {
 		return
 	}
 	bound := restartBound + time.Duration(w.cfg.FailoverDelay)*time.Second
-	if pause := w.t - max(w.led.lastAck, 0); restarts == 1 && pause > bound {
+	if pause := w.t - max(w.led.lastAck, 0); restarts == 1 && pause > bound && !w.lostTheRace() {
 		w.violate("L5", "no commit for %s after one restart of the primary; status: %s", pause.Round(time.Second), w.api.cluster.c.Status.PhaseReason)
 	}
 	if w.takenBack > 1 {
@@ -101,4 +101,10 @@ func (w *World) checkTakeOver(from *instance) {
 	if from.n != w.primaryNow() {
 		w.breach("C7", "the lease is taken from %s, which has not confirmed that it gives up its promotion", name(from.n))
 	}
+}
+
+// lostTheRace reports whether a former MariaDB primary, which is the only possible acker, has diverged. Its crash recovery
+// has committed unreplicated transactions while its successor was promoted.
+func (w *World) lostTheRace() bool {
+	return w.cfg.MariaDB && w.primaryNow() != 0 && w.stallExcuse() == needsReclone && w.excuse(needsReclone)
 }
