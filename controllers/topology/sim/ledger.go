@@ -38,6 +38,8 @@ type ledger struct {
 	// instances that the operator did not have to wait for when it decided the current transition.
 	readable [MaxInstances]time.Duration
 	givenUp  [MaxInstances]bool
+	// resumedWith is what the primary held when it took the role back; empty if it replaced another.
+	resumedWith content
 	// strays has the time of each errant transaction that a replica created, and zero for all other transactions.
 	// looked is when the operator began the observation for its last status write, and decided is that time for the
 	// current transition.

@@ -77,6 +77,7 @@ func BenchmarkSuccessor(b *testing.B) {
 
 // offerLoad returns the number of queries that finished in each second. A slow client does not make up for missed ones.
 func offerLoad(b *testing.B, db *sql.DB, rows, seconds int) []int64 {
+	b.Helper()
 	defer db.Close()
 	db.SetMaxIdleConns(clients)
 	ctx, cancel := context.WithCancel(b.Context())
@@ -118,6 +119,7 @@ func mean(values []int64) (m float64) {
 // newThrottle creates a cgroup that limits reads from the disk of the temporary directory, and returns a function that
 // moves a process there. The cgroup is removed after the servers that are started later have stopped.
 func newThrottle(b *testing.B) func(pid int) {
+	b.Helper()
 	var stat unix.Stat_t
 	must(b, unix.Stat(os.TempDir(), &stat))
 	disk, err := filepath.EvalSymlinks(fmt.Sprintf("/sys/dev/block/%d:%d", unix.Major(stat.Dev), unix.Minor(stat.Dev)))
