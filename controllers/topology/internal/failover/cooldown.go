@@ -113,7 +113,8 @@ func EndHealthyPeriod(p *plan.Plan, at time.Time) {
 // StartsCooldown reports whether a promotion starts the cooldown: only the automatic replacement of a failed primary does.
 func StartsCooldown(t *api.PrimaryTransition) bool {
 	automatic := t.Cause == api.CauseFailed || t.Cause == api.CauseUnreachable || t.Cause == "" && t.Kind == api.TransitionFailover
-	return automatic && t.To != t.From
+	resumed := t.Kind == api.TransitionFailover && t.From != "" && t.To == t.From
+	return automatic && !resumed
 }
 
 // blockedByCooldown blocks an automatic failover during the cooldown. It returns false if the failover may proceed.

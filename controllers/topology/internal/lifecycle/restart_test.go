@@ -195,9 +195,9 @@ func TestWhatARestartWaitsFor(t *testing.T) {
 			}
 			return w
 		}, "", api.ReasonRestartWaits, "no replica can take over"},
-		{"the last switchover was aborted", func() *World {
+		{"the switchover to the last replica was aborted", func() *World {
 			w := Healthy().Annotate(api.AnnotationRestart, "c1-1@"+RestartOrder)
-			w.Cluster.Status.Failback = &api.FailbackStatus{Instance: "c1-2", Attempts: 1, Reason: "it did not catch up", EndedAt: metav1.NewTime(Now)}
+			w.Cluster.Status.Failback = &api.FailbackStatus{Instance: "c1-3", Attempts: 1, Reason: "it did not catch up", EndedAt: metav1.NewTime(Now)}
 			return w
 		}, "", api.ReasonRestartWaits, "the switchover to c1-2 starts at"},
 	} {
