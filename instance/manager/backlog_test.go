@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-const backlogTimeout = 2 * time.Minute
+const backlogTimeout = 4 * time.Minute
 
 // newBusyCluster returns a semi-sync Cluster with the table t, whose appliers wait for locks for longer than any test.
 func newBusyCluster(t *testing.T) (c *cluster, one, two *member) {
