@@ -54,6 +54,8 @@ type Session struct {
 	Idle     bool   `json:"idle"`
 	// Committing includes the wait for a semi-sync acknowledgement, which KILL would skip.
 	Committing bool `json:"committing,omitempty"`
+	// Queued is true for an applier worker that waits for an earlier transaction to commit.
+	Queued bool `json:"queued,omitempty"`
 	// Seconds is how long it has been idle, or running its statement.
 	Seconds int64  `json:"seconds"`
 	State   string `json:"state,omitempty"`

@@ -94,6 +94,7 @@ const (
 
 	waitsForMetadata = "(state LIKE 'Waiting for % lock' OR state IN ('Waiting for table flush', 'User lock'))"
 	committing       = "(state LIKE '%semi-sync%' OR state IN ('waiting for handler commit', 'Commit'))"
+	queued           = "(applier AND state REGEXP '^Waiting for (preceding|prior|dependent) transaction')"
 	// An idle applier can keep the text of its last statement.
 	busy = waitsForMetadata + " OR info IS NOT NULL AND command NOT IN ('Sleep', 'Daemon', 'Connect', 'Binlog Dump', 'Binlog Dump GTID') " +
 		"AND NOT (applier AND (state LIKE 'Waiting for an event%' OR state LIKE '% has read all relay log%'))"
@@ -102,8 +103,8 @@ const (
 func limited(query string, rows int) string { return query + " LIMIT " + strconv.Itoa(rows) }
 
 func (q queries) sessions(where string) string {
-	return fmt.Sprintf(`SELECT 'session', id, applier, user, host, db, command = 'Sleep', time, state, LEFT(info, 1024), %s, %s
-		FROM (%s) p WHERE id <> CONNECTION_ID() AND (%s) ORDER BY applier DESC, time DESC`, waitsForMetadata, committing, q.processes, where)
+	return fmt.Sprintf(`SELECT 'session', id, applier, user, host, db, command = 'Sleep', time, state, LEFT(info, 1024), %s, %s, %s
+		FROM (%s) p WHERE id <> CONNECTION_ID() AND (%s) ORDER BY applier DESC, time DESC`, waitsForMetadata, committing, queued, q.processes, where)
 }
 
 func lastStatements(ids []int64) string {

@@ -31,6 +31,7 @@ func (r *results) sessions() (sessions []Session) {
 		s := Session{
 			ID: row.number(0), Kind: Client, User: row.text(2), Host: row.text(3), Database: row.text(4), Idle: row.number(5) == 1,
 			Seconds: max(0, row.number(6)), State: row.text(7), Statement: row.text(8), waitsForMetadata: row.number(9) == 1, Committing: row.number(10) == 1,
+			Queued: row.number(11) == 1,
 		}
 		if s.Idle {
 			s.Statement = cmp.Or(last[s.ID], s.Statement)

@@ -86,13 +86,16 @@ func TestWhyAReplicaLags(t *testing.T) {
 		"DDL":                    {func(s *scene) { s.sample.Sessions[0].Statement = "/* v2 */ alter table t force" }, DDL, true, nil},
 		"large":                  {func(s *scene) { s.sample.Sessions[0].Transaction = &activity.Transaction{Seconds: 30} }, LargeTransaction, true, nil},
 		"small":                  {func(s *scene) { s.sample.Sessions[0].Transaction = &activity.Transaction{RowsModified: 3} }, Overloaded, true, nil},
-		"slow receiver":          {func(s *scene) { s.channel.Received = s.upTo(12) }, SlowReceiver, true, nil},
-		"no sessions":            {func(s *scene) { s.Samples = nil }, Unknown, true, nil},
-		"incomplete sessions":    {func(s *scene) { s.sample.Notes = []string{"timeout"} }, Unknown, true, nil},
-		"clock skew":             {func(s *scene) { s.Reports["r"].MySQL.Executed = s.upTo(100) }, Unknown, true, nil},
-		"busy member":            {func(s *scene) { s.inGroup(100); s.waits(2, 7) }, "", true, nil},
-		"locked member":          {func(s *scene) { s.inGroup(11); s.waits(1, 7) }, Locked, true, []int64{7}},
-		"overloaded member":      {func(s *scene) { s.inGroup(5000) }, Overloaded, true, nil},
+		"queued behind another": {func(s *scene) {
+			s.sample.Sessions[0].Queued, s.sample.Sessions[0].Transaction = true, &activity.Transaction{Seconds: 30}
+		}, Overloaded, true, nil},
+		"slow receiver":       {func(s *scene) { s.channel.Received = s.upTo(12) }, SlowReceiver, true, nil},
+		"no sessions":         {func(s *scene) { s.Samples = nil }, Unknown, true, nil},
+		"incomplete sessions": {func(s *scene) { s.sample.Notes = []string{"timeout"} }, Unknown, true, nil},
+		"clock skew":          {func(s *scene) { s.Reports["r"].MySQL.Executed = s.upTo(100) }, Unknown, true, nil},
+		"busy member":         {func(s *scene) { s.inGroup(100); s.waits(2, 7) }, "", true, nil},
+		"locked member":       {func(s *scene) { s.inGroup(11); s.waits(1, 7) }, Locked, true, []int64{7}},
+		"overloaded member":   {func(s *scene) { s.inGroup(5000) }, Overloaded, true, nil},
 		"delayed replica cluster": {func(s *scene) {
 			s.cluster.Status.CurrentPrimary, s.cluster.Status.Replica = "r", &api.ReplicaStatus{State: api.ReplicaFollowing, LagSeconds: new(int64(3600))}
 			s.cluster.Spec.Replica = &api.ReplicaConfiguration{MinApplyDelay: &metav1.Duration{Duration: time.Hour}}

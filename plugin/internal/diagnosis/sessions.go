@@ -141,11 +141,12 @@ func runsDDL(e replica) *Lag {
 	return nil
 }
 
-// largeTransaction picks the one with the most rows, because those that wait to commit after it are as old.
+// largeTransaction names the running transaction with the most rows. Those that wait to commit after it are as old, and
+// may have more rows.
 func largeTransaction(e replica) *Lag {
 	large := slices.DeleteFunc(e.appliers(), func(s activity.Session) bool {
 		t := s.Transaction
-		return t == nil || t.Seconds < int64(LagsFrom.Seconds()) && t.RowsModified < activity.LargeRows
+		return s.Queued || t == nil || t.Seconds < int64(LagsFrom.Seconds()) && t.RowsModified < activity.LargeRows
 	})
 	if len(large) == 0 {
 		return nil
