@@ -40,12 +40,17 @@ type heavyWork struct {
 	stop func()
 }
 
+// prepareHeavyWork fills the large table. It runs before the clients start, which would compete for CPU.
 func (r *runner) prepareHeavyWork(ctx context.Context) error {
 	if !r.heavy {
 		return nil
 	}
+	db, err := r.e.Database(ctx, r.key)
+	if err != nil {
+		return err
+	}
 	r.say("inserting %d rows", heavyRows)
-	_, err := r.db.Run(ctx, framework.FillLargeTable(heavyRows)...)
+	_, err = db.Run(ctx, framework.FillLargeTable(heavyRows)...)
 	return err
 }
 

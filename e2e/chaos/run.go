@@ -157,10 +157,13 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 			return err
 		}
 	}
+	if err := r.prepareHeavyWork(ctx); err != nil {
+		return err
+	}
 	if err := r.startClients(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(r.prepareLoad(ctx), r.prepareHeavyWork(ctx)); err != nil {
+	if err := r.prepareLoad(ctx); err != nil {
 		r.clients.stop()
 		return err
 	}
