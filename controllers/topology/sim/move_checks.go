@@ -107,5 +107,6 @@ func (w *World) mayAwaitStop() bool {
 		return true
 	}
 	lost := slices.ContainsFunc(w.inst, func(i *instance) bool { return w.nodes[i.n].lost && w.api.pods[i.n] != nil })
-	return w.volumeCases.stops > 0 && (lost || w.lasting)
+	madeReadOnly := !w.api.lease.reasserted.IsZero() && w.inst[n].srv.readOnly // its manager undoes that only after a pause
+	return w.volumeCases.stops > 0 && (lost || w.lasting || madeReadOnly)
 }
