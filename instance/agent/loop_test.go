@@ -365,7 +365,7 @@ func TestPrimaryThatLostTransactionsDoesNotResume(t *testing.T) {
 		w.primary()
 		w.peers.say(t, "c-3", uuidC, 3, uuidA+":1-100,"+uuidB+":1-2")
 		w.start()
-		w.wantSteps()
+		w.wantSteps("demote")
 		r := w.reporter.Report().Role
 		if !strings.Contains(r.ResumeRefused, "c-3 has 2 transactions") || w.api.Holder() != "" {
 			t.Fatalf("role %+v, holder %q", r, w.api.Holder())
@@ -376,7 +376,7 @@ func TestPrimaryThatLostTransactionsDoesNotResume(t *testing.T) {
 		if n := w.peers.rounds() - rounds; n < 2 || n > 4 {
 			t.Errorf("checked %d more times in 35 s, want every 10 s", n)
 		}
-		w.wantSteps()
+		w.wantSteps("demote")
 	})
 }
 
@@ -443,7 +443,7 @@ func TestClusterIsRereadBeforeServerBecomesWritable(t *testing.T) {
 			w.api.StoredCluster.ResourceVersion = w.api.Next()
 		}
 		w.start()
-		w.wantSteps()
+		w.wantSteps("demote")
 		if w.api.Holder() != "" {
 			t.Error("the lease was not handed over")
 		}

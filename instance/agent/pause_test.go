@@ -116,7 +116,7 @@ func TestAQueryThatAPauseDelayedIsRepeated(t *testing.T) {
 		w.start()
 		time.Sleep(2 * pace.AnswersLast)
 		synctest.Wait()
-		w.wantSteps()
+		w.wantSteps("demote")
 		if w.reporter.Report().Role.ResumeRefused == "" {
 			t.Error("the primary does not report why it stays read-only")
 		}

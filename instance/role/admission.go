@@ -133,13 +133,23 @@ func admitClients(f Facts, i Intent) Decision {
 	case missingAckers(f, i) == 0:
 		return do(Primary, AdmitClients, "admitting clients")
 	case f.Peers == nil:
-		return do(Primary, AskPeers, "checking that the replicas hold the primary's transactions before admitting clients")
+		return askAckers()
 	}
 	d := wait(Primary, fmt.Sprintf("waiting until %s its last transactions, so that a failover cannot lose what clients read", ackersHold(i.AckCount)))
 	if d.Again = pace.LastWait; f.OfflineFor < pace.AdmitBound {
 		d.Again = pace.FirstWait
 	}
 	return d
+}
+
+func askAckers() Decision {
+	return do(Primary, AskPeers, "checking that the replicas hold the primary's transactions before admitting clients")
+}
+
+// readsAwaitDemotion reports whether the read-only primary of a Cluster that is being demoted must refuse clients, because
+// too few ackers hold its transactions. Once the demotion is recorded, finalGTIDSet protects them in every election.
+func readsAwaitDemotion(f Facts, i Intent) bool {
+	return i.Replica.State == api.ReplicaDemoting && missingAckers(f, i) > 0 && i.Ackers.Required
 }
 
 // WorthAsking reports whether a query should include a peer. A lost node delays each round, so a primary that waits for

@@ -94,3 +94,35 @@ func TestClientsAreAdmittedOnceAckersHoldWhatTheyCouldRead(t *testing.T) {
 		})
 	}
 }
+
+// Each case starts from a primary whose step-down has released a commit that no replica has.
+func TestADemotionAdmitsReadersOnceWhatTheyCouldReadIsProtected(t *testing.T) {
+	asked := func(s *scenario) { s.f.Source.Completed, s.f.Peers = "d1", &role.Peers{SinceLease: true} }
+	for _, c := range []struct {
+		name  string
+		alter func(*scenario)
+		want  role.StepKind
+	}{
+		{"the demotion is reported first", func(*scenario) {}, role.Wait},
+		{"then the replicas are queried", func(s *scenario) { s.f.Source.Completed = "d1" }, role.AskPeers},
+		{"a replica lacks the commit", func(s *scenario) { asked(s); s.answer("c", inherited) }, role.Wait},
+		{"a replica holds it", func(s *scenario) { asked(s); s.answer("c", recovered) }, role.AdmitClients},
+		{"the demotion is recorded", func(s *scenario) { s.i.Replica.State = api.ReplicaFollowing }, role.AdmitClients},
+		{"dataDurability is preferred", func(s *scenario) { s.i.Ackers.Required = false }, role.AdmitClients},
+		{"a promoted replica has readers", func(s *scenario) { asked(s); s.f.Source.Leading, s.f.MySQL.Offline = false, false }, role.Demote},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := readOnlyPrimary(t)
+			s.i.Replica, s.i.Ackers = &role.ReplicaIntent{State: api.ReplicaDemoting, Attempt: "d1"}, role.AckersOf(ackedCluster(), "b")
+			s.f.SemiSync, s.f.Source.Channel, s.f.MySQL.Executed, s.f.MySQL.Offline = true, nil, s.set(recovered), true
+			c.alter(s)
+			d := role.Decide(s.f, s.i)
+			if d.Step.Kind != c.want || d.Step.Reads {
+				t.Fatalf("the primary decides %+v (%s), want %q", d.Step, d.Why, c.want)
+			}
+			if c.want == role.Wait {
+				completes(t, s, d)
+			}
+		})
+	}
+}

@@ -8,7 +8,7 @@ import (
 
 // Decide returns the next step.
 func Decide(f Facts, i Intent) Decision {
-	d := leadUntilWritable(f, i, drainFirst(f, i, refuseReadersFirst(f, decide(f, i))))
+	d := leadUntilWritable(f, i, drainFirst(f, i, refuseReadersFirst(f, i, decide(f, i))))
 	d.SpecGeneration, d.NonAcker = i.SpecGeneration, confirmedNonAcker(f, i)
 	return d
 }

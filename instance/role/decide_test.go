@@ -49,7 +49,7 @@ func TestUnneededLeaseIsReleased(t *testing.T) {
 		}, role.Demote, nil},
 		{"with the executed set by a primary whose Pod stops", healthyPrimary, func(s *scenario) {
 			s.f.ShuttingDown, s.f.StepDownDue = true, true
-			s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly = true, true
+			s.demote()
 		}, role.ReleaseLease, func(t *testing.T, s *scenario, d role.Decision) {
 			if d.Step.Executed == nil || !d.Step.Executed.Equal(s.f.MySQL.Executed) {
 				t.Errorf("executed %v", d.Step.Executed)
@@ -57,7 +57,7 @@ func TestUnneededLeaseIsReleased(t *testing.T) {
 		}},
 		{"for the switchover under way by a primary whose Pod stops", steppingDown, func(s *scenario) {
 			s.f.ShuttingDown, s.f.StepDownDue = true, true
-			s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly = true, true
+			s.demote()
 		}, role.ReleaseLease, func(t *testing.T, _ *scenario, d role.Decision) {
 			if d.Step.Attempt != "x2" || d.Step.Executed == nil {
 				t.Errorf("the target gets no handoff: %+v", d.Step)
@@ -67,7 +67,7 @@ func TestUnneededLeaseIsReleased(t *testing.T) {
 }
 
 func TestThePrimaryStepsDownInOrder(t *testing.T) {
-	readOnly := func(s *scenario) { s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly = true, true }
+	readOnly := (*scenario).demote
 	runCases(t, []ruleCase{
 		{"read-only first", steppingDown, nil, role.Demote, nil},
 		{"then the handoff", steppingDown, readOnly, role.ReleaseLease, func(t *testing.T, s *scenario, d role.Decision) {

@@ -26,14 +26,14 @@ func fencedAndReleased(t testing.TB) *scenario {
 func TestFencedPrimaryReleasesLeaseThenStops(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"it becomes read-only first", fencedPrimary, nil, role.Demote, nil},
-		{"then it releases the lease with its executed set", fencedPrimary, func(s *scenario) { s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly = true, true }, role.ReleaseLease, func(t *testing.T, s *scenario, d role.Decision) {
+		{"then it releases the lease with its executed set", fencedPrimary, (*scenario).demote, role.ReleaseLease, func(t *testing.T, s *scenario, d role.Decision) {
 			if d.Step.Executed == nil || !d.Step.Executed.Equal(s.f.MySQL.Executed) || d.Step.Attempt != "" {
 				t.Errorf("handoff %+v", d.Step)
 			}
 		}},
 		{"with the attempt of a switchover under way, which goes on", steppingDown, func(s *scenario) {
 			fence(s)
-			s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly = true, true
+			s.demote()
 		}, role.ReleaseLease, func(t *testing.T, _ *scenario, d role.Decision) {
 			if d.Step.Attempt != "x2" {
 				t.Errorf("handoff for %q", d.Step.Attempt)
@@ -81,7 +81,7 @@ func TestAFencedInstanceKeepsItsServerStopped(t *testing.T) {
 func TestAFencedInstanceTakesNoRole(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"the target of a transition releases the lease", promotable, func(s *scenario) { fence(s) }, role.ReleaseLease, nil},
-		{"a primary that was to resume stays read-only", promoted, func(s *scenario) { fence(s) }, role.ReleaseLease, nil},
+		{"a primary that was to resume stays read-only", restarted, func(s *scenario) { fence(s) }, role.ReleaseLease, nil},
 	})
 	s := promotable(t)
 	now := s.i

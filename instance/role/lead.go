@@ -45,7 +45,10 @@ func stopWrites(i Intent) Decision {
 }
 
 // beginLeading ends resume in a replica cluster.
-func beginLeading(i Intent) Decision {
+func beginLeading(f Facts, i Intent) Decision {
+	if !f.MySQL.Offline && readsAwaitDemotion(f, i) {
+		return do(Replica, Demote, "refusing clients until the replicas hold its last transactions, or the demotion is recorded")
+	}
 	if !i.Live {
 		return do(Replica, Confirm, "rereading the Cluster and the Lease")
 	}
@@ -85,8 +88,11 @@ func leadStep(f Facts, i Intent) Decision {
 		return d
 	}
 	switch r := m.Replication; {
-	case m.Offline:
+	case m.Offline && !readsAwaitDemotion(f, i):
 		return do(Primary, AdmitClients, "admitting clients")
+	case m.Offline && f.Peers == nil && s.Completed == i.Replica.Attempt:
+		// A lost replica delays the query, so the demotion is reported first.
+		return askAckers()
 	case replicationLeftOver(f):
 		return do(Primary, ResetReplica, "removing the old replication configuration")
 	case r != nil && (r.IORunning || r.SQLRunning):

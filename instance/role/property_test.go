@@ -286,6 +286,8 @@ var preconditions = map[role.StepKind]func(role.Facts, role.Intent, role.Decisio
 			return "the lease is not its own"
 		case !readOnly(f):
 			return "the server may be writable"
+		case i.CurrentPrimary == f.Instance && f.MySQL != nil && !f.MySQL.Offline:
+			return "the primary's clients can still read"
 		case d.Step.Executed != nil && (f.ServerGone || i.CurrentPrimary != f.Instance && !f.StepDownDue && !i.Fenced):
 			return "a handoff from an instance that is not the primary"
 		}

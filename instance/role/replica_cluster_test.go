@@ -109,7 +109,8 @@ func TestLockAndChannelEndBeforeTheLease(t *testing.T) {
 			runCases(t, []ruleCase{
 				{"lock", readOnlyPrimary, func(s *scenario) { cause(s); s.f.Source.Locked = true }, role.DropHandover, leading(false)},
 				{"channel", readOnlyPrimary, cause, role.StopSource, leading(false)},
-				{"lease", readOnlyPrimary, func(s *scenario) { cause(s); s.stopChannel() }, role.ReleaseLease, leading(false)},
+				{"readers", readOnlyPrimary, func(s *scenario) { cause(s); s.stopChannel() }, role.Demote, leading(false)},
+				{"lease", readOnlyPrimary, func(s *scenario) { cause(s); s.stopChannel(); s.demote() }, role.ReleaseLease, leading(false)},
 			})
 		})
 	}
@@ -232,7 +233,7 @@ func TestPromotedClusterBecomesWritable(t *testing.T) {
 	runCases(t, []ruleCase{
 		{"and leads until then", clusterPromoting, recorded, role.OpenWrites, leading(true)},
 		{"not with a running channel", readOnlyPrimary, recorded, role.StopSource, leading(true)},
-		{"not below its floor", clusterPromoting, func(s *scenario) { recorded(s); s.i.Replica.Promoted = s.set(uuidA + ":1-101") }, role.ReleaseLease, leading(false)},
+		{"not below its floor", clusterPromoting, func(s *scenario) { recorded(s); s.demote(); s.i.Replica.Promoted = s.set(uuidA + ":1-101") }, role.ReleaseLease, leading(false)},
 		{"then the channel is removed", healthyPrimary, func(s *scenario) { s.f.Source = &role.SourceFacts{Channel: &role.Channel{}} }, role.RemoveSource, nil},
 	})
 }

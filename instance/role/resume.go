@@ -51,7 +51,7 @@ func resume(f Facts, i Intent) Decision {
 		return d
 	}
 	if i.Replica.ReadOnly() {
-		return beginLeading(i)
+		return beginLeading(f, i)
 	}
 	return openWrites(f, i)
 }

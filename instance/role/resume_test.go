@@ -45,7 +45,7 @@ func TestAServerWithoutAWatchdogIsNotWritable(t *testing.T) {
 	unwatched := func(s *scenario) { s.f.Lease.Unwatched = true }
 	runCases(t, []ruleCase{
 		{"a writable one is demoted", healthyPrimary, unwatched, role.Demote, nil},
-		{"it releases the lease rather than become writable", promoted, unwatched, role.ReleaseLease, resumeRefused},
+		{"it releases the lease rather than become writable", restarted, unwatched, role.ReleaseLease, resumeRefused},
 		{"a target does not take it", promotable, unwatched, role.ReleaseLease, nil},
 		{"a replica goes on", healthyReplica, unwatched, role.Rest, nil},
 	})
@@ -124,37 +124,37 @@ func TestResumeStepOrder(t *testing.T) {
 
 func TestPrimaryWithLostTransactionsStaysReadOnly(t *testing.T) {
 	runCases(t, []ruleCase{
-		{"of what it had when it was promoted", promoted, func(s *scenario) { s.f.MySQL.Executed = s.set(uuidA + ":1-99") }, role.ReleaseLease, resumeRefused},
-		{"of its own transactions, which a replica has", promoted, func(s *scenario) {
+		{"of what it had when it was promoted", restarted, func(s *scenario) { s.f.MySQL.Executed = s.set(uuidA + ":1-99") }, role.ReleaseLease, resumeRefused},
+		{"of its own transactions, which a replica has", restarted, func(s *scenario) {
 			s.f.MySQL.Executed = s.set(uuidA + ":1-100," + uuidB + ":1-5")
 			s.f.Peers.Answers[0].Held = s.set(uuidA + ":1-100," + uuidB + ":1-6")
 		}, role.ReleaseLease, resumeRefused},
-		{"of another server's transactions that it had sent to a replica", promoted, func(s *scenario) {
+		{"of another server's transactions that it had sent to a replica", restarted, func(s *scenario) {
 			p := &s.f.Peers.Answers[0]
 			p.Received, p.SourceUUID = s.set("dddddddd-0000-0000-0000-000000000004:1-9"), uuidB
 			p.Held = p.Held.Union(p.Received)
 		}, role.ReleaseLease, resumeRefused},
-		{"when the recorded set cannot be read", promoted, func(s *scenario) { s.i.PromotionExecuted, s.i.PromotionUnreadable = nil, true }, role.ReleaseLease, resumeRefused},
-		{"when no set is recorded", promoted, func(s *scenario) { s.i.PromotionExecuted = nil }, role.ReleaseLease, resumeRefused},
-		{"when it has diverged", promoted, func(s *scenario) { s.i.Diverged = true }, role.ReleaseLease, resumeRefused},
-		{"when it was refused a moment ago", promoted, func(s *scenario) { s.f.Refusal = &role.Refusal{Generation: 4, Why: "it lost something"} }, role.ReleaseLease, resumeRefused},
-		{"when its relay log is not applied", promoted, func(s *scenario) {
+		{"when the recorded set cannot be read", restarted, func(s *scenario) { s.i.PromotionExecuted, s.i.PromotionUnreadable = nil, true }, role.ReleaseLease, resumeRefused},
+		{"when no set is recorded", restarted, func(s *scenario) { s.i.PromotionExecuted = nil }, role.ReleaseLease, resumeRefused},
+		{"when it has diverged", restarted, func(s *scenario) { s.i.Diverged = true }, role.ReleaseLease, resumeRefused},
+		{"when it was refused a moment ago", restarted, func(s *scenario) { s.f.Refusal = &role.Refusal{Generation: 4, Why: "it lost something"} }, role.ReleaseLease, resumeRefused},
+		{"when its relay log is not applied", restarted, func(s *scenario) {
 			s.f.MySQL.Replication = &protocol.Replication{SourceHost: "b1.ns.svc", Received: s.set(uuidA + ":50-101")}
 		}, role.ReleaseLease, resumeRefused},
-		{"and takes no lease for it", promoted, func(s *scenario) {
+		{"and takes no lease for it", restarted, func(s *scenario) {
 			s.i.Diverged = true
 			s.f.Lease = role.LeaseFacts{Known: true}
 		}, role.Wait, resumeRefused},
-		{"but the first generation needs no recorded set", promoted, func(s *scenario) {
+		{"but the first generation needs no recorded set", restarted, func(s *scenario) {
 			s.i.PromotionExecuted, s.i.Generation, s.i.Transition = nil, 1, nil
 		}, role.OpenWrites, nil},
-		{"but a refusal in an earlier generation is over", promoted, func(s *scenario) { s.f.Refusal = &role.Refusal{Generation: 3, Why: "it lost something"} }, role.OpenWrites, nil},
-		{"but the user may have accepted that loss", promoted, func(s *scenario) {
+		{"but a refusal in an earlier generation is over", restarted, func(s *scenario) { s.f.Refusal = &role.Refusal{Generation: 3, Why: "it lost something"} }, role.OpenWrites, nil},
+		{"but the user may have accepted that loss", restarted, func(s *scenario) {
 			p := &s.f.Peers.Answers[0]
 			p.Received, p.SourceUUID = s.set("dddddddd-0000-0000-0000-000000000004:1-9"), uuidB
 			p.Held, p.Errant = p.Held.Union(p.Received), p.Received
 		}, role.OpenWrites, nil},
-		{"but peers may hold another server's transactions", promoted, func(s *scenario) {
+		{"but peers may hold another server's transactions", restarted, func(s *scenario) {
 			s.f.Peers.Answers[0].Held = s.set("cccccccc-0000-0000-0000-000000000003:1-9")
 		}, role.OpenWrites, nil},
 	})

@@ -86,6 +86,18 @@ func promoted(t testing.TB) *scenario {
 	return s
 }
 
+// restarted is b, which is still the primary after a restart of mysqld, and refuses clients.
+func restarted(t testing.TB) *scenario {
+	s := promoted(t)
+	s.demote()
+	return s
+}
+
+// demote has the effect of the step Demote.
+func (s *scenario) demote() {
+	s.f.MySQL.ReadOnly, s.f.MySQL.SuperReadOnly, s.f.MySQL.Offline = true, true, true
+}
+
 // healthyPrimary is b, writable.
 func healthyPrimary(t testing.TB) *scenario {
 	s := promoted(t)

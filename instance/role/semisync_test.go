@@ -144,7 +144,7 @@ func TestMissingPluginIsReportedWithoutWaiting(t *testing.T) {
 			without(s)
 			s.f.MySQL.Offline = true
 		}, role.AdmitClients, nil},
-		{"a read-only one leaves the role to another", promoted, without, role.ReleaseLease, func(t *testing.T, s *scenario, d role.Decision) {
+		{"a read-only one leaves the role to another", restarted, without, role.ReleaseLease, func(t *testing.T, s *scenario, d role.Decision) {
 			resumeRefused(t, s, d)
 			says("semisync_source")(t, s, d)
 		}},

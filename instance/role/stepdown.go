@@ -17,10 +17,12 @@ func stepDown(f Facts, t *Transition) Decision {
 	return standBy(f, fmt.Sprintf("stepped down; waiting for %s to become the primary", t.successor()))
 }
 
-// refuseReadersFirst puts Demote before the release of the lease by a primary that was made read-only outside the
-// operator. It has had no step-down, so its clients would read old values once a successor commits.
-func refuseReadersFirst(f Facts, d Decision) Decision {
-	if d.Step.Kind == ReleaseLease && f.Closed != nil && f.MySQL != nil && !f.MySQL.Offline {
+// refuseReadersFirst puts Demote before the release of the lease by a primary that still admits clients, who would read
+// old values once a successor commits. A primary is read-only without a step-down if it has led a replica cluster, or
+// was made read-only outside the operator.
+func refuseReadersFirst(f Facts, i Intent, d Decision) Decision {
+	wasPrimary := i.CurrentPrimary == f.Instance || f.Closed != nil
+	if d.Step.Kind == ReleaseLease && wasPrimary && f.MySQL != nil && !f.MySQL.Offline {
 		return do(Replica, Demote, "refusing clients before releasing the primary lease")
 	}
 	return d

@@ -318,7 +318,7 @@ func (k *leaseHolder) tryFence(fence int) {
 		drain = 0
 	}
 	demote := func(done func(bool)) {
-		k.m.demote(drain, 5*time.Second, role.FenceKillsBlocked(k.m.cluster.cluster()), done)
+		k.m.demote(drain, 5*time.Second, role.FenceKillsBlocked(k.m.cluster.cluster()), false, done)
 	}
 	k.m.withdraw(demote, func(ok bool) {
 		switch {

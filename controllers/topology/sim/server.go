@@ -121,6 +121,8 @@ type server struct {
 	replaying       bool
 	sqlErrno, wrote int
 	guard           cancelGuard
+	// keepsReaders is true if the last step-down need not refuse clients.
+	keepsReaders bool
 }
 
 // established puts the server in the state after a normal start.

@@ -85,14 +85,8 @@ func (m *manager) take(mo *moment, d role.Decision) {
 
 // takeDemote runs the step role.Demote.
 func (m *manager) takeDemote(mo *moment, d role.Decision, done func(bool)) {
-	s := m.srv()
 	m.closing.opened = 0
-	// A step-down that releases waiting commits leaves clients refused.
-	admit := d.ReadOnlyPrimary && s.waiting == 0
-	m.demote(pace.StepDownDrain, pace.DemoteTimeout, role.DemoteKillsBlocked(mo.facts, mo.intent, mo.cluster.cluster()), func(ok bool) {
-		s.offline = s.offline && (!ok || !admit)
-		done(ok)
-	})
+	m.demote(pace.StepDownDrain, pace.DemoteTimeout, role.DemoteKillsBlocked(mo.facts, mo.intent, mo.cluster.cluster()), d.Step.Reads, done)
 }
 
 // take runs a step that concerns only semi-sync.
@@ -176,14 +170,15 @@ func (m *manager) follow(d role.Decision, done func(bool)) {
 }
 
 // demote makes the server read-only in the shipped order: it blocks new commits, kills the client sessions, and then
-// releases the waiting commits. With killIfBlocked, it kills the server instead of releasing them.
-func (m *manager) demote(drain, timeout time.Duration, killIfBlocked bool, done func(bool)) {
+// releases the waiting commits. With killIfBlocked, it kills the server instead of releasing them. With admit, it begins
+// to refuse clients only if it releases commits.
+func (m *manager) demote(drain, timeout time.Duration, killIfBlocked, admit bool, done func(bool)) {
 	s := m.srv()
 	if m.w.rules.AnswerWaiters {
 		m.statement(timeout, func() bool { s.setSemiSync(false, s.replicaOn, 0); return true }, func(bool) {})
 	}
 	m.statement(timeout, func() bool {
-		s.closing = true
+		s.closing, s.keepsReaders = true, admit && (!s.closing || s.keepsReaders)
 		if s.waiting > 0 && m.w.cfg.MariaDB {
 			m.w.after(s.p, drain, m.endWaitingSessions)
 			return true
@@ -216,11 +211,11 @@ func (s *server) closed() {
 		// A commit that waits for disk space cannot be killed.
 		return
 	}
-	s.clients = 0
+	s.clients, s.offline = 0, s.offline || !s.keepsReaders || s.waiting > 0
 	for s.waiting > 0 {
 		s.commitOne(nil)
 	}
-	s.readOnly, s.closing, s.offline = true, false, true
+	s.readOnly, s.closing = true, false
 }
 
 // cancelClosing cancels a statement that still waits to make the server read-only. A paused server gets the
