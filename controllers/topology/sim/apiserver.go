@@ -89,6 +89,7 @@ type apiServer struct {
 
 func (a *apiServer) init(w *World) {
 	a.w = w
+	a.version = 1 // an empty cache is at 0, and must accept the first list
 	c := specOf(w.cfg)
 	st := &c.Status
 	if w.cfg.Instances == 1 {
