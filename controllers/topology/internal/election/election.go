@@ -84,12 +84,13 @@ type Result struct {
 // fresh: the GTID sets were read after the old primary could no longer write.
 //
 // An isolated primary counts as unreachable: no replica can get its last transactions, and none of them was
-// acknowledged. It resumes if it was stopped and no replica can take over after all.
+// acknowledged. If that leaves no winner, it counts after all. Once it has stopped, it then resumes, or shows that a
+// replica holds every commit.
 func Elect(view *plan.View) Result {
 	isolated := health.Isolated(view)
 	e := elect(view, !isolated)
 	if isolated && e.Winner == "" && !e.Waits {
-		if back := elect(view, true); back.Winner == view.Status.CurrentPrimary {
+		if back := elect(view, true); back.Winner != "" {
 			return back
 		}
 	}

@@ -107,3 +107,16 @@ func TestIsolatedPrimaryGetsTimeToResumeIfNoSuccessorIsLeft(t *testing.T) {
 	Want(t, d, HasEvent(api.EventPrimaryRecovered))
 	Want(t, w.Apply(d).Decide(), HasCode("PrimaryOpening"))
 }
+
+func TestIsolatedPrimaryThatCannotResumeShowsThatAReplicaHoldsEveryCommit(t *testing.T) {
+	for executed, want := range map[string]string{"1:1-100": "c1-2", "1:1-105": ""} {
+		w := Isolated().Holds(1, executed, "").ExpireLease()
+		m := w.Inst(1).Report.MySQL
+		m.ReadOnly, m.SuperReadOnly = true, true
+		w.Inst(3).Report.MySQL.RelayLogLost, w.Fresh = true, true
+		FailingFor(w, time.Minute)
+		if e := w.Decide().Status.LastElection; e == nil || e.Winner != want {
+			t.Errorf("the primary has %s: election %+v, want the winner %q", executed, e, want)
+		}
+	}
+}
