@@ -30,7 +30,23 @@ func labelsWait(p *plan.Plan, labels []plan.Action) bool {
 	if labels[len(labels)-1].Role == api.RolePrimary {
 		return pinPrimary(p)
 	}
-	return awaitsPromotion(p)
+	waits := awaitsPromotion(p)
+	if waits && storedPrimary(p) && formerPrimaryRouted(p) {
+		transition.YieldToLabels(p)
+	}
+	return waits
+}
+
+// formerPrimaryRouted reports whether -rw still selects the instance that the stored transition has replaced. That instance
+// admits clients soon after the transition is removed, so its label must go first.
+func formerPrimaryRouted(p *plan.Plan) bool {
+	stored := &p.Cluster.Status
+	t := stored.PrimaryTransition
+	if t == nil || t.From == stored.CurrentPrimary {
+		return false
+	}
+	pod := p.InstanceOrEmpty(t.From).Pod
+	return pod != nil && pod.Role == api.RolePrimary && pod.Routable
 }
 
 // mustLeaveNow reports whether clients still reach an instance whose data they must not read.

@@ -1,8 +1,11 @@
 package decide_test
 
 import (
+	"slices"
 	"testing"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
@@ -67,6 +70,22 @@ func TestOnlyTheEndOfATransitionWaitsForTheLabels(t *testing.T) {
 		d := w.Decide()
 		if !HasAction(d, plan.PinServices) || d.FirstOnly != tc.waits {
 			t.Errorf("%s: the actions are %q and the status write waits: %t, want a pin and %t", name, Actions(d), d.FirstOnly, tc.waits)
+		}
+	}
+}
+
+func TestTheFormerPrimaryLosesItsLabelBeforeTheTransitionEnds(t *testing.T) {
+	for _, opening := range []time.Duration{2500 * time.Millisecond, 4 * time.Second} {
+		w := Healthy()
+		w.StartTransition(api.TransitionSwitchover, "c1-2")
+		w.StepDown("1:1-100").RecordPromotion()
+		w.Pin, w.Inst(1).Pod.Role, w.Inst(1).Pod.Routable = &snapshot.Pin{}, api.RolePrimary, true
+		w.Cluster.Status.CurrentPrimaryTimestamp = &metav1.MicroTime{Time: Now}
+		w.Now = Now.Add(opening)
+		d := w.Decide()
+		unlabels := slices.ContainsFunc(d.First, func(a core.Action) bool { return a.Instance == "c1-1" && a.Role != api.RolePrimary })
+		if ends := !d.FirstOnly && d.Status.PrimaryTransition == nil; ends != unlabels {
+			t.Errorf("%s after the promotion, the transition ends: %t, and c1-1 first loses its label: %t; want both or neither", opening, ends, unlabels)
 		}
 	}
 }

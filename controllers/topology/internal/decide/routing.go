@@ -37,7 +37,10 @@ func updateLabels(p *plan.Plan) {
 		bar = nil
 	}
 	labels := slices.Concat(take, bar, give)
-	if labelsWait(p, labels) || len(give) > 0 && routeEarly(p, labels) {
+	if labelsWait(p, labels) {
+		return
+	}
+	if urgent := len(give) > 0 || formerPrimaryRouted(p); urgent && routeEarly(p, labels) {
 		return
 	}
 	// Labels go first, so that no failed action keeps clients from the right server.

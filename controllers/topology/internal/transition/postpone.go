@@ -97,7 +97,7 @@ func UrgencyOf(read *api.Cluster, d *plan.Decision) Urgency {
 		MayWait:       canWait(read, d),
 		AwaitsPrimary: t != nil && t.Kind == api.TransitionFailover || completes && d.Code == CodeOpening,
 		Completes:     completes,
-		Routes:        completes && len(d.First) > 0,
+		Routes:        completes && len(d.First) > 0 && d.Code != CodeOpening,
 	}
 }
 
