@@ -212,7 +212,7 @@ func (w *World) freeLease(holder, boot string) bool {
 	if l.holder != holder || l.boot != boot && !w.rules.FreeNext {
 		return false
 	}
-	l.holder = ""
+	l.holder, l.takenOver = "", false
 	_, ok := w.api.putLease(l, l.version)
 	return ok
 }

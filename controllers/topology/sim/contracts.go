@@ -78,10 +78,11 @@ func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus, risk core.Ri
 
 func reportsPartition(i snapshot.Instance) bool { return i.Report != nil && i.Report.Partition != nil }
 
-// onlyHolder reports whether an instance holds a commit that a client saw succeed, and that the winner lacks.
+// onlyHolder reports whether an instance holds a commit that a client saw succeed, and that the winner lacks. A
+// cancelled commit that its manager never noticed does not count: nothing distinguishes it from one that still waited.
 func (w *World) onlyHolder(n, winner int) bool {
 	theirs, held := w.inst[n].srv.contents(), w.inst[winner].srv.contents()
-	more := theirs.minus(&held)
+	more := w.excuseUnnoticed(theirs.minus(&held))
 	return slices.ContainsFunc(more.list(), func(id txn) bool { return w.led.succeeded.has(id) && w.led.lineage.has(id) })
 }
 
