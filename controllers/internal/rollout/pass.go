@@ -27,7 +27,18 @@ func newPass(in Input) *pass {
 }
 
 // want is the revision that an instance is built from, by the status as decided so far.
-func (p *pass) want(name string) string { return p.decided().ForInstance(name).Revision() }
+func (p *pass) want(name string) string {
+	listed := p.r.Target == p.target && slices.Contains(p.r.Instances, name)
+	if listed || p.stableIsTarget() {
+		return p.target // the same, without decoding and hashing the inputs
+	}
+	return p.decided().ForInstance(name).Revision()
+}
+
+// stableIsTarget reports whether every instance is built from the stable inputs, and those are the present spec's.
+func (p *pass) stableIsTarget() bool {
+	return len(p.r.Instances)+len(p.r.Superseded) == 0 && p.r.Stable == p.Cluster.RevisionInputs()
+}
 
 // decided is the Cluster with the status as decided so far. It must not be changed.
 func (p *pass) decided() *api.Cluster {
