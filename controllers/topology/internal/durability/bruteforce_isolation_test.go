@@ -87,6 +87,11 @@ func (p partition) ofNoWait(commit int) evidence {
 	return conceivable
 }
 
+// showsAsyncCommits reports whether a primary whose commits never waited can be read, and has one that the replica lacks.
+func (p partition) showsAsyncCommits() bool {
+	return p.past == notSeenWaiting && p.now < seenServerDown && p.executed > p.received
+}
+
 // worstMissing tries every commit that the replica lacks with each way to confirm it.
 func (p partition) worstMissing() (worst evidence) {
 	for commit := p.received + 1; commit <= lastCommit; commit++ {
@@ -146,7 +151,7 @@ func TestCoversLapseAgreesWithBruteForce(t *testing.T) {
 		p := randomPartition(random)
 		view, worst := p.view(), p.worstMissing()
 		// A failover that has begun goes on despite a loss that is only conceivable, and its election must then report one.
-		leftToElection := worst == conceivable && p.failingOver
+		leftToElection := worst == conceivable && p.failingOver && !p.showsAsyncCommits()
 		got, want := durability.CoversLapse(view, view.Instance(names[1])), worst == ruledOut || leftToElection
 		if got != want {
 			t.Fatalf("%+v: CoversLapse is %t, want %t", p, got, want)

@@ -17,6 +17,7 @@ import (
 //	it lapsed, and is unreachable                      none: the lapse may continue
 //	it is in a lapse that is not recorded yet          none: the lapse continues
 //	every commit has waited                            the empty set
+//	no commit has waited, and a failover can read it   its executed set
 //	it may have lapsed, and a failover is stopping it  the set of a recorded lapse
 //	it may have lapsed, and its commits now block      its executed set, and that of a recorded lapse
 //	it may have lapsed, and neither is so              none
@@ -25,7 +26,7 @@ import (
 // their clients, so in a failover its executed set is no longer a useful bound. A lapse stays recorded while the primary
 // has too few ackers, even if its commits wait again. One that the primary has stored on its volume counts as recorded.
 //
-// Two cases are left to the election, which has a Doubt in both: the row of a failover is no proof, and unacked omits the
+// Two cases are left to the election, which has a Doubt in both: the rows of a failover are no proof, and unacked omits the
 // commits that a SHUTDOWN confirmed.
 func CoversLapse(view *plan.View, i *snapshot.Instance) bool {
 	bound, known := unackedBound(view)
@@ -48,6 +49,8 @@ func unackedBound(view *plan.View) (bound gtid.Set, known bool) {
 		return bound, true
 	}
 	switch {
+	case view.FailingOver() && !view.Status.AcksBegan() && view.Primary().Running():
+		return bound.Union(primary.MySQL.Executed), true
 	case view.FailingOver():
 		return bound, true
 	case primary.AcksMissing():
