@@ -43,9 +43,10 @@ func (p Plan) onlyCutsOff() bool {
 	return kind == Isolate || kind == IsolatePod || kind == CollectPod
 }
 
-// onlyReads reports whether no client writes to an instance.
+// onlyReads reports whether no client writes to an instance. Writers return at the final repair, because the checks of
+// progress need commits even if the partition lasts.
 func (w *World) onlyReads(i *instance) bool {
-	return w.cfg.Readers && w.net.cut[i.n][w.net.api] > 0
+	return w.cfg.Readers && w.healedAt == 0 && w.net.cut[i.n][w.net.api] > 0
 }
 
 // outdateReaders records that a server has acknowledged a commit, which the readers of the others cannot see.
