@@ -49,3 +49,21 @@ func waitsOutAPartition(t *testing.T, crash role.Crash) {
 		}
 	})
 }
+
+func TestARecalledPrimaryStartsWithoutWaitingForItsNextPoll(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		recall := time.Now().Add(livePoll + time.Millisecond)
+		cached := func() *api.Cluster {
+			c := &api.Cluster{Status: api.ClusterStatus{InstanceNames: []string{"c-1", "c-2"}, CurrentPrimary: "c-1", CurrentPrimaryGeneration: 1}}
+			c.Spec.FailoverPolicy = &api.FailoverPolicy{Rewind: new(true)}
+			c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+			c.Status.PrimaryTransition = &api.PrimaryTransition{From: "c-1", To: "c-2", Generation: 2, Recalled: time.Now().After(recall)}
+			return c
+		}
+		g := NewGuard(Options{Live: func(context.Context) (*api.Cluster, error) { return cached(), nil }})
+		decided, _, err := g.awaitDecision(t.Context(), role.Crash{Instance: "c-1", Unclean: true}, cached)
+		if late := time.Since(recall); err != nil || !decided.Recalled || late > cachePoll {
+			t.Errorf("decided %s after the recall, want at most %s: %+v, %v", late, cachePoll, decided, err)
+		}
+	})
+}

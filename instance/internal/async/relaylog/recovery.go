@@ -13,8 +13,11 @@ import (
 	"cnmsql.co/operator/instance/role"
 )
 
-// livePoll is how often a crashed primary reads the Cluster from the API server.
-const livePoll = 500 * time.Millisecond
+// How often a crashed primary reads the Cluster from the API server, and from its cache.
+const (
+	livePoll  = 500 * time.Millisecond
+	cachePoll = 20 * time.Millisecond
+)
 
 // BeforeStart settles what crash recovery does with the tail of the binary log, and returns the extra options for the
 // next start. It must succeed before any server starts on the volume. A crashed primary waits here, for as long as
@@ -56,6 +59,7 @@ func (g *Guard) awaitDecision(ctx context.Context, crash role.Crash, cluster fun
 	for {
 		began, c := time.Now(), cluster()
 		now := crash.WithCluster(c)
+		recalled := now.Recalled
 		if role.DecideRecovery(now) == role.AwaitSuccessor {
 			g.delayStart(cmp.Or(g.StartDelay(), startDelay(now))) // The read may take until its timeout.
 			if live, err := g.o.Live(ctx); err == nil {
@@ -67,13 +71,23 @@ func (g *Guard) awaitDecision(ctx context.Context, crash role.Crash, cluster fun
 			return now, c, nil
 		}
 		g.delayStart(startDelay(now))
-		if !clock.Sleep(ctx, livePoll) {
+		if !pauseUnless(ctx, func() bool { return !recalled && crash.WithCluster(cluster()).Recalled }) {
 			return now, c, ctx.Err()
 		}
 		if now.Live {
 			crash.Waited += time.Since(began)
 		}
 	}
+}
+
+// pauseUnless waits for livePoll, or until urgent returns true. It returns false if ctx ended.
+func pauseUnless(ctx context.Context, urgent func() bool) bool {
+	for end := time.Now().Add(livePoll); time.Now().Before(end) && !urgent(); {
+		if !clock.Sleep(ctx, cachePoll) {
+			return false
+		}
+	}
+	return true
 }
 
 // startDelay returns what an undecided start waits for.
