@@ -96,7 +96,7 @@ func (t heavyTarget) cases() (ours, baseline heavyCase) {
 	return heavyCase{t.work, t.way}, heavyCase{t.work, t.baseline}
 }
 
-// targets returns all targets, in the order of measurement.
+// targets returns all targets.
 func (s heavySizes) targets() (all []heavyTarget) {
 	backlogs := []*workload{
 		{name: workAlter, label: fmt.Sprintf("alter of %d rows", s.rows), sql: framework.LongAlter, large: true},
@@ -133,10 +133,12 @@ func (s heavySizes) targets() (all []heavyTarget) {
 		heavyTarget{idle(10 * time.Second), "delete", "switchover", 2})
 }
 
-// missingCases returns a case for each run that the table lacks. Each way follows its baseline.
+// missingCases returns a case for each run that the table lacks, in the order of -ways. Each way follows its baseline.
 func (o *options) missingCases(t *table, flavor string) (cases []heavyCase) {
+	targets := o.sizes.targets()
+	slices.SortStableFunc(targets, func(a, b heavyTarget) int { return slices.Index(o.ways, a.way) - slices.Index(o.ways, b.way) })
 	for run := 1; run <= o.runs; run++ {
-		for _, target := range o.sizes.targets() {
+		for _, target := range targets {
 			if !slices.Contains(o.works, target.work.name) || !slices.Contains(o.ways, target.way) {
 				continue
 			}

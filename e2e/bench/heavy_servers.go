@@ -63,22 +63,6 @@ func (h *heavyBench) keepPrimary(ctx context.Context, keep bool) error {
 	return h.side.settle(ctx)
 }
 
-// replaceResumedPrimary switches away from a primary that took the role back in an earlier run. It would not do so again.
-func (h *heavyBench) replaceResumedPrimary(ctx context.Context) error {
-	c, err := h.e.Cluster(ctx, h.clusterKey())
-	if err != nil || c.Status.PrimaryResumedAt == nil {
-		return err
-	}
-	replicas, err := h.subject.replicas(ctx)
-	if err != nil {
-		return err
-	}
-	if _, err := h.e.Plugin(ctx, namespace, "promote", c.Name, replicas[0], "--wait"); err != nil {
-		return err
-	}
-	return h.side.settle(ctx)
-}
-
 // copiedSettings reads the variables that plain servers share with the Cluster. Each flavor has some of them. With the
 // servers' own timeout, a commit would stop waiting for a replica after 10 s.
 const copiedSettings = `SHOW GLOBAL VARIABLES WHERE Variable_name IN ('innodb_buffer_pool_size', 'innodb_redo_log_capacity',

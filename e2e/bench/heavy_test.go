@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
 )
 
 func TestHeavyWorkIsJudgedAgainstItsOwnBaseline(t *testing.T) {
@@ -56,5 +58,16 @@ func TestOnlyMissingHeavyCasesAreMeasuredWithTheirBaselines(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("the missing cases are %q, want %q", got, want)
+	}
+}
+
+func TestNoContainerIsKilledTwice(t *testing.T) {
+	pods := make([]corev1.Pod, 2)
+	pods[0].Name, pods[1].Name = "restarted", "new"
+	pods[0].Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 1}}
+	for fault, want := range map[string][]string{"container": {"new"}, "kill": {"restarted", "new"}} {
+		if got := usablePrimaries(pods, fault); !slices.Equal(got, want) {
+			t.Errorf("the fault %s may hit %q, want %q", fault, got, want)
+		}
 	}
 }

@@ -88,7 +88,7 @@ func (t *heavyTrial) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	if t.side.operated {
-		if err := errors.Join(t.keepPrimary(ctx, keep), t.replaceResumedPrimary(ctx)); err != nil {
+		if err := errors.Join(t.keepPrimary(ctx, keep), t.replaceUsedPrimary(ctx, fault)); err != nil {
 			return err
 		}
 	}
@@ -97,6 +97,11 @@ func (t *heavyTrial) prepare(ctx context.Context) (err error) {
 	}
 	if t.primary, err = t.side.primary(ctx); err != nil {
 		return err
+	}
+	if primaryRestarts := t.fault.do != nil && t.fault.heal == nil; primaryRestarts {
+		if err := t.checkpoint(ctx); err != nil {
+			return err
+		}
 	}
 	t.volume, err = t.e.ClaimUID(ctx, podKey(t.primary))
 	return err
@@ -237,7 +242,7 @@ func (t *heavyTrial) awaitHealthy(ctx context.Context) error {
 
 // awaitNewPods waits until the Cluster has all its Pods, and none is terminating.
 func (t *heavyTrial) awaitNewPods(ctx context.Context) error {
-	return framework.Await(ctx, "a new Pod of "+t.primary, backlogWithin, func(ctx context.Context) (bool, string, error) {
+	return framework.Await(ctx, "the new Pods", backlogWithin, func(ctx context.Context) (bool, string, error) {
 		pods, err := t.e.Pods(ctx, t.clusterKey())
 		pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return p.DeletionTimestamp != nil })
 		return len(pods) == instances, fmt.Sprintf("%d Pods", len(pods)), err
