@@ -33,6 +33,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 		Ackers:         role.AckersOf(c, instance),
 		RolledBack:     role.RolledBack(s),
 		NonAcker:       s.NonAcker(instance).Generation,
+		Unrecorded:     role.Unrecorded(s, instance),
 		Replica:        role.ReplicaIntentOf(c),
 		RelayLogChosen: !relaylog.PolicyOf(c).EveryEvent,
 	}

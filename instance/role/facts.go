@@ -283,6 +283,8 @@ type Intent struct {
 	// NonAcker is the generation of this instance's entry in status.neverPromote, or 0. With one, it must not
 	// acknowledge commits.
 	NonAcker int64
+	// Unrecorded is true until the status shows that this instance has data; see Unrecorded.
+	Unrecorded bool `json:",omitzero"`
 	// RelayLogChosen is true if the user has chosen a background flush, by relayLogFlush or a sync_relay_log other than 1.
 	RelayLogChosen bool
 	// SpecGeneration is the Cluster's metadata.generation if it is fenced by acknowledgements, and otherwise 0.

@@ -3,6 +3,7 @@ package role
 import (
 	"fmt"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -233,6 +234,9 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	} else if !errant.IsEmpty() {
 		return refuseErrant(f, i, errant, attached)
 	}
+	if i.Unrecorded {
+		return wait(Replica, "replication starts once the operator has read this instance")
+	}
 	if needsSemiSyncToAttach(f, i, p) {
 		return wait(Replica, "needs a semi-sync connection to get its own transactions back; waiting until status.neverPromote no longer lists it")
 	}
@@ -247,6 +251,13 @@ func attach(f Facts, i Intent, attached bool) Decision {
 	held := m.Held()
 	d.Step.Source, d.Step.Executed = i.CurrentPrimary, &held
 	return d
+}
+
+// Unrecorded reports whether the operator has written the status, but no GTID set for an instance. Elections and
+// scale-downs assume that such an instance has acknowledged no commit, so it must not replicate yet.
+func Unrecorded(s *api.ClusterStatus, instance string) bool {
+	_, recorded := s.GTIDExecutedByInstance[instance]
+	return !recorded && s.ObservedGeneration > 0
 }
 
 // refuseErrant keeps an instance with errant transactions unattached, before the operator has marked it.

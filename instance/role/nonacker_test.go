@@ -3,6 +3,7 @@ package role
 import (
 	"testing"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -67,5 +68,18 @@ func TestADivergedPeerDoesNotKeepThePrimaryReadOnly(t *testing.T) {
 	f.Closed, f.Peers = &Closed{}, &Peers{Answers: []Peer{{Instance: "c-3", ReadOnly: true, Held: errant, Errant: errant}}}
 	if d, _ := reassert(f); d.Step.Kind != RecordReassert {
 		t.Errorf("%+v", d)
+	}
+}
+
+func TestANewReplicaAttachesOnceTheStatusRecordsIt(t *testing.T) {
+	for recorded, want := range map[string]StepKind{"c-1": Wait, "c-2": Follow} {
+		f, i := revokedReplica()
+		f.MySQL.Replication, f.MySQL.SemiSync.ReplicaEnabled = nil, true
+		f.Peers = &Peers{Answers: []Peer{{Instance: "c-1", Generation: 1}}}
+		status := &api.ClusterStatus{ObservedGeneration: 1, GTIDExecutedByInstance: map[string]string{recorded: ""}}
+		i.Transition, i.Unrecorded = nil, Unrecorded(status, f.Instance)
+		if d := Decide(f, i); d.Step.Kind != want {
+			t.Errorf("with a set recorded for %s: decided %+v, want %v", recorded, d, want)
+		}
 	}
 }

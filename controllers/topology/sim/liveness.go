@@ -1,6 +1,10 @@
 package sim
 
-import "slices"
+import (
+	"slices"
+
+	"cnmsql.co/operator/instance/role"
+)
 
 // L1: if the instances that reach each other and the API server hold every acknowledged commit, and are enough to
 // commit, then writes resume while a fault lasts, and without the user.
@@ -65,7 +69,8 @@ func (w *World) dead(n int) bool {
 func (w *World) works(n int) bool {
 	// The operator rolls a bad change back only where it can see the crash.
 	crashesUnseen := w.cutOff(n) && w.roll.variants[w.inst[n].files.built].broken()
-	return w.member(n) && !w.dead(n) && !w.cutFromAPI(n) && !crashesUnseen
+	neverRead := w.cutOff(n) && role.Unrecorded(&w.api.cluster.c.Status, name(n))
+	return w.member(n) && !w.dead(n) && !w.cutFromAPI(n) && !crashesUnseen && !neverRead
 }
 
 // worksAsItIs reports whether it also needs no re-clone.

@@ -323,6 +323,7 @@ func (m *manager) intentOf(c *stored) role.Intent {
 		Known: true, CurrentPrimary: s.CurrentPrimary, Generation: s.CurrentPrimaryGeneration,
 		Diverged: slices.Contains(s.DivergedInstances, m.me()), Leaving: s.Leaves(m.me()), Fenced: slices.Contains(s.FencedInstances, m.me()), AckCount: c.c.AckCount(),
 		NonAcker: s.NonAcker(m.me()).Generation, Replica: c.replica, Ackers: role.AckersOf(c.c, m.me()), RolledBack: role.RolledBack(s),
+		Unrecorded: role.Unrecorded(s, m.me()),
 	}
 	if s := c.c.Spec.MySQL.SemiSync; s != nil {
 		i.AckTimeoutMillis, i.AcksBeginWith = s.TimeoutMillis, c.c.AcksBeginWith()
