@@ -49,6 +49,10 @@ func (p *pass) run() {
 		p.r.State, p.r.Checked, p.r.Version, p.r.Step = api.RolloutChecking, false, "", nil
 	}
 	p.releaseSuperseded()
+	// A start in the future is by another operator's clock, and would put off the step's timeouts.
+	if s := p.r.Step; s != nil && s.StartedAt.After(p.Now) {
+		s.StartedAt = p.now()
+	}
 	if p.r.State == api.RolloutHalted {
 		// Another instance may have received the target, or an earlier one, before the halt.
 		if p.restore(); !p.restoring() && !p.haltOnFailure() {
@@ -76,8 +80,7 @@ func (p *pass) progress() {
 		p.pause(why)
 		return
 	}
-	// A start in the future is by another operator's clock, and would put off the step's timeouts.
-	if s := p.r.Step; s != nil && (p.r.State == api.RolloutPaused || s.StartedAt.After(p.Now)) {
+	if s := p.r.Step; s != nil && p.r.State == api.RolloutPaused {
 		s.StartedAt = p.now()
 	}
 	p.yieldStep()

@@ -67,7 +67,7 @@ func (p *pass) stepIsStuck() bool {
 	i := p.instance(s.Instance)
 	waits := (s.Recreate && s.Method == "") || p.r.Reason == api.ReasonNoSwitchoverTarget
 	otherCause := slices.ContainsFunc(p.members, func(m *Instance) bool {
-		available := p.whyNotServing(m) == "" && (m.Ready() || p.mayLag(m))
+		available := p.whyNotServing(m) == "" && (m.Ready() || p.mayLag(m) || m.RefusesClients())
 		return !available && !m.failsToStart() && !p.outOfService(m)
 	})
 	return waits && i.hasOldPod(s) && i.Running() && !i.Stopping() && !otherCause && p.elapsed(s.StartedAt.Time, podTimeout)

@@ -285,6 +285,7 @@ func TestAnUnprovenReplicaHaltsARolloutThatItHoldsUp(t *testing.T) {
 	}{
 		"the next replica cannot be spared": {down: []string{"c1-2"}, then: func(*world) {}, halts: true},
 		"no replica can take over":          {down: []string{"c1-2", "c1-3"}, then: func(*world) {}, halts: true},
+		"the primary waits for an acker":    {down: []string{"c1-2", "c1-3"}, then: (*world).awaitAcker, halts: true},
 		"the step waits for another cause":  {down: []string{"c1-2"}, then: func(w *world) { w.i(1).Pod.Ready = false }},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -308,5 +309,20 @@ func TestAnUnprovenReplicaHaltsARolloutThatItHoldsUp(t *testing.T) {
 				t.Errorf("%s (%s), want halted: %t", r.State, r.Message, tc.halts)
 			}
 		})
+	}
+}
+
+// awaitAcker makes the primary refuse clients until a replica holds its transactions.
+func (w *world) awaitAcker() {
+	i := w.i(1)
+	i.Pod.Ready, i.Report.MySQL.Offline, i.Report.MySQL.SemiSync.SourceEnabled = false, true, true
+}
+
+func TestARestoreThatBeganInTheFutureCountsFromNow(t *testing.T) {
+	w := newWorld(t, 3).change(parameter(failsAtStart)).until(1)
+	w.decide()
+	w.Now = w.Now.Add(-time.Hour)
+	if r := w.decide().Status; r.State != api.RolloutHalted || r.Step.StartedAt.After(w.Now) {
+		t.Errorf("%s with a step from %s, want a halt with one from %s", r.State, r.Step.StartedAt, w.Now)
 	}
 }

@@ -243,7 +243,8 @@ func (p *pass) proven(i *Instance) bool {
 // yieldsToFailing reports whether the rollout continues with instances that fail, although this one does not serve yet. It
 // may be unable to until the change has repaired them too. Or its node or disk may keep it from starting at all.
 func (p *pass) yieldsToFailing(i *Instance) bool {
-	if p.whyNotServing(i) == "" || !slices.ContainsFunc(p.pending(), (*Instance).failing) {
+	serves := p.whyNotServing(i) == "" && !p.primary().RefusesClients()
+	if serves || !slices.ContainsFunc(p.pending(), (*Instance).failing) {
 		return false
 	}
 	return i.Running() || !i.failing() && p.elapsed(p.r.Step.StartedAt.Time, podTimeout)

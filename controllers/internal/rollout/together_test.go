@@ -179,3 +179,10 @@ func TestACorrectionReachesAPrimaryThatFailsWhileAllRestart(t *testing.T) {
 		}
 	}
 }
+
+func TestACorrectionReachesTheAckersThatThePrimaryWaitsFor(t *testing.T) {
+	w := newWorld(t, 3, byRecreate).change(parameter(failsAtStart)).until(4)
+	w.Cluster.Status.Conditions = []metav1.Condition{{Type: api.ConditionHibernated, Status: metav1.ConditionFalse, Reason: api.ReasonWaking}}
+	w.change(parameter(static)).until(5).awaitAcker()
+	w.settle().did(allRestart + ", restart c1-1, restart c1-2, restart c1-3")
+}

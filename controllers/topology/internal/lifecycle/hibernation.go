@@ -26,6 +26,10 @@ func Hibernation(p *plan.Plan) {
 	const kind = api.ConditionHibernated
 	text := p.Cluster.Annotations[api.AnnotationHibernation]
 	on, known := api.ParseHibernation(text)
+	// The waits for the Pods to go and for the primary to return count from this time, which another clock may have set.
+	if c := meta.FindStatusCondition(p.Status.Conditions, kind); c != nil && c.LastTransitionTime.After(p.Snapshot.Now) {
+		c.LastTransitionTime = metav1.NewTime(p.Snapshot.Now)
+	}
 	asleep, waking := p.Hibernated(), p.Waking()
 	if !known {
 		// An invalid value changes nothing.
@@ -73,9 +77,6 @@ func reportHibernation(p *plan.Plan) {
 // woken reports whether the wait for the primary is over: it is back, or a successor is up and the primary cannot
 // resume or the user requested another.
 func woken(p *plan.Plan, waking *metav1.Condition) bool {
-	if waking.LastTransitionTime.After(p.Snapshot.Now) {
-		waking.LastTransitionTime = metav1.NewTime(p.Snapshot.Now)
-	}
 	i, left := p.Primary(), WakeTimeout-p.Snapshot.Now.Sub(waking.LastTransitionTime.Time)
 	if left <= 0 || p.Pending() != nil || i.Leads(p.Status) && !i.Stopping() {
 		return true
@@ -84,7 +85,7 @@ func woken(p *plan.Plan, waking *metav1.Condition) bool {
 	switch {
 	case p.RequestedPrimary() != "":
 		return p.Instance(p.RequestedPrimary()).Running()
-	case p.Fenced(p.Status.CurrentPrimary) || cannotResume(i):
+	case p.Fenced(p.Status.CurrentPrimary) || cannotResume(i) || primaryCrowdedOut(p):
 		return othersRun(p)
 	}
 	return false
@@ -96,6 +97,12 @@ func cannotResume(i *snapshot.Instance) bool {
 		return true
 	}
 	return i.Report != nil && (i.Report.Role.ResumeRefused != "" || (!i.Running() && i.Report.Server.DamagedExits >= damagedAfter))
+}
+
+// primaryCrowdedOut reports whether the extra instance of a move leaves no node for the primary.
+func primaryCrowdedOut(p *plan.Plan) bool {
+	s := p.Snapshot.Storage
+	return s != nil && slices.Contains(s.Crowded, p.Status.CurrentPrimary)
 }
 
 // othersRun reports whether all other servers that can run are running. The first one up may lack transactions that

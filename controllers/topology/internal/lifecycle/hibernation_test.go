@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
 	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -131,6 +132,7 @@ func TestPrimaryIsAwaitedAfterWakingUnlessItCannotResume(t *testing.T) {
 		{"the user requests another", func(w *World) { w.Resume(1).Cluster.Status.TargetPrimary = "c1-1" }, false},
 		{"that is not up yet", func(w *World) { w.Resume(3).Cluster.Status.TargetPrimary = "c1-1" }, true},
 		{"and the primary is back", func(w *World) { w.Resume(2).Cluster.Status.TargetPrimary = "c1-1" }, false},
+		{"a move's extra instance has its node", func(w *World) { w.Resume(1, 3).Storage = &snapshot.Storage{Crowded: []string{"c1-2"}} }, false},
 		{"it is fenced", func(w *World) { w.Resume(1, 3).Fence(2) }, false},
 		{"and the data of one of the others are gone", func(w *World) { w.Resume(1).Fence(2).Inst(3).MissingVolumes = []string{"c1-3"} }, false},
 		{"and one that may hold more than the other is not up yet", func(w *World) { w.Resume(1).Fence(2) }, true},
@@ -169,5 +171,13 @@ func TestWakingClusterIsHibernatedAtOnce(t *testing.T) {
 	wantHibernation(t, d, api.ReasonHibernating, api.PhaseHibernated)
 	if !slices.Contains(Actions(d), "delete Pod c1-2") {
 		t.Errorf("actions %q", Actions(d))
+	}
+}
+
+func TestAHibernationThatBeganInTheFutureCountsFromNow(t *testing.T) {
+	w := Hibernated()
+	w.Now = w.Now.Add(-24 * time.Hour)
+	if since := Condition(w.Decide(), api.ConditionHibernated).LastTransitionTime; !since.Time.Equal(w.Now) {
+		t.Errorf("hibernated since %s, want %s", since, w.Now)
 	}
 }
