@@ -203,7 +203,11 @@ func (m *manager) startServer() {
 }
 
 func (m *manager) bootServer() {
-	if m.srv().damaged || !m.configure() {
+	if m.srv().damaged {
+		m.publish(m.decision)
+		return
+	}
+	if !m.configure() {
 		return
 	}
 	m.say("starts mysqld")

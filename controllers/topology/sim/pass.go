@@ -107,6 +107,7 @@ func (o *operator) snapshot(asked *answers) snapshot.Snapshot {
 		in := o.instance(i, asked, now)
 		if w.cfg.Rollouts && in.Pod != nil {
 			facts.MarkRollout(s.Cluster, in.Name, o.pods[i].revision, in.Pod)
+			in.Pod.Outdated, in.Pod.Stuck = !api.SamePod(o.pods[i].built, w.revisionOf(o.cluster, i)), o.pods[i].unschedulable
 			o.deletions[i] = deletionOf(&in)
 		}
 		s.Instances = append(s.Instances, in)

@@ -32,6 +32,7 @@ type outline struct {
 	hang                          protocol.Hang
 	partition                     *protocol.Partition
 	errantSaved, shutDown         bool
+	damaged                       bool
 	lapse                         *protocol.Lapse
 	cloneFailed                   bool
 	// These are set only with fencing by acknowledgements.
@@ -152,7 +153,7 @@ func outlineOf(r *protocol.Report) outline {
 		full: r.Volumes[0].Trouble() != "", revoked: r.Role.Revoked, specGeneration: r.Role.SpecGeneration, nonAcker: r.Role.NonAcker,
 		following: followingOutlineOf(r), hang: r.Server.Hang, partition: r.Partition, errantSaved: r.ErrantCopy != nil, shutDown: r.Server.ShutDown,
 	}
-	o.cloneFailed = r.Provision == cloneFails
+	o.cloneFailed, o.damaged = r.Provision == cloneFails, r.Server.DamagedExits > 0
 	o.lapse = r.Lapse
 	if c := r.PrimaryContact; c != nil {
 		o.silentMillis = c.SilentMillis
