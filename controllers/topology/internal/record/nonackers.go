@@ -24,6 +24,8 @@ func recordNonAckers(p *plan.Plan) {
 		switch entry := withFault(p, i, stored); {
 		case entry.Fault == "" && !p.Cluster.Spec.NeverPromotes(name):
 		case entry.Fault == "" && stored.Fault != "" && !mayStopAcknowledging(p, name):
+		case entry.Fault == "" && lacksOwnTransactions(p, i):
+			p.Recheck(time.Second)
 		case entry.Fault != stored.Fault:
 			entries = append(entries, restarted(entry))
 			p.Recheck(time.Second)
@@ -59,6 +61,16 @@ func mayStopAcknowledging(p *plan.Plan, name string) bool {
 	promoted, err := p.Snapshot.Timeline.Parse(p.Status.PromotionGTIDExecuted)
 	p.Recheck(time.Second) // progress alone sends no report
 	return err == nil && i.Running() && i.Report.MySQL.Executed.Contains(promoted)
+}
+
+// lacksOwnTransactions reports whether a MariaDB replica lacks transactions that it committed as the primary. Crash
+// recovery can truncate them after it has stopped acknowledging, and it cannot attach again while it has an entry.
+func lacksOwnTransactions(p *plan.Plan, i *snapshot.Instance) bool {
+	if p.Snapshot.Timeline.IsZero() || p.Pending() != nil || !i.Running() {
+		return false
+	}
+	m := i.Report.MySQL
+	return !m.Executed.Contains(p.Snapshot.Timeline.BySource(p.ParseOrEmpty(p.Status.PromotionGTIDExecuted), m.ServerUUID))
 }
 
 func advance(p *plan.Plan, entry api.NonAcker) api.NonAcker {
