@@ -139,7 +139,7 @@ func (w *World) intact(i int) bool {
 	}
 	held := w.inst[i].srv.contents()
 	errant := held.minus(&w.led.lineage)
-	return errant.empty() && !w.ruined(i)
+	return errant.empty() && !w.ruined(i) && !w.divergedByForce(i)
 }
 
 // removable reports whether there are more instances than the spec asks for, and enough of the others are healthy. No

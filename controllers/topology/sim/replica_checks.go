@@ -66,6 +66,7 @@ func (w *World) replicaWritten(a, b *api.ClusterStatus) {
 		w.follow.required = w.follow.required.plus(held)
 		if b.Replica.Forced {
 			w.forced = true
+			w.noteLeftAhead(held)
 		} else {
 			w.follow.required = w.follow.required.plus(w.confirmedBySource())
 		}
@@ -74,6 +75,22 @@ func (w *World) replicaWritten(a, b *api.ClusterStatus) {
 		w.follow.required = content{}
 		w.led.withdraw(promotionForced)
 	}
+}
+
+// noteLeftAhead records the instances that hold more than the primary of a forced promotion.
+func (w *World) noteLeftAhead(promoted content) {
+	for n, i := range w.inst {
+		held := i.srv.contents()
+		if more := held.minus(&promoted); !more.empty() {
+			w.follow.leftAhead[n] = true
+		}
+	}
+}
+
+// divergedByForce reports whether a MariaDB instance is marked as diverged after it was ahead at a forced promotion. The
+// mark stays if the primary later gets the same GTIDs, because a position cannot show that they are the same transactions.
+func (w *World) divergedByForce(n int) bool {
+	return w.cfg.MariaDB && w.follow.leftAhead[n] && slices.Contains(w.api.cluster.c.Status.DivergedInstances, name(n)) && w.excuse(forkedByForce)
 }
 
 // applyingFromSource checks a server whose source channel has transactions to apply.

@@ -51,6 +51,8 @@ type following struct {
 	required content
 	// final is what it held at its last demotion.
 	final content
+	// leftAhead marks the instances that held more than the primary at a forced promotion.
+	leftAhead [MaxInstances]bool
 	// disturbed is true once a fault has struck the Cluster itself.
 	disturbed bool
 }
