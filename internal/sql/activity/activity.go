@@ -74,7 +74,7 @@ func (s Session) Age() int64 {
 	return s.Seconds
 }
 
-// Transaction is an open InnoDB transaction.
+// Transaction is an open transaction.
 type Transaction struct {
 	Seconds      int64 `json:"seconds"`
 	RowsLocked   int64 `json:"rowsLocked"`

@@ -112,6 +112,12 @@ func lastStatements(ids []int64) string {
 		JOIN performance_schema.events_statements_current USING (thread_id) WHERE processlist_id `+in(ids), len(ids))
 }
 
+// transactionAges reads transactions from the performance schema, which MariaDB does not record them in by default.
+func transactionAges(ids []int64) string {
+	return limited(`SELECT 'age', processlist_id, timer_wait DIV 1000000000000 FROM performance_schema.threads
+		JOIN performance_schema.events_transactions_current USING (thread_id) WHERE state = 'ACTIVE' AND processlist_id `+in(ids), len(ids))
+}
+
 // digests reads the totals that changed since a Unix time. With 0 it reads all as a baseline, which needs no text.
 func digests(since int64) string {
 	text, recent := "''", ""

@@ -53,8 +53,11 @@ func (r *Reader) Read() (Sample, error) {
 		return Sample{}, err
 	}
 	running := got.sessions()
-	if err := r.client.query(got, r.locks(open, running)...); err != nil {
+	if err := r.client.query(got, slices.Concat(r.locks(open, running), applierAges(open, running))...); err != nil {
 		return Sample{}, err
+	}
+	for _, age := range got.rows["age"] {
+		open = append(open, Transaction{session: age.number(0), Seconds: age.number(1)})
 	}
 	waits := slices.Concat(rowWaits(got.rows["rowWait"], open), metadataWaits(got.metadataLocks()))
 	if ids := missing(running, waits, got.lockers(), open); len(ids) > 0 {
@@ -109,6 +112,21 @@ func (r *Reader) transactions(got *results, s *Sample) ([]Transaction, error) {
 	}
 	slices.SortStableFunc(open, func(a, b Transaction) int { return cmp.Compare(b.Seconds, a.Seconds) })
 	return open, nil
+}
+
+// applierAges returns the query for the busy appliers that InnoDB does not list, if there are any. InnoDB lists a
+// transaction only from its first row, and an applier's own time includes its lag.
+func applierAges(open []Transaction, running []Session) []string {
+	var ids []int64
+	for _, s := range running {
+		if s.Kind == Applier && !slices.ContainsFunc(open, func(t Transaction) bool { return t.session == s.ID }) {
+			ids = append(ids, s.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return []string{transactionAges(ids)}
 }
 
 // locks returns the queries of the lock tables. They are costly, so they run only while a session waits.

@@ -48,7 +48,8 @@ func (r row) table(column int) Table {
 func (r *Reader) AddTables(s *Sample) error {
 	var ids []int64
 	for _, c := range s.Sessions {
-		if t := c.Transaction; t != nil && (c.Kind == Applier || t.RowsModified >= LargeRows) && len(ids) < maxWriters {
+		large := c.Transaction != nil && c.Transaction.RowsModified >= LargeRows
+		if (c.Kind == Applier || large) && len(ids) < maxWriters {
 			ids = append(ids, c.ID)
 		}
 	}

@@ -120,6 +120,9 @@ func backlog(e replica) *Lag {
 	case e.delay > 0:
 		return because(Delayed, "it is configured to apply transactions %s late; the rest is a pause in the primary's writes, "+
 			"as during a restart, or an applier that does not keep up", e.delay)
+	case e.unapplied > 0 && e.untimedStatement() != "":
+		return because(Unknown, "its applier is behind%s (transactions not applied: %d), and the server does not report how long its statement has run: %s",
+			onTables(e.appliedTables()), e.unapplied, e.untimedStatement())
 	case e.unapplied > 0:
 		return because(Overloaded, "its applier is behind%s (transactions not applied: %d), and waits for no lock or large transaction now; %s",
 			onTables(e.appliedTables()), e.unapplied,

@@ -150,3 +150,14 @@ func TestAFullServerIsAProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestAStatementThatHasChangedNoRowIsNamed(t *testing.T) {
+	for _, transaction := range []*activity.Transaction{nil, {Seconds: 30}} {
+		s := newScene(t, mysqlSet)
+		s.sample.Sessions[0].Statement, s.sample.Sessions[0].Transaction = "insert into s values (sleep(130))", transaction
+		s.sample.Tables = map[int64][]activity.UsedTable{1: {{Table: activity.Table{Database: "app", Name: "s"}}}}
+		if text := s.Lag(s.cluster, "r").Message; !strings.Contains(text, "insert into s") || !strings.Contains(text, "on app.s") {
+			t.Errorf("with the transaction %+v: got %q, want the statement and its table", transaction, text)
+		}
+	}
+}

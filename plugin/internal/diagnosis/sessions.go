@@ -159,6 +159,16 @@ func largeTransaction(e replica) *Lag {
 		cmp.Or(statement(s), excerpt(s.State)), cmp.Or(e.keylessHint(s), "a restart would begin it again"))
 }
 
+// untimedStatement returns a statement that an applier runs on a table without a known transaction, or "".
+func (e replica) untimedStatement() string {
+	for _, s := range e.appliers() {
+		if !s.Queued && s.Transaction == nil && len(e.sample.Tables[s.ID]) > 0 {
+			return statement(s)
+		}
+	}
+	return ""
+}
+
 // backlogText puts the size of the backlog in a format. It is empty if that is unknown.
 func (e replica) backlogText(format string) string {
 	if e.unapplied == 0 {

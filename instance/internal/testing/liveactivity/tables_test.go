@@ -169,6 +169,21 @@ func TestTables(t *testing.T) {
 			g.Expect(find(s, deletes).Transaction).To(And(Not(BeNil()), HaveField("RowsLocked", Not(BeZero()))))
 		})
 	})
+	t.Run("an applier shows a statement that has not reached a row", func(t *testing.T) {
+		p.primary.Exec(t, "CREATE TABLE shop.slow (v INT PRIMARY KEY)")
+		p.sync(t)
+		const insert = "INSERT INTO shop.slow VALUES (SLEEP(IF(@@read_only, 8, 0)))"
+		open(t, p.primary, "SET binlog_format = STATEMENT", insert)
+		await(t, onReplica, func(g Gomega, s activity.Sample) {
+			var applier activity.Session
+			g.Expect(onReplica.AddTables(&s)).To(Succeed())
+			g.Expect(s.Sessions).To(ContainElement(And(HaveField("Kind", activity.Applier), HaveField("Statement", insert)), &applier))
+			g.Expect(s.Tables[applier.ID]).To(HaveExactElements(named("slow")))
+			if mysqltest.IsMySQL(t) {
+				g.Expect(applier.Transaction).To(And(Not(BeNil()), HaveField("Seconds", BeNumerically("~", 4, 3))))
+			}
+		})
+	})
 	t.Run("an applier shows its DDL", func(t *testing.T) {
 		p.sync(t)
 		open(t, p.replica, "BEGIN", "SELECT * FROM shop.keyed")

@@ -78,7 +78,7 @@ func TestATargetInOneLongTransactionHasNoRate(t *testing.T) {
 	c := loaded(t).lag(15*time.Second, 2, 3).request("c1-2")
 	c.rate[1] = 0
 	d, _ := c.wait(catchup.FirstUpdate)
-	NewWithT(t).Expect(d.Status.PhaseReason).To(And(ContainSubstring("it has finished none"), Not(ContainSubstring("per second"))))
+	NewWithT(t).Expect(d.Status.PhaseReason).To(And(ContainSubstring("it has finished none"), Not(ContainSubstring("cnmsql status")), Not(ContainSubstring("per second"))))
 }
 
 func TestWaitKeepsItsDeadlineThroughAnOperatorRestart(t *testing.T) {

@@ -102,8 +102,8 @@ func rate(from, to *api.TransactionCount) (perSecond float64, known bool) {
 	return float64(to.Count-from.Count) / window.Seconds(), true
 }
 
-// describe formats a record for the user. It uses nothing else, so the text changes only when the record does.
-func describe(c *api.CatchUpStatus) string {
+// Describe formats a record for the user. It uses nothing else, so the text changes only when the record does.
+func Describe(c *api.CatchUpStatus) string {
 	text := fmt.Sprintf("%s has %d transactions left to apply", c.Instance, c.Transactions)
 	if c.Transactions == 1 {
 		text = c.Instance + " has 1 transaction left to apply"
@@ -116,7 +116,7 @@ func describe(c *api.CatchUpStatus) string {
 	}
 	switch {
 	case *c.ApplyRate == 0 && c.Transactions > 0:
-		return text + "; it has finished none since the last check, and kubectl cnmsql status shows the statement, table or lock"
+		return text + "; it has finished none since the last check, so it is in a long transaction or waits for a lock"
 	case *c.ApplyRate == 0:
 		return text
 	case *c.ApplyRate == 1:

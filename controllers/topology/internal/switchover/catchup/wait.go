@@ -33,13 +33,13 @@ func await(p *plan.Plan, cause api.TransitionCause, i *snapshot.Instance, obstac
 		obstacle = "the last attempt stopped writes for too long, so the next starts no earlier than " + p.Snapshot.Now.Add(left).UTC().Format(time.RFC3339)
 	}
 	if p.Snapshot.Now.Sub(c.Since.Time) >= p.MaxSwitchoverDelay() {
-		why := fmt.Sprintf("the target did not catch up within maxSwitchoverDelay (%d s): %s", p.Cluster.Spec.MaxSwitchoverDelay, plan.Join(obstacle, describe(c)))
+		why := fmt.Sprintf("the target did not catch up within maxSwitchoverDelay (%d s): %s", p.Cluster.Spec.MaxSwitchoverDelay, plan.Join(obstacle, Describe(c)))
 		Abort(p, why)
 		return why
 	}
 	// A wait that ends before the first refresh is not worth an event.
 	if c != last && last.Awaits(cause, i.Name) && last.UpdatedAt.Equal(&last.Since) {
-		p.Event(api.EventSwitchoverWaiting, "the switchover to %s is waiting while writes continue: %s", i.Name, plan.Join(obstacle, describe(c)))
+		p.Event(api.EventSwitchoverWaiting, "the switchover to %s is waiting while writes continue: %s", i.Name, plan.Join(obstacle, Describe(c)))
 	}
 	p.AddWait(obstacle)
 	return ""
@@ -90,7 +90,7 @@ func Finish(p *plan.Plan) {
 	switch c := p.Status.CatchUp; {
 	case c == nil:
 	case p.CatchUpTracked:
-		p.AddWait(describe(c))
+		p.AddWait(Describe(c))
 		if r := p.Instance(c.Instance).Report.MySQL.Replication; c.Cause != "" && r != nil && r.DelaySeconds > 0 {
 			p.AddWait(fmt.Sprintf("it cannot catch up until you remove its replication delay of %d s", r.DelaySeconds))
 		}
