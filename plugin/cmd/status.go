@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -31,6 +32,10 @@ func statusCommand(o Options) *cobra.Command {
 		switch {
 		case !all:
 			reader.flags, reader.contextFlags, reader.watching = passedOn(cmd), contextFlags(cmd), v.follow
+			var err error
+			if reader.requestTimeout, err = clientcmd.ParseTimeout(cmd.Flag(clientcmd.FlagTimeout).Value.String()); err != nil {
+				return fmt.Errorf("reading --request-timeout: %w", err)
+			}
 			return one(cmd, args)
 		case len(args) > 0 || v.follow || reader.allConditions:
 			return errors.New("--all-namespaces lists every Cluster once: omit CLUSTER, --watch and --all-conditions")

@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,8 +23,9 @@ import (
 	"cnmsql.co/operator/plugin/view"
 )
 
-// The time limits of the two rounds of queries. The second one starts kubectl and a client.
-const reportsTimeout, sessionsTimeout = 3 * time.Second, 5 * time.Second
+// The time limits of the two rounds of queries. The second one starts kubectl and a client, which is slow on a busy
+// node; --request-timeout replaces its limit.
+const reportsTimeout, sessionsTimeout = 3 * time.Second, 15 * time.Second
 
 // inspection reads what status shows beyond the Kubernetes objects. Whatever fails becomes a note.
 type inspection struct {
@@ -32,6 +34,8 @@ type inspection struct {
 	cluster *api.Cluster
 	// searchKeys includes the search for tables without a key.
 	searchKeys bool
+	// timeout limits the reading of sessions.
+	timeout time.Duration
 }
 
 func (i *inspection) read(ctx context.Context, pods []corev1.Pod) (r diagnosis.Readings) {
@@ -51,10 +55,13 @@ func (i *inspection) read(ctx context.Context, pods []corev1.Pod) (r diagnosis.R
 		r.Counters = map[string]activity.Counters{primary: liveview.Collector{Scrape: s.scrape}.Counters(ctx, primary, reportsTimeout)}
 	}
 	maps.DeleteFunc(running, func(name string, _ *corev1.Pod) bool { return !i.needsSample(r, name) })
-	r.Samples = queryAll(ctx, sessionsTimeout, running, i.sample, func(name string, err error) {
+	r.Samples = queryAll(ctx, i.timeout, running, i.sample, func(name string, err error) {
 		what := "sessions"
 		if name == primary && i.searchKeys {
 			what = "sessions and tables"
+		}
+		if errors.Is(err, errNoAnswer) {
+			err = fmt.Errorf("%w; to wait longer, use --request-timeout=%s", err, 2*i.timeout)
 		}
 		i.note(fmt.Sprintf("the %s of %s were not read: %s", what, name, err))
 	})
@@ -109,12 +116,14 @@ func (i *inspection) sample(ctx context.Context, pod *corev1.Pod) (*activity.Sam
 	if i.searchKeys && pod.Name == i.cluster.Status.CurrentPrimary {
 		more = append(more, (*activity.Reader).AddKeyless)
 	}
-	r := liveview.Collector{Dialect: d, Client: s.runClient}.Sample(ctx, pod.Name, sessionsTimeout, more...)
+	r := liveview.Collector{Dialect: d, Client: s.runClient}.Sample(ctx, pod.Name, i.timeout, more...)
 	if r.Problem != nil {
 		return nil, errors.New(r.Problem.Message)
 	}
 	return &r.Sample, nil
 }
+
+var errNoAnswer = errors.New("no answer")
 
 // queryAll queries the Pods concurrently, and returns the answers by name.
 func queryAll[T any](ctx context.Context, timeout time.Duration, pods map[string]*corev1.Pod,
@@ -134,7 +143,7 @@ func queryAll[T any](ctx context.Context, timeout time.Duration, pods map[string
 			case err == nil:
 				answers[name] = answer
 			case ctx.Err() != nil:
-				failed(name, fmt.Errorf("no answer within %s", timeout))
+				failed(name, fmt.Errorf("%w within %s", errNoAnswer, timeout))
 			default:
 				failed(name, err)
 			}
@@ -159,6 +168,8 @@ type statusReader struct {
 	flags                   []string
 	contextFlags            string
 	allConditions, watching bool
+	// requestTimeout is 0 unless the user has set it.
+	requestTimeout time.Duration
 
 	// A watch inspects in the background, so that a hung instance delays no redraw. inspected signals new readings.
 	inspected chan struct{}
@@ -205,7 +216,7 @@ func (r *statusReader) read(ctx context.Context, o Options, c client.Client, nam
 }
 
 func (r *statusReader) inspect(ctx context.Context, o Options, c client.Client, in view.Input) diagnosis.Readings {
-	i := inspection{observer: observer{o: o, c: c}, flags: r.flags, cluster: in.Cluster}
+	i := inspection{observer: observer{o: o, c: c}, flags: r.flags, cluster: in.Cluster, timeout: cmp.Or(r.requestTimeout, sessionsTimeout)}
 	switch {
 	case in.Cluster.UsesGroup(): // It refuses writes to a table without a key.
 	case o.Now().Sub(r.searched) >= keysEvery:

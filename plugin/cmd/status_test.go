@@ -168,3 +168,12 @@ func TestPasswordsOfAProvisioningClusterNeedNoAttention(t *testing.T) {
 	gomega.NewWithT(t).Expect(newWorld(t, created, running).call("status", "-A")).
 		To(gomega.MatchRegexp(`running .*` + api.ReasonPasswordChanging + `\n.*created .* -\n`))
 }
+
+func TestTheRequestTimeoutLimitsTheReadingOfSessions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began, out := time.Now(), &bytes.Buffer{}
+		liveStatus(t.Context(), t, out, "--request-timeout=25s", hungInstances)
+		gomega.NewWithT(t).Expect(time.Since(began)).To(gomega.Equal(reportsTimeout + 25*time.Second))
+		wantAll(t, out.String(), nil, "--request-timeout=50s")
+	})
+}
