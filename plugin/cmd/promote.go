@@ -196,6 +196,9 @@ func (p *promotion) warn(ctx context.Context) {
 	if text := ackerWarning(c, p.instance); text != "" {
 		p.say("%s", text)
 	}
+	if p.instance == p.before {
+		return
+	}
 	nodes := map[string]string{}
 	for _, name := range c.Status.InstanceNames {
 		if pod, err := p.pod(ctx, name); err == nil && pod != nil && pod.Spec.NodeName != "" {

@@ -58,3 +58,16 @@ func TestPromotingThePrimaryThatIsBeingReplacedReportsTheOutcome(t *testing.T) {
 		}
 	}
 }
+
+func TestPromoteDoesNotCompareTheOldPrimaryWithItself(t *testing.T) {
+	c, old, other, out := cluster("a", "c1"), primaryPod("c1-1"), aPod("c1-2", "x"), &strings.Builder{}
+	old.Spec.NodeName, other.Spec.NodeName = "n1", "n2"
+	p := promotion{
+		request:  request{o: Options{Out: out}, c: newWorld(t, c, old, other).client, cluster: client.ObjectKeyFromObject(c)},
+		instance: "c1-1", before: "c1-1",
+	}
+	p.warn(t.Context())
+	if strings.Contains(out.String(), "node") {
+		t.Errorf("got %q, want no warning about the node", out)
+	}
+}

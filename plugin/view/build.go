@@ -190,8 +190,18 @@ func byFence(st *api.ClusterStatus) bool {
 	if e != nil && st.LastFailoverTarget == e.Winner && st.LastFailoverTimestamp != nil && !e.At.After(st.LastFailoverTimestamp.Time) {
 		return false // The election was that of the last failover.
 	}
-	return e != nil && e.Winner == st.CurrentPrimary && st.CurrentPrimaryTimestamp != nil &&
-		e.At.Sub(st.CurrentPrimaryTimestamp.Time).Abs() < 5*time.Minute && st.LastFailoverGeneration != st.CurrentPrimaryGeneration
+	return e != nil && e.Winner == st.CurrentPrimary && startedPromotion(e, st) && st.LastFailoverGeneration != st.CurrentPrimaryGeneration
+}
+
+// startedPromotion reports whether an election started the last promotion. The operator records an election and its
+// target together, the former in whole seconds. If a later attempt has replaced the target's time, only an election just
+// before the promotion counts.
+func startedPromotion(e *api.Election, st *api.ClusterStatus) bool {
+	started, promoted := st.TargetPrimaryTimestamp, st.CurrentPrimaryTimestamp
+	if started.Before(promoted) {
+		return started.Sub(e.At.Time).Abs() <= time.Second
+	}
+	return promoted != nil && promoted.Sub(e.At.Time).Abs() < api.PrimaryLeaseTTL
 }
 
 func transition(c *api.Cluster) *Transition {

@@ -37,4 +37,12 @@ func downtimeText(d *explain.Downtime) string {
 	return fmt.Sprintf("%s if mysqld crashes, %s if its node is lost, plus the election and promotion", total(d.Wait), total(d.NodeLossWait))
 }
 
+// resumeText describes whether the primary can end the downtime early.
+func resumeText(d *explain.Downtime, primary string) string {
+	if until := d.ResumeOnRequestUntil; until != nil {
+		return fmt.Sprintf("until %s, %s takes the role back only if you promote it", until.UTC().Format(time.RFC3339), primary)
+	}
+	return "it can be shorter if " + primary + " restarts first and takes the role back"
+}
+
 func roundedUp(d time.Duration) string { return age(d + time.Second - 1) }

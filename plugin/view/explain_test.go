@@ -6,8 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/explain"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
@@ -69,5 +71,21 @@ func TestExplanationOfAClusterWithoutPrimaryInventsNone(t *testing.T) {
 	}
 	if strings.Contains(text, "\nIf ") {
 		t.Errorf("it says what would be without a primary:\n%s", text)
+	}
+}
+
+func TestAFailoverShowsOnlyOneMeasurementOfTheBacklog(t *testing.T) {
+	s := loadSnapshot(t, "server-killed")
+	st, at, to := &s.Cluster.Status, metav1.NewMicroTime(s.Now), explain.Explain(s).Downtime.Successor
+	st.TargetPrimary, st.PrimaryTransition = to, &api.PrimaryTransition{
+		Attempt: "a", Kind: api.TransitionFailover, From: st.CurrentPrimary, To: to, Generation: st.CurrentPrimaryGeneration + 1, StartedAt: at,
+	}
+	st.CatchUp = &api.CatchUpStatus{Instance: to, UpdatedAt: at, Transactions: 24, ApplyRate: new(int64(6))}
+	f, err := NewFailover(Explained{Explanation: explain.Explain(s)})
+	if err != nil || !strings.Contains(f.Steps[0].Outcome.Message, "6 per second") {
+		t.Fatalf("got %+v, %v, want a decision with the recorded rate", f.Steps, err)
+	}
+	if text := f.Text(Screen{}); strings.Contains(text, "6 per second") {
+		t.Errorf("the recorded rate is shown beside the backlog row:\n%s", text)
 	}
 }

@@ -45,6 +45,10 @@ func (f Failover) Text(on Screen) string {
 		fmt.Fprintf(&b, "\n%s would be promoted if %s\n", cmp.Or(o.Winner, "No instance"), step.Assuming)
 		w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 		because := o.Message
+		if f.Downtime != nil && o.Progress != "" {
+			// The operator's figures are older than those of the backlog row, and may contradict them.
+			because = strings.Replace(because, "; "+o.Progress, "", 1)
+		}
 		if o.Election != nil {
 			because = verdictAlone(o.Election)
 		}
@@ -55,7 +59,7 @@ func (f Failover) Text(on Screen) string {
 		if d := f.Downtime; d != nil && n == len(f.Steps)-1 {
 			_, _ = fmt.Fprintf(w, "  backlog\t%s\n  downtime\t%s\n", backlogText(d), downtimeText(d))
 			if d.Backlog > 0 && d.Wait != nil && d.Successor != f.Primary {
-				_, _ = fmt.Fprintf(w, "  \tit can be shorter if %s restarts first and takes the role back\n", f.Primary)
+				_, _ = fmt.Fprintf(w, "  \t%s\n", resumeText(d, f.Primary))
 			}
 		}
 		_ = w.Flush()

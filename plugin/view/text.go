@@ -134,6 +134,8 @@ func (s Status) primaryText(row rowFunc, now time.Time) {
 		row("Promoting", "%s as the first primary (running for %s)", t.To, age(now.Sub(t.Since)))
 	case t.From == t.To:
 		row("Resuming", "%s as the primary (running for %s: %s)", t.To, age(now.Sub(t.Since)), t.Why)
+	case t.Kind == string(api.TransitionFailover):
+		row("Promoting", "%s → %s (failover, running for %s; %s when it began: %s)", t.From, cmp.Or(t.To, "undecided"), age(now.Sub(t.Since)), t.From, t.Why)
 	default:
 		row("Promoting", "%s → %s (%s, running for %s: %s)", t.From, cmp.Or(t.To, "undecided"), t.Kind, age(now.Sub(t.Since)), t.Why)
 	}

@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/election"
 	"cnmsql.co/operator/controllers/topology/internal/failover"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
@@ -30,6 +31,8 @@ type Downtime struct {
 	Unknown string           `json:"unknown,omitempty"`
 	// Extrapolated is true if Apply assumes that the rest of the backlog is applied as fast as the part that was measured.
 	Extrapolated bool `json:"extrapolated,omitempty"`
+	// ResumeOnRequestUntil is set while the primary, which has recently taken the role back, does so again only on request.
+	ResumeOnRequestUntil *metav1.Time `json:"resumeOnRequestUntil,omitempty"`
 }
 
 // downtimeOf returns the downtime of the last step, or nil if that promotes no running instance.
@@ -41,6 +44,10 @@ func downtimeOf(p *plan.Plan, v health.Verdict, steps []Step, by mode) *Downtime
 	d := &Downtime{Successor: i.Name, Backlog: i.Report.MySQL.Unapplied().Count()}
 	if by.waits != nil {
 		d.Wait, d.NodeLossWait = by.waits(p, v)
+	}
+	recalled := p.Pending() != nil && p.Pending().Recalled
+	if !recalled && !election.MayResume(p.View) {
+		d.ResumeOnRequestUntil = new(metav1.NewTime(failover.CeilSecond(p.Status.PrimaryResumedAt.Add(election.ResumeCooldown))))
 	}
 	switch c := p.Status.CatchUp; {
 	case d.Backlog == 0:

@@ -61,6 +61,8 @@ type Outcome struct {
 	Reason string    `json:"reason,omitempty"`
 	// Message is the reason in a sentence; empty when nothing is wrong.
 	Message string `json:"message,omitempty"`
+	// Progress is the part of Message that describes status.catchUp.
+	Progress string `json:"-"`
 	// Blocked reports whether a failover is blocked.
 	Blocked bool `json:"blocked,omitempty"`
 	// WaysOn is the remedy when the operator is waiting and no instance is being promoted.

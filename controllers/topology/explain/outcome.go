@@ -12,6 +12,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/decide"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/internal/switchover/catchup"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -39,6 +40,9 @@ func outcomeOf(s *snapshot.Snapshot, d plan.Decision) Outcome {
 	}
 	if ready := meta.FindStatusCondition(d.Status.Conditions, api.ConditionReady); ready != nil {
 		o.Reason = ready.Reason
+	}
+	if c := d.Status.CatchUp; c != nil {
+		o.Progress = catchup.Describe(c)
 	}
 	o.Blocked = meta.IsStatusConditionTrue(d.Status.Conditions, api.ConditionFailoverBlocked)
 	for _, a := range slices.Concat(d.First, d.Actions) {
