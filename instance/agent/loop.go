@@ -260,6 +260,7 @@ func (l *Loop) ask(ctx context.Context, m *moment) *role.Peers {
 	names := slices.DeleteFunc(peersToQuery(m.cluster, m.intent, l.o.Name), func(peer string) bool {
 		return !role.WorthAsking(m.facts, m.intent, peer)
 	})
+	names = append(names, role.BacklogKeepers(m.facts, m.intent, &m.cluster.Status)...)
 	p := &role.Peers{Answers: peersOf(l.o.Peers.Ask(ctx, names), m.cluster.Status.Divergence, m.intent.Timeline)}
 	for n := range p.Answers {
 		p.Answers[n].Excluded = m.cluster.Status.Excluded(p.Answers[n].Instance)

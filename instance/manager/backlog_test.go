@@ -109,3 +109,22 @@ func TestABusyReplicaAcknowledgesANewPrimary(t *testing.T) {
 	three.awaitExecuted(written)
 	three.expectRows("1=1,2=0")
 }
+
+func TestOneOfTwoRestartedBusyReplicasAcknowledges(t *testing.T) {
+	c, one, two := newBusyCluster(t)
+	c.api.Change(func(o *api.Cluster) { o.Status.InstanceNames = []string{"c-1", "c-2", "c-3"} })
+	three := c.start(3)
+	three.await("a replica", backlogTimeout, acknowledging("c-1"))
+	backlog := one.commitSlowOnReplicas("UPDATE app.t") // a lock would end with the restart
+	for _, m := range []*member{two, three} {
+		m.await("behind", backlogTimeout, holdsUnapplied(backlog))
+	}
+	c.api.Change(func(o *api.Cluster) { o.Status.FencedInstances = []string{"c-2", "c-3"} })
+	for _, m := range []*member{two, three} {
+		m.await("fenced", backlogTimeout, func(r protocol.Report) bool { return r.Server.State == protocol.ServerFenced })
+	}
+
+	c.api.Change(func(o *api.Cluster) { o.Status.FencedInstances = nil })
+	insertAcknowledged(one, three)
+	two.await("keeping its relay log", backlogTimeout, holdsUnapplied(backlog))
+}

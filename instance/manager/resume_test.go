@@ -12,13 +12,13 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// commitSlowOnReplicas commits an insert into app.t that takes a replica an hour, and returns the executed set.
-func (m *member) commitSlowOnReplicas() gtid.Set {
+// commitSlowOnReplicas completes an INSERT or UPDATE so that it takes a replica an hour. It commits that, and returns the executed set.
+func (m *member) commitSlowOnReplicas(statement string) gtid.Set {
 	m.c.t.Helper()
 	db, err := sql.Open("mysql", api.AccountControl+":control-secret@unix("+m.paths().Socket()+")/?sql_log_bin=1&binlog_format=STATEMENT")
 	m.c.must(err)
 	defer db.Close()
-	_, err = db.ExecContext(m.c.t.Context(), "INSERT INTO app.t VALUES (1, SLEEP(3600 * @@read_only))")
+	_, err = db.ExecContext(m.c.t.Context(), statement+" SET id = 1, v = SLEEP(3600 * @@read_only)")
 	m.c.must(err)
 	return m.commit()
 }
@@ -32,7 +32,7 @@ func TestARecalledPrimaryTakesTheRoleBackFromABusySuccessor(t *testing.T) {
 	c.api.Change(func(o *api.Cluster) { o.Spec.FailoverPolicy = &api.FailoverPolicy{Rewind: new(true)} })
 	one, two := c.semiSyncPair()
 	one.commit("CREATE TABLE app.t (id INT PRIMARY KEY, v TEXT)")
-	elected := one.commitSlowOnReplicas()
+	elected := one.commitSlowOnReplicas("INSERT INTO app.t")
 	before := one.await("the primary", within, writable)
 	rewinds := mysqltest.IsMySQL(t)
 	if rewinds {

@@ -83,3 +83,27 @@ func TestRelayLogIsFetchedAgainOnlyFromAPrimaryThatWaitsAndHasIt(t *testing.T) {
 		{"it has purged one", healthyReplica, with(func(s *scenario, p *role.Peer) { p.Purged = s.set(uuidA + ":1-103") }), role.Wait, nil},
 	})
 }
+
+func TestARestartedReplicaDiscardsItsRelayLogOnlyIfAnotherKeepsIt(t *testing.T) {
+	beside := func(instance, holds string, nonAcker bool) func(*scenario) {
+		return func(s *scenario) {
+			s.f.PurgesRelayLog, s.f.RefetchDue, s.f.SemiSync, s.f.MySQL.SemiSync.ReplicaEnabled = true, true, true, true
+			r := s.f.MySQL.Replication
+			r.IORunning, r.SQLRunning, r.Replaying, r.Received = false, true, true, s.set(uuidA+":50-105")
+			all := s.set(uuidA + ":1-106")
+			s.f.Peers = &role.Peers{Answers: []role.Peer{
+				{Instance: s.i.CurrentPrimary, Generation: s.i.Generation, Executed: all, Held: all, LacksAckers: true},
+				{Instance: instance, Generation: s.i.Generation, Held: s.set(uuidA + holds), ReadOnly: true, NonAcker: nonAcker},
+			}}
+		}
+	}
+	const earlier, later = "a-1", "z-1"
+	runCases(t, []ruleCase{
+		{"an earlier one holds the same", healthyReplica, beside(earlier, ":1-105", false), role.Follow, nil},
+		{"a later one holds more", healthyReplica, beside(later, ":1-106", false), role.Follow, nil},
+		{"a later one holds the same", healthyReplica, beside(later, ":1-105", false), role.Wait, nil},
+		{"the other holds less", healthyReplica, beside(earlier, ":1-104", false), role.Wait, nil},
+		{"the other has diverged", healthyReplica, beside(earlier, ":1-107", false), role.Wait, nil},
+		{"the other is no acker", healthyReplica, beside(earlier, ":1-105", true), role.Wait, nil},
+	})
+}

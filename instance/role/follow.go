@@ -48,10 +48,10 @@ func replicate(f Facts, i Intent, attached bool) Decision {
 		// Restarting the receiver cannot help. A later primary may still have the binary logs.
 		return wait(Replica, i.CurrentPrimary+" has purged binary logs that this replica needs; re-clone the replica with kubectl cnmsql reinit")
 	}
-	if d, due := awaitRetry(f, i); attached && due {
+	if d, due := refetch(f, i); due {
 		return d
 	}
-	if d, due := refetch(f, i); due {
+	if d, due := awaitRetry(f, i); attached && due {
 		return d
 	}
 	if d, due := replaying(f); due {

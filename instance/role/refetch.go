@@ -2,29 +2,61 @@ package role
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// RefetchAfter is how long a new primary's commits wait for a replica to apply a relay log that a change of source
+// RefetchAfter is how long the primary's commits wait for a replica to apply a relay log that a start of the receiver
 // deletes. After that, the replica discards the rest and fetches it again.
 const RefetchAfter = time.Second
 
-// MayRefetch reports whether this replica could acknowledge a new primary sooner by discarding its relay log.
+// MayRefetch reports whether this replica could acknowledge sooner by discarding its relay log, after a change of
+// primary or its own restart.
 func MayRefetch(f Facts, i Intent) bool {
-	if !BacklogDelaysFollow(f, i) || i.pending() != nil {
+	if !f.PurgesRelayLog || i.CurrentPrimary == f.Instance || f.MySQL.Unapplied().IsEmpty() || i.pending() != nil {
 		return false
 	}
 	r := f.MySQL.Replication
 	acks := f.SemiSync && i.NonAcker == 0 && f.MySQL.SemiSync.ReplicaEnabled && !i.Replica.ReadOnly()
-	return acks && !r.IORunning && protocol.HostInstance(r.SourceHost) != i.CurrentPrimary && f.MySQL.TruncatedAt == nil
+	refused := relayLogFromPrimary(f, i) && r.IOErrno != 0
+	return acks && !r.IORunning && !refused && f.MySQL.TruncatedAt == nil
 }
 
-// refetch follows a new primary without applying the relay log first, if no other replica acknowledges its commits.
+// relayLogFromPrimary reports whether the relay log came from the current primary.
+func relayLogFromPrimary(f Facts, i Intent) bool {
+	return protocol.HostInstance(f.MySQL.Replication.SourceHost) == i.CurrentPrimary
+}
+
+// BacklogKeepers returns the replicas that a restarted replica must query, besides the primary, before it may discard its
+// relay log. It returns none at any other time.
+func BacklogKeepers(f Facts, i Intent, s *api.ClusterStatus) []string {
+	if !f.RefetchDue || !MayRefetch(f, i) || !relayLogFromPrimary(f, i) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.InstanceNames), func(name string) bool {
+		return name == f.Instance || name == i.CurrentPrimary || s.Leaves(name) || s.Down(name) || s.NonAcker(name).Generation != 0
+	})
+}
+
+// peerKeepsBacklog reports whether another acker holds all that this replica holds, and will not discard it in turn.
+// Of several restarted replicas, the one that holds most keeps its relay log; among equals, the first by name.
+func peerKeepsBacklog(f Facts, primary Peer) bool {
+	held := f.MySQL.Held()
+	return slices.ContainsFunc(f.Peers.Answers, func(p Peer) bool {
+		acker := p.Instance != primary.Instance && p.Generation == primary.Generation && !p.NonAcker
+		sameHistory := p.Errant.IsEmpty() && primary.Executed.Contains(p.Held)
+		keeps := !held.Contains(p.Held) || p.Instance < f.Instance
+		return acker && sameHistory && p.Held.Contains(held) && keeps
+	})
+}
+
+// refetch follows the primary without applying the relay log first, if no other replica acknowledges its commits.
 //
-// The primary must have all of the relay log in its binary log. Each discarded transaction is then still on the primary
-// that committed it and on its successor, which is what one acknowledgement guarantees. The replica reports
+// Each discarded transaction must remain on two instances, which is what one acknowledgement guarantees. One is the
+// primary. The other is its predecessor, which committed the transaction, or else another acker. The replica reports
 // protocol.MySQL.RelayLogLost until it has them again, so no election relies on it meanwhile.
 func refetch(f Facts, i Intent) (Decision, bool) {
 	if !f.RefetchDue || !MayRefetch(f, i) {
@@ -36,6 +68,9 @@ func refetch(f Facts, i Intent) (Decision, bool) {
 	m := f.MySQL
 	p, answered := f.Peers.find(i.CurrentPrimary)
 	if !answered || p.Generation != i.Generation || !p.LacksAckers {
+		return Decision{}, false
+	}
+	if relayLogFromPrimary(f, i) && !peerKeepsBacklog(f, p) {
 		return Decision{}, false
 	}
 	held := m.Held()

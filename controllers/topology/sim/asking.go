@@ -76,7 +76,8 @@ func marked(st *api.ClusterStatus, instance string) gtid.Set {
 	return gtid.Set{}
 }
 
-// peersToAsk returns all other instances for a primary or the target of a transition, and the primary for a replica.
+// peersToAsk returns all other instances for a primary or the target of a transition, and for a replica the primary
+// and role.BacklogKeepers.
 func (m *manager) peersToAsk(mo *moment) []int {
 	i := mo.intent
 	t := i.Transition
@@ -89,5 +90,9 @@ func (m *manager) peersToAsk(mo *moment) []int {
 		}
 		return all
 	}
-	return []int{ordinal(i.CurrentPrimary)}
+	peers := []int{ordinal(i.CurrentPrimary)}
+	for _, instance := range role.BacklogKeepers(mo.facts, i, &mo.cluster.c.Status) {
+		peers = append(peers, ordinal(instance))
+	}
+	return peers
 }

@@ -186,7 +186,7 @@ func (s *server) discardBacklog() {
 	if len(s.relay) == 0 {
 		return
 	}
-	s.w.say(name(s.n), "discards its relay log to follow the new primary")
+	s.w.say(name(s.n), "discards its relay log to follow the primary")
 	s.owed = s.owed.Union(s.heldSet())
 	s.relay, s.queued, s.unflushed, s.replaying = nil, positionOf(s.log), 0, false
 }
