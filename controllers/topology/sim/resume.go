@@ -73,7 +73,7 @@ func (p Plan) restartsAfterHeavyWork() int {
 // watchRestart checks, until the final repair, a plan whose only failures are restarts of the primary after heavy work.
 //
 // L5: after one restart, writes resume within restartBound, whatever the replicas' backlog.
-// L6: however often it restarts, the primary takes the role back from a replica at most once.
+// L6: however often it crashes, the primary takes the role back from a replica at most once.
 func (w *World) watchRestart(restarts int) {
 	if restarts == 0 || w.healedAt > 0 {
 		return
@@ -88,10 +88,10 @@ func (w *World) watchRestart(restarts int) {
 	w.after(nil, 500*time.Millisecond, func() { w.watchRestart(restarts) })
 }
 
-// countTakeBack counts a write of the status that withdraws a promotion in favor of the old primary.
+// countTakeBack counts a write of the status that withdraws a promotion in favor of a primary that had failed.
 func (w *World) countTakeBack(a, b *api.ClusterStatus) {
 	was, is := a.PendingTransition(), b.PendingTransition()
-	w.takenBack += oneIf(was != nil && is != nil && was.To != was.From && is.To == is.From)
+	w.takenBack += oneIf(was != nil && is != nil && was.Kind == api.TransitionFailover && was.To != was.From && is.To == is.From)
 }
 
 // checkTakeOver checks a lease that changes hands before it has expired.
@@ -103,8 +103,11 @@ func (w *World) checkTakeOver(from *instance) {
 	}
 }
 
-// lostTheRace reports whether a former MariaDB primary, which is the only possible acker, has diverged. Its crash recovery
-// has committed unreplicated transactions while its successor was promoted.
+// lostTheRace reports whether the former primary has diverged, and is needed as an acker. Its crash recovery has committed
+// unreplicated transactions while its successor was promoted. MySQL rewinds those first, unless a semi-sync timeout may have
+// let a client see them succeed.
 func (w *World) lostTheRace() bool {
-	return w.cfg.MariaDB && w.primaryNow() != 0 && w.stallExcuse() == needsReclone && w.excuse(needsReclone)
+	keepsTail := w.cfg.MariaDB || !w.cfg.Rewind || w.cfg.AckTimeout > 0
+	primary := w.primaryNow()
+	return keepsTail && primary != 0 && !w.intact(0) && w.clean(primary) < w.cfg.SemiSync && w.excuse(needsReclone)
 }

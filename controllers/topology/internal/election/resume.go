@@ -3,15 +3,19 @@ package election
 import (
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 )
 
-// ResumeCooldown is how long a primary that has taken the role back gets no further chance.
+// ResumeCooldown is how long a primary that has taken the role back gets no further chance after a failure.
 const ResumeCooldown = 10 * time.Minute
 
 // MayResume reports whether a failed primary may take the role back without a request. One that keeps crashing would
-// otherwise never be replaced.
+// otherwise never be replaced. One that hands over because its Pod stops has not crashed.
 func MayResume(view *plan.View) bool {
+	if t := view.Pending(); t != nil && t.Kind == api.TransitionSwitchover && t.Cause == api.CauseStopping {
+		return true
+	}
 	at := view.Status.PrimaryResumedAt
 	return at == nil || view.Snapshot.Now.Sub(at.Time).Abs() >= ResumeCooldown
 }

@@ -64,6 +64,7 @@ func TestOldPrimaryTakesTheRoleBackOnlyIfItIsReadyFirstAndHoldsEverything(t *tes
 		{"it holds more", func(w *World) { w.Holds(1, "1:1-101", "") }, "c1-1", nil},
 		{"the successor is preferred", func(w *World) { w.Prefer("c1-2") }, "c1-1", nil},
 		{"its Pod was deleted", stoppingSwitchover, "c1-1", nil},
+		{"it had its chance, and its Pod was deleted", func(w *World) { resumed(time.Minute)(w); stoppingSwitchover(w) }, "c1-1", nil},
 		{"it was revoked", func(w *World) { pending(w).Revocation = &api.Revocation{ID: "r", LeaseVersion: "7"} }, "c1-1", nil},
 		{"it took the role back long ago", resumed(election.ResumeCooldown), "c1-1", nil},
 		{"a switchover was aborted long ago", failbackPaused(time.Hour), "c1-1", nil},
