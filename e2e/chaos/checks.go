@@ -17,6 +17,9 @@ import (
 // storedWithin is how long a replica may take until it has everything.
 const storedWithin = 2 * time.Minute
 
+// backlogWithin replaces it after heavy work. On busy cores, MariaDB needs minutes to apply the DELETE without a key.
+const backlogWithin = 10 * time.Minute
+
 // heldWithin is how long the primary may take to commit what a replica has acknowledged, and to stop counting a replica
 // that is gone. mysqld keeps the connection of a replica on a lost node until a write on it fails after
 // net_write_timeout (60 s by default), even if that replica has reconnected.
@@ -87,18 +90,21 @@ func (r *runner) stored(ctx context.Context, instance string) (missing, invented
 		return 0, 0, err
 	}
 	defer db.Close()
-	start := time.Now()
+	start, limit := time.Now(), storedWithin
+	if r.heavy {
+		limit = backlogWithin
+	}
 	for table, ledger := range r.clients.ledgers {
 		var lost, strange []int64
 		read := false
 		began := time.Now()
-		waited := framework.Await(ctx, "all acknowledged writes on "+instance, storedWithin, func(ctx context.Context) (bool, string, error) {
+		waited := framework.Await(ctx, "all acknowledged writes on "+instance, limit, func(ctx context.Context) (bool, string, error) {
 			found, err := framework.Keys(ctx, db, table)
 			if err != nil {
 				return false, "", err
 			}
 			read, lost, strange = true, ledger.MissingBefore(found, start), ledger.Invented(found)
-			return len(lost) == 0 || r.async || time.Since(start) > storedWithin, fmt.Sprintf("%d of %d are missing", len(lost), ledger.Count()), nil
+			return len(lost) == 0 || r.async || time.Since(start) > limit, fmt.Sprintf("%d of %d are missing", len(lost), ledger.Count()), nil
 		})
 		r.history.say(time.Now(), "check of "+instance, fmt.Sprintf("%s: %d missing, after %s", table, len(lost), seconds(time.Since(began))))
 		switch {

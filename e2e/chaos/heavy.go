@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// The sizes of heavy work. A replica needs about as long for a job as a server for its restart, so either may win.
+// The sizes of heavy work. A replica needs about as long for most jobs as a server for its restart, so either may win.
 const (
 	heavyRows        = 200_000
 	heavyUpdates     = 4
