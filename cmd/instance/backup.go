@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
 	"os/signal"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -35,7 +37,9 @@ func backupTask(args []string, out io.Writer) task {
 			if err != nil {
 				return err
 			}
-			return job.Run(ctx, job.Options{Mysqld: serverCommand(d), Log: log})
+			// Without either variable, the memory is unknown.
+			memory, _ := strconv.ParseInt(cmp.Or(os.Getenv("CNMSQL_MEMORY_LIMIT"), os.Getenv("CNMSQL_MEMORY_REQUEST")), 10, 64)
+			return job.Run(ctx, job.Options{Mysqld: serverCommand(d), Log: log, Memory: memory, ScratchGrows: os.Getenv("CNMSQL_SCRATCH_GROWS") != ""})
 		}
 	case "query":
 		return func(ctx context.Context, _ logr.Logger) error { return query.Run(ctx, os.Stdin, out) }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"os"
 	"os/signal"
@@ -46,9 +47,13 @@ type Options struct {
 	ScratchDir, RunDir, TmpDir string
 	// Address is where progress is served.
 	Address string
+	// Memory is what the container may use, in bytes; 0 if that is unknown.
+	Memory int64
+	// ScratchGrows is set if the operator retries the Job with a larger scratch volume when this one is too small.
+	ScratchGrows bool
 }
 
-// Run runs the Job until it is done, the context ends or SIGTERM arrives. It returns the failure that it reports.
+// Run runs the Job until it is done, it stalls, the context ends or SIGTERM arrives. It returns the failure that it reports.
 func Run(ctx context.Context, o Options) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
@@ -66,6 +71,9 @@ func Run(ctx context.Context, o Options) error {
 		}()
 	}
 	progress := &progress{log: o.Log}
+	// A stall also ends the serving, so that the operator notices a Job that cannot exit.
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
 	serving, stopServing := context.WithCancel(ctx)
 	defer stopServing()
 	served := make(chan struct{})
@@ -76,8 +84,10 @@ func Run(ctx context.Context, o Options) error {
 			o.Log.Error(err, "progress is not available")
 		}
 	}()
-	result, err := o.run(ctx, progress.report)
-	if err != nil && ctx.Err() != nil {
+	result, err := o.run(ctx, progress, abort)
+	if stall, stalled := errors.AsType[*protocol.Failure](context.Cause(ctx)); err != nil && stalled {
+		err = stall
+	} else if err != nil && ctx.Err() != nil {
 		err = errors.New("the Job was stopped before it finished: its Pod was deleted or evicted, or jobTemplate.deadline has passed")
 	}
 	if err != nil {
@@ -88,7 +98,8 @@ func Run(ctx context.Context, o Options) error {
 	return errors.Join(err, writeResult(cmp.Or(o.ResultFile, "/dev/termination-log"), result))
 }
 
-func (o Options) run(ctx context.Context, progress transfer.Report) (protocol.JobResult, error) {
+// run carries out the task, and calls abort if it stalls.
+func (o Options) run(ctx context.Context, progress *progress, abort context.CancelCauseFunc) (protocol.JobResult, error) {
 	job, err := readJob(cmp.Or(o.JobFile, protocol.JobFile))
 	if err != nil {
 		return protocol.JobResult{}, err
@@ -96,11 +107,25 @@ func (o Options) run(ctx context.Context, progress transfer.Report) (protocol.Jo
 	space := scratch.Scratch{
 		Reaper: o.Reaper, Mysqld: o.Mysqld, Program: o.Program, Log: o.Log.WithName("mysqld"),
 		Dir: cmp.Or(o.ScratchDir, protocol.JobScratchDir), RunDir: cmp.Or(o.RunDir, "/run/cnmsql"), TmpDir: o.TmpDir,
+		Memory: scratch.Memory(o.Memory), VolumeGrows: o.ScratchGrows,
+		StartTimeout: math.MaxInt64, // Crash recovery grows with the writes during the copy, so only a stall ends it.
 	}
 	if space.Reaper == nil {
 		space.Reaper = mysqld.NewReaper(o.Log)
 		defer space.Reaper.Close()
 	}
+	if job.Prune != nil || job.Delete != nil { // These report no progress, and have a deadline.
+		return o.runTask(ctx, job, space, progress.report)
+	}
+	go func() { abort(awaitStall(ctx, func() sample { return progress.sample(space.Dir) })) }()
+	result, err := o.runTask(ctx, job, space, progress.report)
+	if scratch.IsFull(space.Dir) {
+		err = onFullVolume(err)
+	}
+	return result, err
+}
+
+func (o Options) runTask(ctx context.Context, job protocol.Job, space scratch.Scratch, progress transfer.Report) (protocol.JobResult, error) {
 	if job.Restore != nil {
 		r, err := restore.Run(ctx, space, *job.Restore, progress, o.Log)
 		return protocol.JobResult{Restore: &r}, err
@@ -195,19 +220,33 @@ func encodeResult(r protocol.JobResult) ([]byte, error) {
 type progress struct {
 	log    logr.Logger
 	latest atomic.Pointer[protocol.Progress]
+	// advances counts the reports with other bytes. A change of step does not count: a retry loop makes those too.
+	advances atomic.Uint64
 }
 
 func (p *progress) report(now protocol.Progress) {
-	if before := p.latest.Swap(&now); before == nil || before.Step != now.Step {
+	before := cmp.Or(p.latest.Swap(&now), &protocol.Progress{})
+	if before.Step != now.Step {
 		p.log.Info("next step", "step", now.Step)
 	}
+	if before.Bytes != now.Bytes {
+		p.advances.Add(1)
+	}
+}
+
+func (p *progress) current() *protocol.Progress {
+	return cmp.Or(p.latest.Load(), &protocol.Progress{Step: protocol.StepWaiting})
+}
+
+func (p *progress) sample(scratchDir string) sample {
+	return sample{usage: readUsage(), step: p.current().Step, advances: p.advances.Load(), full: scratch.IsFull(scratchDir)}
 }
 
 func (p *progress) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+protocol.PathProgress, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(cmp.Or(p.latest.Load(), &protocol.Progress{Step: protocol.StepWaiting}))
+		_ = json.NewEncoder(w).Encode(p.current())
 	})
 	return mux
 }

@@ -39,8 +39,8 @@ func (r *reconciler) follow(ctx context.Context, b *api.Backup) error {
 	switch {
 	case err != nil:
 		return err
-	case (state.Interrupted() || r.lostDonor(b, state)) && b.Status.Retries < jobs.MaxRetries:
-		return r.announceRetry(ctx, b, fmt.Sprintf("%s; retry %d of %d", state.Result.Failure.Message, b.Status.Retries+1, jobs.MaxRetries))
+	case (state.Retryable() || r.lostDonor(b, state)) && b.Status.Retries < jobs.MaxRetries:
+		return r.announceRetry(ctx, b, fmt.Sprintf("%s; retry %d of %d", state.RetryMessage(), b.Status.Retries+1, jobs.MaxRetries))
 	case state.Result != nil && state.Result.Failure != nil:
 		return r.fail(ctx, b, string(state.Result.Failure.Cause), state.Result.Failure.Message)
 	case state.Result != nil && state.Result.Backup != nil:

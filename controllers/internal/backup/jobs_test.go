@@ -86,6 +86,29 @@ func scratchVolume(w *world) {
 	w.Expect(runner.ScratchWarning(w.t.Context(), w.cluster, other)).To(BeEmpty())
 }
 
+func scratchFills(w *world) {
+	full := protocol.JobResult{Failure: &protocol.Failure{Cause: protocol.CauseVolumeFull}}
+	w.LargeClaim(w.t, w.ns, "c1-3")
+	b := w.backup("b1", nil)
+	size := func() string {
+		w.await(b, api.ReasonBackupJobPending)
+		return w.ScratchSize(w.t, w.ns, b.Status.JobName)
+	}
+	w.Expect(size()).To(Equal("50Gi"))
+	w.FinishJob(w.t, w.ns, b.Status.JobName, full)
+	w.awaitEvent(corev1.EventTypeWarning, api.ReasonBackupRetrying)
+	w.Eventually(size).Should(Equal("100Gi"))
+	w.FinishJob(w.t, w.ns, b.Status.JobName, stored)
+	w.await(b, api.ReasonBackupCompleted)
+
+	b = w.backup("explicit", func(s *api.BackupSpec) {
+		s.JobTemplate = &api.JobTemplate{Scratch: &api.ScratchVolume{Size: new(resource.MustParse("5Gi"))}}
+	})
+	w.Expect(size()).To(Equal("5Gi"))
+	w.FinishJob(w.t, w.ns, b.Status.JobName, full)
+	w.await(b, string(protocol.CauseVolumeFull))
+}
+
 const roleAnnotation = "eks.amazonaws.com/role-arn"
 
 func withIdentity(c *api.Cluster) {

@@ -43,6 +43,7 @@ func TestOnAnAPIServer(t *testing.T) {
 		"a Job that has not started follows a change of primary": {nil, changedPrimary},
 		"a Backup's wrong template does not block its deletion":  {nil, deleteWithWrongTemplate},
 		"an evicted backup ends with its Cluster":                {nil, evictedWithoutCluster},
+		"a full scratch volume is replaced by a larger one":      {nil, scratchFills},
 		"the scratch volume fits the donor and is not retained":  {retainedScratch, scratchVolume},
 
 		"a delete Job keeps the settings of a deleted Cluster": {withIdentity, deleteWithFormerSettings},

@@ -204,7 +204,7 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 	})
 	return addSnapshot(jobs.Spec{
 		Name: b.Status.JobName, Owner: b, Cluster: c, Current: current, Store: b.Status.Store, Template: template(b, c),
-		Source: jobs.Source{Instance: donor.Instance, Volumes: report.Volumes}, Architecture: cpuarch.ToClone(c, &report),
+		Source: jobs.Source{Instance: donor.Instance, Report: &report}, Retries: b.Status.Retries, Architecture: cpuarch.ToClone(c, &report),
 		Epoch: r.epoch(b, c),
 		Job: protocol.Job{Destination: destination, Backup: &protocol.BackupJob{
 			ID: b.Status.BackupID, Name: b.Name, Donor: donor, Server: jobs.ServerSettings(c),

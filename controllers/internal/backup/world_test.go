@@ -85,6 +85,7 @@ func newWorld(t *testing.T, server *apitest.Server, change func(*api.Cluster)) *
 
 func (w *world) Report(_ types.NamespacedName, instance string) (protocol.Report, time.Duration, bool) {
 	r := *healthyReports()[instance]
+	r.Volumes = apitest.FortyGiBUsed()
 	if r.ClusterUID = string(w.cluster.UID); !w.oldManagers.Load() {
 		r.Capabilities = protocol.Capabilities()
 	}

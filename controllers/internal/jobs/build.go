@@ -63,6 +63,8 @@ type Spec struct {
 	Former *Settings
 	// Source sizes the scratch volume of a backup or verify Job.
 	Source Source
+	// Retries counts the earlier attempts. Each enlarges the scratch volume.
+	Retries int32
 	// Architecture is that of the instance that the Job clones, if it matters.
 	Architecture cpuarch.Name
 	// Epoch is set for a Job that copies an instance.
@@ -147,9 +149,8 @@ type builder struct {
 	cluster       *api.Cluster
 	template      *api.JobTemplate
 	operatorImage string
-	// dataSize is the least default size of the scratch volume, in bytes.
-	dataSize int64
-	snapshot *api.BackupSnapshot
+	usage         usage
+	snapshot      *api.BackupSnapshot
 	// storeClaim is the claim of a volume store; zero if it does not exist.
 	storeClaim corev1.PersistentVolumeClaim
 }
@@ -170,18 +171,15 @@ func newBuilder(s Spec, operatorImage string) builder {
 
 // job has no owner yet.
 func (b builder) job() *batchv1.Job {
-	ttl, deadline := api.DefaultJobTTL, api.DefaultJobDeadline
+	ttl := api.DefaultJobTTL
 	if t := b.template.TTL; t != nil {
 		ttl = t.Duration
-	}
-	if d := b.template.Deadline; d != nil && d.Duration > 0 {
-		deadline = d.Duration
 	}
 	job := &batchv1.Job{
 		ObjectMeta: b.metadata(),
 		Spec: batchv1.JobSpec{
 			BackoffLimit:            new(int32(0)),
-			ActiveDeadlineSeconds:   new(int64(seconds(deadline))),
+			ActiveDeadlineSeconds:   b.deadline(),
 			TTLSecondsAfterFinished: new(seconds(max(ttl, api.DefaultJobTTL))),
 			Template:                b.pod(),
 		},
@@ -195,6 +193,9 @@ func (b builder) job() *batchv1.Job {
 	job.Annotations[annotationSettings] = settingsDigest(cmp.Or(b.Current, b.cluster))
 	if b.Epoch != (Epoch{}) {
 		job.Annotations[annotationEpoch] = b.Epoch.encode()
+	}
+	if b.scratchGrows() {
+		job.Annotations[annotationScratchGrows] = "true"
 	}
 	job.Annotations[annotationTTL] = strconv.Itoa(int(seconds(ttl)))
 	return job

@@ -37,14 +37,15 @@ type State struct {
 	// FailureSeen is the time given to RecordFailure; zero before that.
 	FailureSeen time.Time
 
-	settings string
-	epoch    Epoch
+	settings     string
+	epoch        Epoch
+	scratchGrows bool
 }
 
 // placedWithin keeps errors and remedies out of the status of a healthy Job, whose Pod briefly waits for its scratch volume.
 const placedWithin = 5 * time.Second
 
-// MaxRetries is how often a backup, a verification or a restore starts again after an interruption.
+// MaxRetries is how often a backup, a verification or a restore starts again.
 const MaxRetries = 5
 
 // Interrupted reports whether the Job's Pod was evicted, deleted or killed, so that another attempt may succeed.
@@ -52,8 +53,19 @@ func (s State) Interrupted() bool {
 	return s.Result != nil && s.Result.Failure != nil && s.Result.Failure.Cause == protocol.CauseInterrupted
 }
 
+// Retryable reports whether the Job was interrupted, or needs the larger scratch volume that a retry gets.
+func (s State) Retryable() bool { return s.Interrupted() || s.outgrewScratch() }
+
+// RetryMessage returns why a failed Job starts again.
+func (s State) RetryMessage() string {
+	if s.outgrewScratch() {
+		return "the scratch volume was too small, so the next Job gets a larger one"
+	}
+	return s.Result.Failure.Message
+}
+
 // Observe reads the Job and its Pod from the API server. Pods are not watched: call it again while there is no result.
-// Its only write is that of fallBackToTag.
+// Its only writes are those of fallBackToTag and expireIfStuck.
 func (r *Runner) Observe(ctx context.Context, namespace, name string) (State, error) {
 	job, err := r.job(ctx, namespace, name)
 	if job == nil {
@@ -64,11 +76,15 @@ func (r *Runner) Observe(ctx context.Context, namespace, name string) (State, er
 		return State{}, err
 	}
 	result, err := r.result(ctx, job, pods)
+	if result == nil && err == nil {
+		err = r.expireIfStuck(ctx, job, pods)
+	}
 	if err != nil {
 		return State{}, err
 	}
 	state := State{Exists: true, Created: job.CreationTimestamp.Time, Result: result, settings: job.Annotations[annotationSettings]}
 	state.epoch = decodeEpoch(job.Annotations[annotationEpoch])
+	state.scratchGrows = job.Annotations[annotationScratchGrows] != ""
 	state.FailureSeen, _ = time.Parse(time.RFC3339Nano, job.Annotations[annotationFailureSeen]) // zero if absent or invalid
 	switch {
 	case state.Result != nil:

@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"path"
+	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -99,6 +100,11 @@ func (b builder) env() []corev1.EnvVar {
 		vars = append(vars, corev1.EnvVar{Name: "CNMSQL_MEMORY_LIMIT", ValueFrom: &corev1.EnvVarSource{
 			ResourceFieldRef: &corev1.ResourceFieldSelector{Resource: "limits.memory"},
 		}})
+	} else if request := b.template.Resources.Requests.Memory(); !request.IsZero() {
+		vars = append(vars, corev1.EnvVar{Name: "CNMSQL_MEMORY_REQUEST", Value: strconv.FormatInt(request.Value(), 10)})
+	}
+	if b.scratchGrows() {
+		vars = append(vars, corev1.EnvVar{Name: "CNMSQL_SCRATCH_GROWS", Value: "true"})
 	}
 	vars = append(vars, objects.FlavorEnv(b.cluster)...)
 	for i := range b.cluster.Spec.Env {
@@ -120,6 +126,7 @@ func (b builder) addServer(pod *corev1.PodSpec) {
 	main := &pod.Containers[0]
 	main.Image, main.ImagePullPolicy = b.cluster.Spec.ImageName, b.cluster.Spec.ImagePullPolicy
 	main.Command = []string{objects.PathController + "/instance", "job"}
+	main.ReadinessProbe = progressProbe()
 	for _, m := range install.VolumeMounts {
 		mount(pod, m.Name, m.MountPath, emptyDir())
 	}

@@ -53,7 +53,7 @@ func (r *Runner) Start(ctx context.Context, s Spec) error {
 		err = r.restoreAccount(ctx, b.cluster, s.Owner)
 	}
 	if err == nil && needsServer(s.Job) {
-		b.dataSize, err = r.dataSize(ctx, s.Owner.GetNamespace(), s.Source)
+		b.usage, err = r.usage(ctx, s.Owner.GetNamespace(), s.Source)
 	}
 	if err == nil {
 		err = r.resolveSnapshot(ctx, &b)

@@ -4,64 +4,18 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/protocol"
 )
 
 const annotationDefaultClass = "storageclass.kubernetes.io/is-default-class"
-
-// Source is the instance whose data a scratch volume must hold.
-type Source struct {
-	Instance string
-	// Volumes are from its last report; empty without one.
-	Volumes []protocol.Volume
-	// Snapshot is the VolumeSnapshot from which the scratch volume is created, if any.
-	Snapshot string
-}
-
-// dataSize is the space that a copy of the source's data needs, in bytes; 0 if its PVC does not exist.
-func (r *Runner) dataSize(ctx context.Context, namespace string, s Source) (int64, error) {
-	if s.Instance == "" {
-		return 0, nil
-	}
-	claim := &corev1.PersistentVolumeClaim{}
-	if err := r.Live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: s.Instance}, claim); err != nil {
-		return 0, ignoreNotFound("reading PersistentVolumeClaim", s.Instance, err)
-	}
-	return spaceFor(claim, s.Volumes), nil
-}
-
-// spaceFor is what the claim requests, or the data plus a quarter for the Job's own server and replay if that is more.
-// The capacity alone says little: a claim can be bound to a far larger volume.
-func spaceFor(claim *corev1.PersistentVolumeClaim, volumes []protocol.Volume) int64 {
-	const mebibyte = 1 << 20
-	// The Job's empty server and the file system's journal need this much, however small the data is.
-	const ownServer = 320 * mebibyte
-	requested, capacity := claim.Spec.Resources.Requests.Storage().Value(), claim.Status.Capacity.Storage().Value()
-	i := slices.IndexFunc(volumes, func(v protocol.Volume) bool { return v.Name == protocol.VolumeData })
-	if i < 0 {
-		return requested
-	}
-	v := volumes[i]
-	used := int64(min(v.SizeBytes-min(v.AvailableBytes, v.SizeBytes), math.MaxInt64/2)) // #nosec G115 -- bounded
-	if used > capacity {
-		// The volume is a directory on a shared file system, and the report includes the files of others.
-		return max(requested, capacity)
-	}
-	return max(requested, (used+max(used/4, ownServer)+mebibyte-1)/mebibyte*mebibyte)
-}
 
 // scratch takes only size and class from spec.storage: a pvcTemplate's volume name, selector or data source is meant
 // for an instance.
@@ -78,18 +32,6 @@ func (b builder) scratch() *corev1.PersistentVolumeClaimTemplate {
 		objects.FromSnapshot(&claim.Spec, *b.snapshot)
 	}
 	return claim
-}
-
-func (b builder) scratchSize() resource.Quantity {
-	if s := b.template.Scratch; s != nil && s.Size != nil {
-		return *s.Size
-	}
-	data, _ := b.cluster.VolumeSizes()
-	sizes := []resource.Quantity{data, *resource.NewQuantity(b.dataSize, resource.BinarySI)}
-	if grown := b.cluster.Status.GrownStorage; grown != nil && grown.Size != nil {
-		sizes = append(sizes, *grown.Size)
-	}
-	return slices.MaxFunc(sizes, func(a, b resource.Quantity) int { return a.Cmp(b) })
 }
 
 // scratchClass is nil for the default class. t may be nil.

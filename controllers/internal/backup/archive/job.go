@@ -28,16 +28,15 @@ func (p *pass) start(ctx context.Context, name string, job protocol.Job) error {
 		}
 	}
 	job.Destination = p.destination(store)
-	source := jobs.Source{Instance: c.Status.CurrentPrimary}
-	if primary := p.primary(); primary != nil {
-		source.Volumes = primary.Volumes
+	spec := jobs.Spec{
+		Name: name, Owner: c, Cluster: asPrimary(c), Current: c, Store: c.BackupStore(), Template: c.Spec.Backup.JobTemplate, Job: job,
+		Source: jobs.Source{Instance: c.Status.CurrentPrimary, Report: p.primary()},
 	}
 	if job.Verify != nil {
-		source.Snapshot = verification(p.next).VolumeSnapshot
+		run := verification(p.next)
+		spec.Source.Snapshot, spec.Retries = run.VolumeSnapshot, run.Retries
 	}
-	return p.Jobs.Start(ctx, jobs.Spec{
-		Name: name, Owner: c, Cluster: asPrimary(c), Current: c, Source: source, Store: c.BackupStore(), Template: c.Spec.Backup.JobTemplate, Job: job,
-	})
+	return p.Jobs.Start(ctx, spec)
 }
 
 // asPrimary is the Cluster with the primary's image and options. A Job must not depend on a change that a rollout has

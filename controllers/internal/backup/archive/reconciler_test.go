@@ -47,6 +47,7 @@ func TestOnAnAPIServer(t *testing.T) {
 			recovers(c, api.RecoveryConfiguration{Backup: &corev1.LocalObjectReference{Name: "nightly"}})
 		}, recoveryAfterRotation},
 		{"retention and verification follow a correction", archives, jobsFollowCorrection},
+		{"a verification that fills its volume gets a larger one", archives, verificationFillsScratch},
 		{"an evicted verification starts again on a volume that fits", archives, verificationEvicted},
 		{"a verification that is turned off leaves no alert", archives, verificationTurnedOff},
 		{"a volume store is served", func(c *api.Cluster) { c.Spec.Backup.Store = volume }, volumeStore},

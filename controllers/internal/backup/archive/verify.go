@@ -126,9 +126,9 @@ func (p *pass) followVerification(ctx context.Context, run *api.VerificationStat
 	case needed != "" && needed != run.VolumeSnapshot:
 		// The plan changes again only if a backup completes or is lost meanwhile.
 		run.JobName, run.VolumeSnapshot, run.Progress = p.verifyJobName(run.JobName), needed, nil
-	case state.Interrupted() && run.Retries < jobs.MaxRetries:
+	case state.Retryable() && run.Retries < jobs.MaxRetries:
 		run.JobName, run.Retries, run.Progress = p.verifyJobName(run.JobName), run.Retries+1, nil
-		p.warn("verify", api.ReasonBackupRetrying, "the verification starts again: %s", state.Result.Failure.Message)
+		p.warn("verify", api.ReasonBackupRetrying, "the verification starts again: %s", state.RetryMessage())
 	case state.Result != nil:
 		recordVerification(p.facts, p.next, state.Result)
 	case state.Waiting != "":

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/testing/apitest"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -44,6 +45,21 @@ func verificationEvicted(w *world) {
 	w.finish("verify", protocol.JobResult{Verify: &protocol.VerifyResult{}})
 	w.settle()
 	w.Expect(w.condition(api.ConditionBackupVerified)).To(Equal("True/Verified"))
+}
+
+func verificationFillsScratch(w *world) {
+	w.establish()
+	w.LargeClaim(w.t, w.cluster.Namespace, "c1-1")
+	w.report("c1-1", func(r *protocol.Report) { r.Volumes = apitest.FortyGiBUsed() })
+	w.requestVerification("1")
+	for _, size := range []string{"50Gi", "100Gi", "200Gi", "400Gi", "800Gi", "1Ti"} {
+		name, _ := w.job("verify")
+		w.Expect(w.ScratchSize(w.t, w.cluster.Namespace, name)).To(Equal(size))
+		w.Expect(w.condition(api.ConditionBackupVerified)).To(Equal("Unknown/Verifying"))
+		w.finish("verify", protocol.JobResult{Failure: &protocol.Failure{Cause: protocol.CauseVolumeFull}})
+		w.settle()
+	}
+	w.Expect(w.condition(api.ConditionBackupVerified)).To(Equal("False/VolumeFull"))
 }
 
 func verificationTurnedOff(w *world) {

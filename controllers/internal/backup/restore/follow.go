@@ -39,9 +39,9 @@ func (p *pass) follow(ctx context.Context) error {
 		return p.complete(ctx, job.Result.Restore)
 	case p.cluster == nil:
 		return p.abort(ctx, statef(api.ReasonBackupCanceled, "Cluster %s was deleted", p.restore.Spec.Cluster.Name))
-	case job.Interrupted() && p.next.Retries < jobs.MaxRetries:
+	case job.Retryable() && p.next.Retries < jobs.MaxRetries:
 		p.next.Retries, p.next.Progress = p.next.Retries+1, nil
-		return p.commit(ctx, statef(api.ReasonBackupRetrying, "%s; retry %d of %d", job.Result.Failure.Message, p.next.Retries, jobs.MaxRetries))
+		return p.commit(ctx, statef(api.ReasonBackupRetrying, "%s; retry %d of %d", job.RetryMessage(), p.next.Retries, jobs.MaxRetries))
 	case job.NeededSnapshot() != "" && job.NeededSnapshot() != p.next.VolumeSnapshot && p.next.Retries < jobs.MaxRetries:
 		if p.next.VolumeSnapshot != "" { // The plan has changed, as after a new backup.
 			p.next.Retries++

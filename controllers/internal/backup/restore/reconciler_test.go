@@ -87,6 +87,7 @@ func (w *world) promote() {
 func (w *world) Report(types.NamespacedName, string) (protocol.Report, time.Duration, bool) {
 	r := protocol.Report{ClusterUID: string(w.cluster.UID), MySQL: &protocol.MySQL{}, Capabilities: protocol.Capabilities()}
 	r.Role.Generation = w.cluster.Status.CurrentPrimaryGeneration
+	r.Volumes = apitest.FortyGiBUsed()
 	return r, 0, true
 }
 
@@ -173,6 +174,14 @@ func TestReconciler(t *testing.T) {
 			w.Expect(w.finish(w.restore.Status.JobName, published)).To(Equal(api.ReasonBackupCompleted))
 			w.Expect(w.restore.Status).To(And(HaveField("Rows", int64(7)), HaveField("Retries", int32(1))))
 			w.expectReleased(api.RestoreCompleted)
+		},
+		"a full scratch volume is replaced by a larger one": func(w *world) {
+			w.LargeClaim(w.t, w.restore.Namespace, w.cluster.Status.CurrentPrimary)
+			w.start()
+			w.FinishJob(w.t, w.restore.Namespace, w.restore.Status.JobName, protocol.JobResult{Failure: &protocol.Failure{Cause: protocol.CauseVolumeFull}})
+			w.start()
+			w.Expect(w.ScratchSize(w.t, w.restore.Namespace, w.restore.Status.JobName)).To(Equal("100Gi"))
+			w.Expect(w.finish(w.restore.Status.JobName, published)).To(Equal(api.ReasonBackupCompleted))
 		},
 		"a Job that needs a snapshot starts again from it": func(w *world) {
 			w.InstallSnapshots(w.t)

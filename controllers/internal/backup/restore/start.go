@@ -129,9 +129,7 @@ func (p *pass) jobSpec(ctx context.Context) (jobs.Spec, error) {
 	}
 	job, primary := spec.Job.Restore, p.cluster.Status.CurrentPrimary
 	job.Server, spec.Source.Instance = jobs.ServerSettings(spec.Cluster), primary
-	if report := p.reports[primary]; report != nil {
-		spec.Source.Volumes = report.Volumes
-	}
+	spec.Source.Report, spec.Retries = p.reports[primary], p.next.Retries
 	if job.Source, spec.Store, err = p.source(ctx); err != nil {
 		return spec, err
 	}

@@ -57,7 +57,7 @@ func Take(ctx context.Context, repo *repository.Repository, space scratch.Scratc
 	}
 	copyDonor, describe := b.clone, b.describe
 	if w.Dialect.DataTools() != nil {
-		b.tools = mariabackup.Tools{Dialect: w.Dialect, Reaper: w.Reaper, Program: space.Program, Log: w.Log}
+		b.tools = mariabackup.Tools{Dialect: w.Dialect, Reaper: w.Reaper, Program: space.Program, PrepareMemory: w.Memory.BufferPool(), Log: w.Log}
 		copyDonor, describe = b.stream, b.adoptPosition
 	}
 	inspect := func(ctx context.Context) error { return b.inspect(ctx, describe) }
@@ -117,8 +117,7 @@ func (b *taker) inspect(ctx context.Context, describe func(context.Context, *scr
 		return fmt.Errorf("removing the donor's replication settings: %w", err)
 	}
 	if b.job.Checksums {
-		b.progress.Start(protocol.StepChecking, 0)
-		if b.checksums, err = recovery.ReadChecksums(ctx, s); err != nil {
+		if b.checksums, err = recovery.ReadChecksums(ctx, s, b.progress); err != nil {
 			return err
 		}
 	}

@@ -49,7 +49,7 @@ func (b *taker) copyDonor(ctx context.Context, space scratch.Scratch) (err error
 	if b.copyDir = filepath.Join(b.work.Dir, "copy"); b.work.Dialect.DataTools() == nil {
 		return b.clone(ctx)
 	}
-	b.tools = mariabackup.Tools{Dialect: b.work.Dialect, Reaper: b.work.Reaper, Program: space.Program, Log: b.work.Log}
+	b.tools = mariabackup.Tools{Dialect: b.work.Dialect, Reaper: b.work.Reaper, Program: space.Program, PrepareMemory: space.Memory.BufferPool(), Log: b.work.Log}
 	return b.stream(ctx)
 }
 

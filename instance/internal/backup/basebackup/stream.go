@@ -15,8 +15,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/format"
@@ -27,11 +25,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-const (
-	connectTimeout = 10 * time.Second
-	// fullBelow is the free space, in bytes, below which a failed copy is attributed to the scratch volume.
-	fullBelow = 16 << 20
-)
+const connectTimeout = 10 * time.Second
 
 // stream fills copyDir from the donor's mariadb-backup stream, and prepares it.
 func (b *taker) stream(ctx context.Context) error {
@@ -51,7 +45,7 @@ func (b *taker) stream(ctx context.Context) error {
 		switch donor := b.job.Donor.Instance; {
 		case err == nil:
 			return program.RecordVersion(b.copyDir, version)
-		case isFull(b.work.Dir):
+		case scratch.IsFull(b.work.Dir):
 			return protocol.Failf(protocol.CauseVolumeFull, "copying %s: %v; raise jobTemplate.scratch.size", donor, err)
 		case failures >= cloneAttempts, errors.As(err, new(*tls.CertificateVerificationError)):
 			return protocol.Failf(protocol.CauseCloneFailed, "copying %s: %v", donor, err)
@@ -128,11 +122,6 @@ func donorClient(d protocol.Donor) (*http.Client, error) {
 		DialContext:            (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: connectTimeout, ResponseHeaderTimeout: time.Minute,
 		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots, Certificates: []tls.Certificate{certificate}},
 	}}, nil
-}
-
-func isFull(dir string) bool {
-	var s unix.Statfs_t
-	return unix.Statfs(dir, &s) == nil && s.Bavail*uint64(max(s.Bsize, 0)) < fullBelow
 }
 
 // adoptPosition stores the stream's position in the copy, whose own is that of the donor's last replicated transaction.

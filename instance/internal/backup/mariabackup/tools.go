@@ -28,7 +28,9 @@ type Tools struct {
 	Program func(name string, args ...string) mysqld.Command
 	// DataDir returns the local server's data directory, for Stream. Nil leaves the buffer pool dump out.
 	DataDir func() string
-	Log     logr.Logger
+	// PrepareMemory is the buffer pool of Prepare, in bytes; 0 for the program's default.
+	PrepareMemory int64
+	Log           logr.Logger
 }
 
 // logCopyInterval is in milliseconds. At its end, a copy blocks commits until it has polled the redo log once more, which
@@ -144,7 +146,11 @@ func (r *trackedReader) Read(p []byte) (int, error) {
 func (t Tools) Prepare(ctx context.Context, dir string) (gtid.Set, error) {
 	name := t.Dialect.DataTools().Backup
 	options := "--defaults-file=" + filepath.Join(dir, "backup-my.cnf") // the donor's page size and tablespace layout
-	if err := t.Runner().Run(ctx, name, options, "--prepare", "--target-dir="+dir); err != nil {
+	args := []string{options, "--prepare", "--target-dir=" + dir}
+	if t.PrepareMemory > 0 {
+		args = append(args, fmt.Sprintf("--use-memory=%d", t.PrepareMemory))
+	}
+	if err := t.Runner().Run(ctx, name, args...); err != nil {
 		return gtid.Set{}, err
 	}
 	if err := restorePoolDump(dir); err != nil {

@@ -39,6 +39,8 @@ type Backup struct {
 	From Cursor
 	// Reached is called between parts, when everything before the cursor is written. It may be nil.
 	Reached func(Cursor) error
+	// WriteBack is for a caller that will sync. The disk then works during the download, instead of taking turns with it.
+	WriteBack bool
 }
 
 // Unpack writes the files into a directory, and returns the sum of their sizes. Without From, the directory must be
@@ -49,7 +51,7 @@ func (b Backup) Unpack(ctx context.Context, dir string) (int64, error) {
 		return 0, fmt.Errorf("opening the data directory: %w", err)
 	}
 	defer func() { _ = root.Close() }()
-	out := &directory{root: root}
+	out := &directory{root: root, writeBack: b.WriteBack}
 	size, err := b.run(ctx, out.write)
 	return size, errors.Join(err, out.close())
 }
@@ -207,9 +209,10 @@ func (u *unpacker) verify(file record, want []byte) error {
 
 // directory writes records, and keeps the last file open.
 type directory struct {
-	root *os.Root
-	path string
-	file *os.File
+	root      *os.Root
+	path      string
+	file      *os.File
+	writeBack bool
 }
 
 func (d *directory) write(r record, data []byte) (err error) {
@@ -229,6 +232,10 @@ func (d *directory) write(r record, data []byte) (err error) {
 		return d.file.Truncate(r.size)
 	}
 	_, err = d.file.WriteAt(data, r.offset)
+	// The kernel merges small writes better if they are left to it.
+	if d.writeBack && len(data) >= blockSize {
+		startWriteBack(d.file, r.offset, int64(len(data)))
+	}
 	return err
 }
 

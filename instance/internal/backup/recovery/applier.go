@@ -29,6 +29,8 @@ type applier struct {
 	server *Server
 	dir    string
 	meter  *transfer.Meter
+	// volumeGrows is as in scratch.Host.
+	volumeGrows bool
 	// total and done count transactions; size is that of the done ones.
 	total, done uint64
 	size        int64
@@ -62,6 +64,8 @@ func (a *applier) apply(ctx context.Context, b relay.Batch) error {
 		return a.server.afterDDL(ctx)
 	case stop == nil:
 		return nil
+	case a.volumeGrows && stop.mayLackSpace():
+		return protocol.Failf(protocol.CauseVolumeFull, "the applier stopped with error %d: %s", stop.errno, stop.message)
 	}
 	retry, err := a.adapt(ctx, b, stop)
 	switch {

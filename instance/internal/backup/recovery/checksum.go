@@ -7,8 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/instance/flavor"
+	"golang.org/x/sync/errgroup"
+
 	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -21,23 +23,40 @@ const UserTables = "SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name, ENGINE AS eng
 // Checksums are the results of CHECKSUM TABLE by quoted table name. They are stored as JSON.
 type Checksums map[string]string
 
-// ReadChecksums reads every InnoDB table of the user. A clone has no rows of other engines.
-func ReadChecksums(ctx context.Context, s *scratch.Server) (Checksums, error) {
-	tables, err := s.Rows(ctx, UserTables+" AND ENGINE = 'InnoDB'")
+// ReadChecksums reads every InnoDB table of the user, several at a time. A clone has no rows of other engines.
+func ReadChecksums(ctx context.Context, s *scratch.Server, progress transfer.Report) (Checksums, error) {
+	meter := progress.Start(protocol.StepChecking, 0)
+	scans, err := planScans(ctx, s)
 	if err != nil {
-		return nil, fmt.Errorf("listing the tables: %w", err)
+		return nil, err
 	}
-	sums := Checksums{}
-	for _, t := range tables {
-		name := flavor.Identifier(t["db"]) + "." + flavor.Identifier(t["name"])
-		rows, err := s.Rows(ctx, "CHECKSUM TABLE "+name)
-		if err != nil {
-			return nil, fmt.Errorf("computing the checksum of %s: %w", name, err)
-		}
-		// The checksum is NULL, here empty, for a table without a tablespace.
-		for _, row := range rows {
-			sums[name] = row["Checksum"]
-		}
+	scanned, stop := meterScans(ctx, s, scans, meter)
+	defer stop()
+	sessions, release := s.Readers(ctx)
+	defer release()
+	queue := make(chan *scan, len(scans))
+	for i := range scans {
+		queue <- &scans[i]
+	}
+	close(queue)
+	group, reading := errgroup.WithContext(ctx)
+	for _, session := range sessions {
+		group.Go(func() error {
+			for t := range queue {
+				if err := session.QueryRowContext(reading, "CHECKSUM TABLE "+t.name).Scan(new(string), &t.checksum); err != nil { // #nosec G202 -- quoted
+					return fmt.Errorf("computing the checksum of %s: %w", t.name, err)
+				}
+				scanned(t.size)
+			}
+			return nil
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return nil, s.Explain(ctx, err)
+	}
+	sums := make(Checksums, len(scans))
+	for _, t := range scans {
+		sums[t.name] = t.checksum.String
 	}
 	return sums, nil
 }

@@ -63,7 +63,10 @@ func (r Restore) replay(ctx context.Context, s *Server, want gtid.Set) error {
 		})
 	})
 	group.Go(func() error {
-		a := applier{server: s, dir: r.relayDir(), meter: meter, total: want.Count(), interrupted: func() error { return context.Cause(ctx) }}
+		a := applier{
+			server: s, dir: r.relayDir(), meter: meter, volumeGrows: r.Host.VolumeGrows, total: want.Count(),
+			interrupted: func() error { return context.Cause(ctx) },
+		}
 		statements, cancel := r.lingering(ctx)
 		defer cancel()
 		for next := range batches {

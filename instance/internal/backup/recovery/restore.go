@@ -45,6 +45,9 @@ func (r Restore) Unpack(ctx context.Context) error {
 		_, err := snapshot.Open(ctx, r.Host, r.Plan.Base.Snapshot, r.DataDir, r.LogDir)
 		return err
 	}
+	if err := r.checkSpace(); err != nil {
+		return err
+	}
 	base := r.Plan.Base
 	backup := repository.Files(r.Repository, base, from.Unpacked, r.Progress.Start(protocol.StepRestoring, repository.StoredSize(base)))
 	if r.Resumable {
@@ -52,6 +55,16 @@ func (r Restore) Unpack(ctx context.Context) error {
 	}
 	size, err := backup.Unpack(ctx, r.DataDir)
 	return repository.CheckSize(base, size, err)
+}
+
+// checkSpace asks for a larger volume before hours of download would fill this one. If there is none to be had, the
+// download is tried: the size includes holes, and a file system may compress.
+func (r Restore) checkSpace() error {
+	base := r.Plan.Base
+	if free := scratch.FreeSpace(r.DataDir); r.Host.VolumeGrows && base.Snapshot == "" && base.DataSize > free {
+		return protocol.Failf(protocol.CauseVolumeFull, "backup %s has %d MiB, and the scratch volume has %d MiB free", base.ID, base.DataSize>>20, free>>20)
+	}
+	return nil
 }
 
 // Start starts the server on the unpacked data and checks that it has the base backup's transactions.

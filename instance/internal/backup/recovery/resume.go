@@ -128,6 +128,7 @@ func (r Restore) save(c checkpoint) error {
 // unpackResumably saves a checkpoint at intervals, and when the download is interrupted.
 func (r Restore) unpackResumably(ctx context.Context, backup pack.Backup) error {
 	reached, savedAt, unsynced := backup.From, time.Now(), false
+	backup.WriteBack = true
 	backup.Reached = func(c pack.Cursor) error {
 		if reached = c; time.Since(savedAt) < checkpointEvery {
 			return nil

@@ -88,6 +88,13 @@ type stopped struct {
 	message string
 }
 
+// mayLackSpace reports whether a full volume gives this error. The volume does not show it: a failed ALTER TABLE frees its
+// space at once.
+func (s *stopped) mayLackSpace() bool {
+	const errWrite, errDiskFull, errWriteFile, errEngine, errTableFull, errTemporaryFile, errDiskFullNoWait = 3, 1021, 1026, 1030, 1114, 1878, 3675
+	return slices.Contains([]uint16{errWrite, errDiskFull, errWriteFile, errEngine, errTableFull, errTemporaryFile, errDiskFullNoWait}, s.errno)
+}
+
 // lacksRowOf returns the table for which the applier found no row to change, or one in the way, if it is among the
 // candidates. The server names the table only in the message, which is never translated.
 func (s *stopped) lacksRowOf(candidates []Table) (Table, bool) {

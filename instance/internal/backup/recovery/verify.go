@@ -94,6 +94,9 @@ func (v *verification) run(ctx context.Context, queries []string) error {
 			return err
 		}
 	}
+	if err := v.checkSpace(); err != nil {
+		return err
+	}
 	// A snapshot has no parts, and its backup Job has opened it.
 	if v.Plan.Base.ID != v.newest.ID && v.newest.Snapshot == "" {
 		// A recovery would use the newest base, so its parts must be intact too.
@@ -140,7 +143,7 @@ func (v *verification) compare(ctx context.Context, s *Server) error {
 	v.Progress.Start(protocol.StepChecking, 0)
 	var text []byte
 	err := transfer.Retry(ctx, func() (err error) {
-		text, err = v.Repository.Part(ctx, nil, base.ID, len(base.Parts), *base.Checksums)
+		text, err = repository.Checksums(ctx, v.Repository, base)
 		return err
 	})
 	if err != nil {
@@ -150,7 +153,7 @@ func (v *verification) compare(ctx context.Context, s *Server) error {
 	if err := json.Unmarshal(text, &recorded); err != nil {
 		return protocol.Failf(protocol.CauseObjectDamaged, "reading the checksums of backup %s: %v", base.ID, err)
 	}
-	restored, err := ReadChecksums(ctx, s.Server)
+	restored, err := ReadChecksums(ctx, s.Server, v.Progress)
 	if err != nil {
 		return err
 	}

@@ -44,6 +44,19 @@ func (r *Repository) Part(ctx context.Context, dst []byte, backupID string, n in
 	return r.decode(dst, key, stored, p, format.MaxPart)
 }
 
+// maxChecksums bounds the text of a backup's checksums, in bytes. 200,000 tables with the longest names fit.
+const maxChecksums = 256 << 20
+
+// Checksums reads and verifies the table checksums of a backup that has them.
+func Checksums(ctx context.Context, r *Repository, m format.Manifest) ([]byte, error) {
+	key := format.PartKey(m.ID, len(m.Parts))
+	stored, err := r.fetch(ctx, nil, key, *m.Checksums)
+	if err != nil {
+		return nil, err
+	}
+	return r.decode(nil, key, stored, *m.Checksums, maxChecksums)
+}
+
 // fetch reads a part as it is stored. The result reuses dst.
 func (r *Repository) fetch(ctx context.Context, dst []byte, key string, p format.Part) ([]byte, error) {
 	if p.Size <= 0 || p.Size > maxStoredPart {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/go-logr/logr"
 
@@ -22,9 +23,9 @@ import (
 	"cnmsql.co/operator/internal/sql/randompassword"
 )
 
-// small keeps a Job's server within a fixed amount of memory and scratch space, whatever the Cluster's parameters say.
+// small fixes what a Job's server needs besides its data and its buffer pool, whatever the Cluster's parameters say.
 var small = []string{
-	"--innodb-buffer-pool-size=128M", "--innodb-log-buffer-size=16M", "--loose-innodb-log-file-size=48M",
+	"--innodb-log-buffer-size=16M", "--loose-innodb-log-file-size=48M",
 	"--key-buffer-size=1M", "--max-connections=20", "--table-open-cache=400", "--table-open-cache-instances=1",
 	"--innodb-read-io-threads=4", // the default follows the node's CPUs, and uses up its fs.aio-max-nr
 }
@@ -39,7 +40,11 @@ type Scratch struct {
 	// Dir is the scratch volume, RunDir takes the socket and the option file, TmpDir the server's temporary files
 	// (default: on the scratch volume, since replaying an ALTER TABLE may need as much space as the table).
 	Dir, RunDir, TmpDir string
-	Log                 logr.Logger
+	// Memory, VolumeGrows and StartTimeout are passed to the Host.
+	Memory       Memory
+	VolumeGrows  bool
+	StartTimeout time.Duration
+	Log          logr.Logger
 }
 
 // Workspace is an empty data directory and the server for it.
@@ -88,7 +93,8 @@ func (s Scratch) Prepare(ctx context.Context, settings protocol.ServerSettings) 
 		return Workspace{}, fmt.Errorf("writing the option file: %w", err)
 	}
 	w.Host = Host{Dialect: server.Dialect(), Reaper: s.Reaper, Command: s.Mysqld("--defaults-file=" + cnf), RunDir: s.RunDir, Volume: s.Dir, Log: s.Log}
-	w.Command.Args = slices.Concat(w.Command.Args, mycnf.StartArgs(text), small, w.Dialect.Recovery().Small)
+	w.Command.Args = slices.Concat(w.Command.Args, mycnf.StartArgs(text), small, w.Dialect.Recovery().Small, s.Memory.options(w.Dialect))
+	w.Memory, w.VolumeGrows, w.StartTimeout = s.Memory, s.VolumeGrows, s.StartTimeout
 	w.Server, w.namedZone = Describe(in), mycnf.NamedTimeZoneIn(text)
 	return w, nil
 }

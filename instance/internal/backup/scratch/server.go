@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"database/sql"
+	sqldriver "database/sql/driver"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -25,6 +26,8 @@ import (
 // ServerID is the server's server_id.
 const ServerID = "4294967295"
 
+const sessionSettings = "SET SESSION sql_mode = '', sql_safe_updates = OFF, completion_type = 0, sql_log_bin = 0"
+
 // overrides follow the option file on the command line, so they win over it.
 var overrides = []string{
 	"--skip-networking", "--skip-log-bin", "--read-only=OFF", "--autocommit=ON",
@@ -44,6 +47,9 @@ type Host struct {
 	RunDir string
 	// Volume is where the volume with the data directory is mounted. It may be a copy of a volume snapshot.
 	Volume string
+	// VolumeGrows is set if protocol.CauseVolumeFull leads to another attempt on a larger volume.
+	VolumeGrows bool
+	Memory      Memory
 	// StartTimeout bounds the wait for the first connection. Default: an hour.
 	StartTimeout time.Duration
 	Log          logr.Logger
@@ -103,8 +109,42 @@ func (s *Server) connect(ctx context.Context, timeout time.Duration) error {
 	if err != nil {
 		return err
 	}
-	return s.Exec(ctx, "SET SESSION sql_mode = '', sql_safe_updates = OFF, completion_type = 0, sql_log_bin = 0")
+	return s.Exec(ctx, sessionSettings)
 }
+
+// Readers returns Session and further sessions with its settings, as many as may scan tables at once. There are fewer if
+// the server refuses a login, as it may after replayed account statements. release closes the further ones.
+func (s *Server) Readers(ctx context.Context) (sessions []*sql.Conn, release func()) {
+	sessions = []*sql.Conn{s.Session}
+	for len(sessions) < s.host.Memory.Readers() {
+		session, err := s.openSession(ctx)
+		if err != nil {
+			s.host.Log.Info("reading with fewer sessions", "sessions", len(sessions), "reason", err.Error())
+			break
+		}
+		sessions = append(sessions, session)
+	}
+	return sessions, func() {
+		for _, session := range sessions[1:] {
+			discard(session)
+		}
+	}
+}
+
+func (s *Server) openSession(ctx context.Context) (*sql.Conn, error) {
+	session, err := s.DB.Conn(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := session.ExecContext(ctx, sessionSettings); err != nil {
+		discard(session)
+		return nil, err
+	}
+	return session, nil
+}
+
+// discard closes a session instead of returning it to DB, whose sessions keep the server's settings.
+func discard(session *sql.Conn) { _ = session.Raw(func(any) error { return sqldriver.ErrBadConn }) }
 
 // Explain adds the server's exit to an error that it may have caused.
 func (s *Server) Explain(ctx context.Context, err error) error {

@@ -63,6 +63,8 @@ func (m *Meter) send() {
 		if p.Bytes > m.skipped {
 			p.SecondsLeft = int64(time.Since(m.started).Seconds() * float64(max(p.TotalBytes-p.Bytes, 0)) / float64(p.Bytes-m.skipped))
 		}
+	} else if p.Percent > 0 { // A dump knows its share, but not its size.
+		p.SecondsLeft = int64(time.Since(m.started).Seconds() * float64(max(100-p.Percent, 0)) / float64(p.Percent))
 	}
 	m.reported = time.Now()
 	m.report(p)

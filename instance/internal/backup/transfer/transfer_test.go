@@ -88,3 +88,15 @@ func TestAFullVolumeIsNamed(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestTheTimeLeftFollowsFromAPercentageAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var left int64
+		m := Report(func(p protocol.Progress) { left = p.SecondsLeft }).Start(protocol.StepDumping, 0)
+		time.Sleep(10 * time.Second)
+		m.Update(func(p *protocol.Progress) { p.Percent = 25 })
+		if left != 30 {
+			t.Errorf("%d s are left after a quarter took 10 s, want 30", left)
+		}
+	})
+}
