@@ -17,14 +17,22 @@ func recoveryProgress(name string, pr *protocol.Provision) string {
 	case pr.Step == protocol.StepPlanning:
 		return name + " is planning the recovery"
 	case pr.Step == protocol.StepRestoring:
-		return fmt.Sprintf("%s is restoring the base backup (%d %%)", name, percent)
+		return fmt.Sprintf("%s is restoring the base backup (%d %%%s)", name, percent, timeLeft(pr.Recovery))
 	case pr.Step != protocol.StepReplaying:
 		return ""
 	case pr.Recovery == nil || pr.Recovery.CommitTime.IsZero():
 		return fmt.Sprintf("%s is replaying binary logs (%d %%)", name, percent)
 	default:
-		return fmt.Sprintf("%s is replaying binary logs (%d %%, at %s)", name, percent, pr.Recovery.CommitTime.UTC().Format(time.RFC3339))
+		return fmt.Sprintf("%s is replaying binary logs (%d %%, at %s%s)", name, percent, pr.Recovery.CommitTime.UTC().Format(time.RFC3339), timeLeft(pr.Recovery))
 	}
+}
+
+// timeLeft returns the text that follows a step's percentage. It is empty below a minute, and for nil.
+func timeLeft(p *protocol.Progress) string {
+	if p == nil || p.SecondsLeft < 60 {
+		return ""
+	}
+	return fmt.Sprintf(", about %d min left", p.SecondsLeft/60)
 }
 
 // Percent is the percentage of the current step, in steps of ten to limit status writes.
@@ -50,9 +58,9 @@ func Progress(name string, i *snapshot.Instance) string {
 		case pr.Step == protocol.StepCheckingSource:
 			return name + " is checking the source"
 		case pr.Step == protocol.StepImporting:
-			return fmt.Sprintf("%s is importing the logical backup (%d %%)", name, Percent(pr))
+			return fmt.Sprintf("%s is importing the logical backup (%d %%%s)", name, Percent(pr), timeLeft(pr.Recovery))
 		case pr.Step == protocol.StepChecking:
-			return fmt.Sprintf("%s is checking the imported tables (%d %%)", name, Percent(pr))
+			return fmt.Sprintf("%s is checking the imported tables (%d %%%s)", name, Percent(pr), timeLeft(pr.Recovery))
 		case pr.Step == protocol.StepDumping:
 			return fmt.Sprintf("%s is copying the source's tables (about %d %%)", name, Percent(pr))
 		}

@@ -30,6 +30,9 @@ func TestLongRecoveryShowsItsProgressAndNoReplicaJoins(t *testing.T) {
 		"c1-1 is replaying binary logs (90 %, at 2030-01-02T03:04:05Z)": {
 			Step: protocol.StepReplaying, Recovery: &protocol.Progress{Percent: 99, CommitTime: Now},
 		},
+		"c1-1 is restoring the base backup (10 %, about 120 min left)": {
+			Step: protocol.StepRestoring, Recovery: &protocol.Progress{Percent: 10, SecondsLeft: 7200},
+		},
 	} {
 		w := recovering(pr).NotRecovered(api.ReasonProvisioning, "in progress")
 		w.Now = Now.Add(48 * time.Hour)
