@@ -78,7 +78,7 @@ type VerificationStatus struct {
 	// JobName is the Job of this run.
 	// +optional
 	JobName string `json:"jobName,omitempty"`
-	// Retries counts how often this run started again because its Job was killed, evicted or deleted.
+	// Retries counts how often this run started again, as after an eviction or a full scratch volume.
 	// +optional
 	Retries int32 `json:"retries,omitempty"`
 	// VolumeSnapshot is the source of the Job's scratch volume, if the run starts from a snapshot backup.

@@ -116,7 +116,7 @@ type JobTemplate struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('[0-9](ms|s|m|h)$')",message="use the unit s, m or h, such as 168h for a week"
 	// +optional
 	TTL *metav1.Duration `json:"ttl,omitempty"`
-	// Deadline is how long a Job may run before it fails. Default: 24h.
+	// Deadline is how long a Job may run before it fails. Default: until it stalls, or 24h if it only deletes.
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$`
 	// +kubebuilder:validation:MaxLength=16
@@ -151,7 +151,7 @@ type JobTemplate struct {
 
 // ScratchVolume is a volume that is deleted with its Pod.
 type ScratchVolume struct {
-	// Size of the volume. Default: the size of the data volume, and at least a quarter more than the data.
+	// Size of the volume. Default: at least a quarter more than the data, and more with each retry.
 	// +optional
 	Size *resource.Quantity `json:"size,omitempty"`
 	// StorageClass of the volume. Its reclaimPolicy should be Delete. Default: that of spec.storage.

@@ -19,7 +19,7 @@ const (
 	ReasonBackupJobPending = "JobPending"
 	// ReasonBackupRunning: the backup's Job is running.
 	ReasonBackupRunning = "Running"
-	// ReasonBackupRetrying: the Pod of the backup's Job was evicted or deleted, and the backup starts again.
+	// ReasonBackupRetrying: the backup's Job lost its Pod or filled its scratch volume, and the backup starts again.
 	ReasonBackupRetrying = "Retrying"
 	// ReasonBackupCompleted: the backup is in the store.
 	ReasonBackupCompleted = "Completed"
