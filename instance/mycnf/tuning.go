@@ -56,6 +56,9 @@ const (
 	maxIOByVolume  = 2000
 	// A busy MySQL server loads innodb_io_capacity pages a second. At this rate a quarter of the pool takes 128 s.
 	ioPerPoolGiB = 128
+	// From v3 on, the pool alone claims at most a third of a basic cloud volume's 3,000 IOPS. With the doublewrite buffer,
+	// that is a quarter of its 125 MiB/s.
+	maxIOByPool = 1000
 
 	// directPool is the buffer pool size from which the server does without the page cache.
 	directPool = gibibyte
@@ -107,7 +110,7 @@ func (in Input) applierTuning() []tuned {
 }
 
 func (in Input) innoDBTuning() []tuned {
-	own, pool, volume := in.Server.Tunables(), in.poolSize(), in.Tuning.Volume
+	own, volume := in.Server.Tunables(), in.Tuning.Volume
 	initial := in.initialMemory().Pool
 	var out []tuned
 	// The log keeps the space that it has, and grows only into a quarter of the free space. That is known only for the
@@ -116,8 +119,7 @@ func (in Input) innoDBTuning() []tuned {
 	if own.Redo != "" && redo > own.DefaultRedo {
 		out = append(out, number(own.Redo, redo, "innodb_dedicated_server", "innodb_log_file_size", "innodb_log_files_in_group"))
 	}
-	capacity := max(min(volume.Size/gibibyte*ioPerVolumeGiB, maxIOByVolume), pool/(gibibyte/ioPerPoolGiB))
-	capacity = min(max(capacity, minIOCapacity), maxIOCapacity)
+	capacity := in.ioCapacity()
 	out = append(out,
 		number("innodb_io_capacity", capacity, "innodb_io_capacity_max"),
 		number("innodb_io_capacity_max", max(2*capacity, own.DefaultIOCapacityMax), "innodb_io_capacity"))
@@ -132,6 +134,16 @@ func (in Input) innoDBTuning() []tuned {
 		}
 	}
 	return out
+}
+
+// ioCapacity returns innodb_io_capacity. Kubernetes does not show a volume's speed, so its size stands for that.
+func (in Input) ioCapacity() uint64 {
+	byVolume := min(in.Tuning.Volume.Size/gibibyte*ioPerVolumeGiB, maxIOByVolume)
+	byPool := min(in.poolSize()/(gibibyte/ioPerPoolGiB), maxIOCapacity)
+	if in.Tuning.V3 {
+		byPool = min(byPool, maxIOByPool)
+	}
+	return max(byVolume, byPool, minIOCapacity)
 }
 
 // connectionTuning gives sessions half of the memory above the server's fixed need, or what a larger buffer pool leaves.

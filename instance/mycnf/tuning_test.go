@@ -114,6 +114,30 @@ func TestTheRedoLogDoesNotFillTheVolume(t *testing.T) {
 	}
 }
 
+func TestIOCapacityFitsTheVolume(t *testing.T) {
+	for _, tc := range []struct {
+		v3         bool
+		volumeGiB  uint64
+		pool, want string
+	}{
+		{true, 10, "1G", "200"},
+		{true, 10, "4G", "512"},
+		{true, 100, "64G", "1000"},
+		{true, 500, "64G", "1500"},
+		{true, 1024, "64G", "2000"},
+		{false, 1024, "64G", "8192"},
+	} {
+		for _, version := range []string{"9.7.4", "11.8.9-MariaDB"} {
+			in := healthy(t, version)
+			in.MemoryLimitBytes, in.Parameters = 128*gib, map[string]string{"innodb_buffer_pool_size": tc.pool}
+			in.Tuning = mycnf.Tuning{V1: true, V2: true, V3: tc.v3, Volume: mycnf.Volume{Size: tc.volumeGiB * gib}}
+			if got := added(t, in)["innodb_io_capacity"]; got != tc.want {
+				t.Errorf("%s, %+v: tuning adds innodb_io_capacity %q", version, tc, got)
+			}
+		}
+	}
+}
+
 func TestConnectionsFollowTheMemory(t *testing.T) {
 	for _, tc := range []struct {
 		version    string
