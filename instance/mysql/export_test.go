@@ -7,6 +7,8 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mysql/internal/facts"
 	"cnmsql.co/operator/instance/protocol"
+
+	"cnmsql.co/operator/instance/internal/processlist"
 )
 
 // Age exposes facts.Beats for one source.
@@ -50,3 +52,6 @@ func rowsOf(m map[string]string) []map[string]string {
 
 // InterruptConnecting exposes interruptConnecting, which runs while the receiver is being stopped.
 func (s *Server) InterruptConnecting(ctx context.Context) error { return s.interruptConnecting(ctx) }
+
+// SessionsOf returns a copy of the server's process list.
+func SessionsOf(s *Server) processlist.List { return *s.sessions }

@@ -5,6 +5,7 @@
 package processlist
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -35,6 +36,7 @@ func (c Session) dumps() bool { return strings.HasPrefix(c.Command, "Binlog Dump
 
 // List is the process list of one server.
 type List struct {
+	// DB must allow several statements in one query.
 	DB  *sql.DB
 	SQL flavor.SessionsSQL
 	// Timeout bounds each statement.
@@ -178,8 +180,42 @@ func (l *List) KillAndWait(ctx context.Context, id uint64) error {
 	}
 }
 
-// KillAll kills these sessions without waiting.
+// killBatch is how many sessions one query kills.
+const killBatch = 100
+
+// KillAll kills these sessions without waiting: a few in the given order, and many in batches.
 func (l *List) KillAll(ctx context.Context, list []Session) error {
+	if len(list) <= killBatch {
+		return l.killEach(ctx, list)
+	}
+	// MariaDB searches its sessions from the newest, so any other order takes quadratic time. See BenchmarkDemote.
+	newestFirst := slices.SortedFunc(slices.Values(list), func(a, b Session) int { return cmp.Compare(b.ID, a.ID) })
+	for batch := range slices.Chunk(newestFirst, killBatch) {
+		if err := l.killTogether(ctx, batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// killTogether kills sessions with one query, unless one of them no longer exists: the server then skips the rest.
+func (l *List) killTogether(ctx context.Context, batch []Session) error {
+	statements := make([]string, len(batch))
+	for i, c := range batch {
+		statements[i] = l.SQL.Kill(c.ID)
+	}
+	bounded, cancel := context.WithTimeout(ctx, l.Timeout)
+	defer cancel()
+	switch _, err := l.DB.ExecContext(bounded, strings.Join(statements, ";")); {
+	case sqlconn.HasErrno(err, flavor.ErrnoUnknownThread):
+		return l.killEach(ctx, batch)
+	case err != nil:
+		return fmt.Errorf("killing %d sessions: %w", len(batch), err)
+	}
+	return nil
+}
+
+func (l *List) killEach(ctx context.Context, list []Session) error {
 	for _, c := range list {
 		if err := l.Kill(ctx, c.ID); err != nil {
 			return err
