@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"time"
 
 	"cnmsql.co/operator/instance/internal/verify/unlogged"
 	"cnmsql.co/operator/instance/protocol"
@@ -21,6 +22,8 @@ func (c *Control) catalog(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	catalog, err := c.Catalogs.Catalog(r.Context(), q)
+	// Listing many tables outlasts the server's write timeout. The primary limits the request by the size of its own catalog.
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(exchangeTimeout))
 	if err != nil {
 		problem(w, http.StatusServiceUnavailable, err.Error())
 		return

@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	"cnmsql.co/operator/instance/internal/verify/unlogged"
+	"cnmsql.co/operator/internal/text/jsonstream"
 )
 
 // Catalog requests a list of a replica's objects. An older manager answers with an error.
@@ -15,12 +16,13 @@ func (p *Client) Catalog(ctx context.Context, instance string, q unlogged.Reques
 	if err != nil {
 		return nil, fmt.Errorf("requesting the catalog of %s: %w", instance, err)
 	}
-	answer, err := p.call(ctx, instance, http.MethodPost, unlogged.Path, body)
+	answer, err := p.open(ctx, instance, http.MethodPost, unlogged.Path, body)
 	if err != nil {
 		return nil, err
 	}
+	defer func() { _ = answer.Close() }()
 	var catalog unlogged.Catalog
-	if err := json.Unmarshal(answer, &catalog); err != nil {
+	if err := jsonstream.NewDecoder(answer, unlogged.MaxResponse).Decode(&catalog); err != nil {
 		return nil, fmt.Errorf("reading the response from %s: %w", instance, err)
 	}
 	return catalog, nil

@@ -30,8 +30,14 @@ const (
 	Definitions Part = "definitions"
 )
 
-// maxObjects bounds the memory of a listing. A larger catalog is not compared.
-const maxObjects = 100_000
+const (
+	// maxObjects bounds the memory of a listing, at about 100 bytes each. A larger catalog is not compared.
+	maxObjects = 250_000
+	// maxDefinitions is the most objects whose Definitions are listed. That keeps a core busy for minutes.
+	maxDefinitions = 100_000
+	// MaxResponse is the size of the largest Catalog as JSON.
+	MaxResponse = maxObjects * 256
+)
 
 var (
 	errTooLarge = fmt.Errorf("the catalog has more than %d objects", maxObjects)

@@ -25,8 +25,10 @@ const (
 	// clientsInterval is longer, because the query renders up to 10,000 digests.
 	clientsInterval = time.Minute
 	// warnFor is how long a client that has set sql_log_bin is reported.
-	warnFor     = time.Hour
-	stepTimeout = 2 * time.Minute
+	warnFor = time.Hour
+	// A comparison gets stepTimeout and timeoutPerObject. Its statements show no progress.
+	stepTimeout      = 2 * time.Minute
+	timeoutPerObject = 10 * time.Millisecond
 )
 
 // pause returns the time from a listing of this part to the next.
@@ -73,6 +75,8 @@ type comparison struct {
 	due, earliest time.Time
 	activity      activity
 	replicas      map[string]replica
+	// objects is the size of the last listing.
+	objects int
 }
 
 type replica struct {
@@ -114,7 +118,7 @@ func (w *Watcher) pass(ctx context.Context, now time.Time) {
 		},
 	} {
 		if role.Primary {
-			bounded, cancel := context.WithTimeout(ctx, stepTimeout)
+			bounded, cancel := context.WithTimeout(ctx, stepTimeout+time.Duration(w.names.objects)*timeoutPerObject)
 			if err := step(bounded); err != nil && ctx.Err() == nil {
 				w.Log.Info("could not check for unlogged changes", "cause", err.Error())
 			}
@@ -146,7 +150,14 @@ func (w *Watcher) compare(ctx context.Context, part Part, c *comparison, replica
 	if len(replicas) == 0 || now.Before(c.due) {
 		return nil
 	}
+	if part == Definitions && w.names.objects > maxDefinitions {
+		*c = comparison{}
+		return nil
+	}
 	first, err := w.Server.list(ctx, part, gtid.Set{})
+	if err == nil || errors.Is(err, errTooLarge) {
+		c.objects = len(first.catalog)
+	}
 	c.due, c.earliest, c.activity = now.Add(part.pause(&first)), now.Add(time.Duration(first.rows)*pausePerRow/10), first.before
 	if errors.Is(err, errTooLarge) || ctx.Err() != nil {
 		c.due = now.Add(time.Hour)

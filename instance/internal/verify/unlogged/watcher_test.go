@@ -114,6 +114,16 @@ func TestPerconasTelemetryAccountIsNoDifference(t *testing.T) {
 	}
 }
 
+func TestTheDefinitionsOfAHugeCatalogAreNotListed(t *testing.T) {
+	w := &Watcher{names: comparison{objects: 200_000}, Server: Server{Open: func() *sql.DB {
+		t.Fatal("the watcher lists the columns of 200,000 tables")
+		return nil
+	}}}
+	if err := w.compare(t.Context(), Definitions, &w.definitions, []string{"replica"}, time.Now()); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // BenchmarkStandingCheck reports the CPU time of each listing, and the pause that follows it.
 func BenchmarkStandingCheck(b *testing.B) {
 	s, server := start(b, "server", nil)
