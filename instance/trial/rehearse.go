@@ -2,6 +2,7 @@ package trial
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/dump"
@@ -20,9 +22,11 @@ import (
 // Rehearse creates the definitions in a directory on a temporary server, and writes what would break to ResultFile. That
 // may be shortened, so log receives every finding. A failed rehearsal is a result, not an error.
 func Rehearse(ctx context.Context, o Options, reaper *mysqld.Reaper, definitions string, log io.Writer) error {
-	result, err := o.rehearse(ctx, reaper, definitions, log)
+	ctx, report, stop := watchProgress(ctx, log)
+	defer stop()
+	result, err := o.rehearse(ctx, reaper, definitions, log, report)
 	if err != nil {
-		result = rehearsal.Result{Error: err.Error()}
+		result = rehearsal.Result{Error: cmp.Or(context.Cause(ctx), err).Error()}
 	}
 	raw, err := result.Encode()
 	if err == nil {
@@ -34,7 +38,27 @@ func Rehearse(ctx context.Context, o Options, reaper *mysqld.Reaper, definitions
 	return nil
 }
 
-func (o Options) rehearse(ctx context.Context, reaper *mysqld.Reaper, definitions string, log io.Writer) (result rehearsal.Result, err error) {
+// watchProgress returns a context that ends when the calls of report stall. report also logs the progress of a long rehearsal.
+func watchProgress(ctx context.Context, log io.Writer) (_ context.Context, report func(rehearsal.Progress), stop func()) {
+	const logEvery = 30 * time.Second
+	ctx, cancel := context.WithCancelCause(ctx)
+	stall, logged := time.AfterFunc(rehearsal.StallTimeout, func() { cancel(rehearsal.ErrStalled) }), time.Now()
+	report = func(p rehearsal.Progress) {
+		stall.Reset(rehearsal.StallTimeout)
+		if time.Since(logged) >= logEvery {
+			logged = time.Now()
+			_, _ = fmt.Fprintln(log, rehearsal.ProgressMark, p)
+		}
+	}
+	return ctx, report, func() {
+		stall.Stop()
+		cancel(nil)
+	}
+}
+
+func (o Options) rehearse(ctx context.Context, reaper *mysqld.Reaper, definitions string, log io.Writer,
+	report func(rehearsal.Progress),
+) (result rehearsal.Result, err error) {
 	request, err := o.request()
 	if err != nil {
 		return result, err
@@ -61,7 +85,7 @@ func (o Options) rehearse(ctx context.Context, reaper *mysqld.Reaper, definition
 		return result, err
 	}
 	defer server.Kill()
-	problems, warnings, err := dump.Rehearse(ctx, server.DB, o.Dialect, bytes.NewReader(data))
+	problems, warnings, err := dump.Rehearse(ctx, server.DB, o.Dialect, bytes.NewReader(data), report)
 	if err != nil {
 		return result, server.Explain(ctx, err)
 	}
@@ -85,9 +109,10 @@ func readParts(dir string) (data []byte, err error) {
 
 func summarize(problems, warnings []rehearsal.Finding, log io.Writer) (result rehearsal.Result) {
 	const mostObjects = 5
+	const mostLogged = 10_000 // the kubelet rotates a log at 10 MiB, which would lose the first findings
 	sentences := func(mark string, findings []rehearsal.Finding) (short []string) {
 		for _, f := range findings {
-			_, _ = fmt.Fprintln(log, mark, f.Sentence(len(f.Objects)))
+			_, _ = fmt.Fprintln(log, mark, f.Sentence(mostLogged))
 			short = append(short, f.Sentence(mostObjects))
 			result.Shortened = result.Shortened || len(f.Objects) > mostObjects
 		}

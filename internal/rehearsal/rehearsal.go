@@ -21,7 +21,7 @@ import (
 const (
 	// Path returns Definitions for GET. The operator only; it needs protocol.CapabilityRehearsal.
 	Path = "/v1/definitions"
-	// ReadTimeout bounds that request.
+	// ReadTimeout bounds that request, unless it has QueryProgress.
 	ReadTimeout = 5 * time.Minute
 	// Command is the argument with which the Pod runs the instance manager.
 	Command = "rehearse"
@@ -102,4 +102,6 @@ type State struct {
 	Result *Result
 	// Trouble is why the Pod does not run, if that is known.
 	Trouble string
+	// Reading describes the reading of the definitions, while the rehearsal waits for one.
+	Reading string
 }

@@ -9,6 +9,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -122,15 +123,24 @@ func (r *request) readDefinitions(ctx context.Context, c *api.Cluster, pod *core
 	if err != nil {
 		return none, err
 	}
-	return launch.Fetch(ctx, caller, pod.Name)
+	const sayEvery = 15 * time.Second
+	said := r.o.Now()
+	return launch.Fetch(ctx, caller, pod.Name, func(p rehearsal.Progress) {
+		if now := r.o.Now(); now.Sub(said) >= sayEvery {
+			said = now
+			r.say("Reading the definitions: %s", p)
+		}
+	})
 }
 
 func (r *request) awaitRehearsal(ctx context.Context, pod *corev1.Pod, w waiting) (*rehearsal.Result, error) {
 	var state rehearsal.State
+	var running bool
 	key := client.ObjectKeyFromObject(pod)
-	err := w.until(ctx, r.o.Out, "", func(ctx context.Context) (bool, string, error) {
+	see := func(ctx context.Context) (bool, string, error) {
 		now := &corev1.Pod{}
-		if err := r.c.Get(ctx, key, now); err != nil {
+		err := r.c.Get(ctx, key, now)
+		if running = now.Status.Phase == corev1.PodRunning; err != nil {
 			return false, "", err
 		}
 		trouble, _ := facts.PodTrouble(now, r.o.Now())
@@ -138,7 +148,12 @@ func (r *request) awaitRehearsal(ctx context.Context, pod *corev1.Pod, w waiting
 			return state.Result != nil, "the Pod " + key.Name + " does not run: " + state.Trouble, nil
 		}
 		return state.Result != nil, "Rehearsing in the Pod " + key.Name, nil
-	})
+	}
+	err := w.until(ctx, r.o.Out, "", see)
+	// A running Pod ends by itself if it stalls, so only the user's own timeout stops it.
+	for ExitCode(err) == ExitTimeUp && running && !w.explicit {
+		err = w.until(ctx, r.o.Out, "", see)
+	}
 	switch {
 	case ctx.Err() != nil:
 		return nil, interruption{errors.New("interrupted: the check stops")}
@@ -193,5 +208,6 @@ func (r *request) rehearsalFindings(ctx context.Context, pod *corev1.Pod, result
 	if err != nil {
 		return fmt.Sprintf("%sThe list is shortened, because the Pod's log is unreadable: %v\n", &text, err)
 	}
-	return string(all)
+	isProgress := func(line string) bool { return strings.HasPrefix(line, rehearsal.ProgressMark) }
+	return strings.Join(slices.DeleteFunc(strings.SplitAfter(string(all), "\n"), isProgress), "")
 }

@@ -48,11 +48,11 @@ func TestUpgradeCheckReportsAndChangesNothing(t *testing.T) {
 		o.Connect = func() (client.WithWatch, string, error) { return finishing, namespace, nil }
 		o.definitions = someDefinitions
 		o.Logs = func(context.Context, client.ObjectKey, *corev1.PodLogOptions) (io.ReadCloser, error) {
-			return io.NopCloser(strings.NewReader("the whole list\n")), nil
+			return io.NopCloser(strings.NewReader(rehearsal.ProgressMark + " 1 min left\nthe whole list\n")), nil
 		}
 		err := execute(t, o, "upgrade c1 --image mysql:next --check")
 		g.Expect(ExitCode(err)).To(Equal(want.code), "%s: %v", message, err)
-		g.Expect(out.String()).To(ContainSubstring(want.prints))
+		g.Expect(out.String()).To(And(ContainSubstring(want.prints), Not(ContainSubstring("min left"))))
 		after, pods := &api.Cluster{}, &corev1.PodList{}
 		g.Expect(k.Get(t.Context(), client.ObjectKeyFromObject(c), after)).To(Succeed())
 		g.Expect(after.Spec.ImageName).NotTo(Equal("mysql:next"))

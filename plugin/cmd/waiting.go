@@ -25,6 +25,8 @@ const (
 type waiting struct {
 	wait    bool
 	timeout time.Duration
+	// explicit is set if the user has given the timeout.
+	explicit bool
 }
 
 // flags adds --wait and --timeout. until is what is waited for.
@@ -33,10 +35,11 @@ func (w *waiting) flags(cmd *cobra.Command, until string, timeout time.Duration)
 	cmd.Flags().DurationVar(&w.timeout, "timeout", timeout, "how long to wait; the operation continues after a timeout")
 	inner := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		w.explicit = cmd.Flags().Changed("timeout")
 		switch {
 		case w.timeout <= 0:
 			return fmt.Errorf("--timeout %s: must be positive, such as 90s or 5m", w.timeout)
-		case !w.wait && cmd.Flags().Changed("timeout"):
+		case !w.wait && w.explicit:
 			return errors.New("--timeout requires --wait; nothing was changed")
 		}
 		return inner(cmd, args)

@@ -38,6 +38,8 @@ type outline struct {
 	// Calls has some statements of clients for each of the server's functions that they have called. It changes with the
 	// workload, so the Summary leaves it out.
 	Calls map[string][]string `json:"calls,omitempty"`
+	// Alike maps a database, table or object to the equal ones that were left out. All are named as in a finding.
+	Alike map[string][]string `json:"alike,omitempty"`
 }
 
 type outlinedTable struct {
@@ -47,24 +49,39 @@ type outlinedTable struct {
 	Create   []byte `json:"create"`
 }
 
-// ReadDefinitions reads what Rehearse needs from a running server. It holds no lock between two statements.
-func ReadDefinitions(ctx context.Context, db *sql.DB, d *flavor.Dialect) (rehearsal.Definitions, error) {
+// ReadDefinitions reads what Rehearse needs from a running server. It holds no lock between two statements. report may be nil.
+func ReadDefinitions(ctx context.Context, db *sql.DB, d *flavor.Dialect, report func(rehearsal.Progress)) (rehearsal.Definitions, error) {
 	s, err := session.Open(ctx, db, session.ReadVariables)
 	if err != nil {
 		return rehearsal.Definitions{}, err
 	}
 	defer s.Close()
 	o := &outline{Logins: map[string][]string{}, Version: s.Version}
-	unreadable, err := o.readTables(ctx, s)
+	unreadable, err := o.read(ctx, s, session.DialectOf(d), report)
 	if err != nil {
 		return rehearsal.Definitions{}, err
 	}
-	for _, read := range []func(context.Context, *session.Conn, session.Dialect) error{o.readObjects, o.readServer, o.readCalls} {
-		if err := read(ctx, s, session.DialectOf(d)); err != nil {
-			return rehearsal.Definitions{}, err
-		}
-	}
 	return o.pack(tableCheck(unreadable))
+}
+
+// read fills the outline, and returns the tables that cannot be opened.
+func (o *outline) read(ctx context.Context, s *session.Conn, d session.Dialect, report func(rehearsal.Progress)) (unreadable []string, err error) {
+	// The objects come first, because they decide which definitions of tables are kept.
+	if err := o.readObjects(ctx, s, d, report); err != nil {
+		return nil, err
+	}
+	tables := newFolder(o.Objects)
+	if unreadable, err = o.readTables(ctx, s, tables, report); err != nil {
+		return nil, err
+	}
+	if err := o.readServer(ctx, s, d); err != nil {
+		return nil, err
+	}
+	tables.fold(o)
+	if o.Lookups, err = schema.LookUp(ctx, s, objectsOf(o.Objects)); err != nil {
+		return nil, err
+	}
+	return unreadable, o.readCalls(ctx, s)
 }
 
 // OpenTables tries to open every table of a running server.
@@ -74,7 +91,7 @@ func OpenTables(ctx context.Context, db *sql.DB) (protocol.TableCheck, error) {
 		return protocol.TableCheck{}, err
 	}
 	defer s.Close()
-	unreadable, err := openEach(ctx, s, func(*schema.Table) error { return nil })
+	unreadable, err := openEach(ctx, s, nil, func(*schema.Table) error { return nil })
 	return tableCheck(unreadable), err
 }
 
@@ -85,7 +102,7 @@ func tableCheck(unreadable []string) protocol.TableCheck {
 }
 
 // openEach visits the tables that can be opened, and returns the others.
-func openEach(ctx context.Context, s *session.Conn, visit func(*schema.Table) error) (unreadable []string, err error) {
+func openEach(ctx context.Context, s *session.Conn, report func(rehearsal.Progress), visit func(*schema.Table) error) (unreadable []string, err error) {
 	const errnoStorageEngine = 1030
 	list := "SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE FROM information_schema.TABLES WHERE TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND " +
 		schema.UserTables + " ORDER BY TABLE_TYPE <> 'SEQUENCE', CAST(TABLE_SCHEMA AS BINARY), CAST(TABLE_NAME AS BINARY)"
@@ -93,8 +110,9 @@ func openEach(ctx context.Context, s *session.Conn, visit func(*schema.Table) er
 	if err != nil {
 		return nil, fmt.Errorf("listing the tables: %w", err)
 	}
-	failed := map[schema.Name]bool{}
+	failed, advance := map[schema.Name]bool{}, startStep(report, "tables", len(rows))
 	for _, r := range rows {
+		advance()
 		t := &schema.Table{Name: schema.Name{Schema: r[0], Name: r[1]}, Kind: schema.TableKind(r[2]), Engine: r[3]}
 		if err = openTable(ctx, s, t.Name); err == nil {
 			err = visit(t)
@@ -118,11 +136,11 @@ func openEach(ctx context.Context, s *session.Conn, visit func(*schema.Table) er
 	return unreadable, err
 }
 
-func (o *outline) readTables(ctx context.Context, s *session.Conn) (unreadable []string, err error) {
-	unreadable, err = openEach(ctx, s, func(t *schema.Table) error {
+func (o *outline) readTables(ctx context.Context, s *session.Conn, into *folder, report func(rehearsal.Progress)) (unreadable []string, err error) {
+	unreadable, err = openEach(ctx, s, report, func(t *schema.Table) error {
 		create, err := t.ShowCreate(ctx, s)
 		if err == nil {
-			o.Tables = append(o.Tables, outlinedTable{t.Schema, t.Name.Name, t.Engine, []byte(schema.WithoutCounter(create))})
+			into.add(t, schema.WithoutCounter(create))
 		}
 		return err
 	})
@@ -132,13 +150,15 @@ func (o *outline) readTables(ctx context.Context, s *session.Conn) (unreadable [
 	return unreadable, err
 }
 
-func (o *outline) readObjects(ctx context.Context, s *session.Conn, d session.Dialect) (err error) {
+func (o *outline) readObjects(ctx context.Context, s *session.Conn, d session.Dialect, report func(rehearsal.Progress)) error {
 	for _, query := range schema.ObjectLists {
 		rows, err := s.Rows(ctx, query)
 		if err != nil {
 			return fmt.Errorf("listing views and stored programs: %w", err)
 		}
+		advance := startStep(report, "views or stored programs", len(rows))
 		for _, r := range rows {
+			advance()
 			p := schema.Object{Kind: schema.ObjectKind(r[0]), Name: schema.Name{Schema: r[1], Name: r[2]}}
 			if err = p.Read(ctx, s, d); err == nil && p.Kind == schema.KindView {
 				err = openView(ctx, s, p.Name)
@@ -157,8 +177,7 @@ func (o *outline) readObjects(ctx context.Context, s *session.Conn, d session.Di
 			}
 		}
 	}
-	o.Lookups, err = schema.LookUp(ctx, s, objectsOf(o.Objects))
-	return err
+	return nil
 }
 
 const activePlugins = "SELECT PLUGIN_NAME FROM information_schema.PLUGINS WHERE PLUGIN_STATUS = 'ACTIVE'"
@@ -219,13 +238,13 @@ func (o *outline) pack(tables protocol.TableCheck) (rehearsal.Definitions, error
 	}}, nil
 }
 
-// shape is the outline without the names of tables and accounts, and with equal tables once.
+// shape is the outline without the names of tables and accounts, and with equal definitions once.
 func (o *outline) shape() outline {
 	shape := *o
-	shape.Tables, shape.Logins = nil, map[string][]string{}
+	shape.Tables, shape.Alike, shape.Logins = nil, nil, map[string][]string{}
 	for _, t := range o.Tables {
 		_, body, _ := bytes.Cut(t.Create, []byte("\n"))
-		shape.Tables = append(shape.Tables, outlinedTable{Create: body})
+		shape.Tables = append(shape.Tables, outlinedTable{Create: []byte(withoutNames(string(body)))})
 	}
 	slices.SortFunc(shape.Tables, func(a, b outlinedTable) int { return bytes.Compare(a.Create, b.Create) })
 	shape.Tables = slices.CompactFunc(shape.Tables, func(a, b outlinedTable) bool { return bytes.Equal(a.Create, b.Create) })

@@ -18,7 +18,7 @@ const succeededDigests = "SELECT SCHEMA_NAME, DIGEST_TEXT FROM performance_schem
 	" WHERE COUNT_STAR > SUM_ERRORS AND NOT SCHEMA_NAME <=> 'information_schema' ORDER BY COUNT_STAR DESC LIMIT 10000"
 
 // readCalls sets Calls from the statement digests, if the server has any.
-func (o *outline) readCalls(ctx context.Context, s *session.Conn, _ session.Dialect) error {
+func (o *outline) readCalls(ctx context.Context, s *session.Conn) error {
 	digests, err := s.Rows(ctx, succeededDigests)
 	if err != nil && !session.Rejected(err) {
 		return fmt.Errorf("listing the statement digests: %w", err)

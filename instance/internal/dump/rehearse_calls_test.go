@@ -42,7 +42,7 @@ func TestStatementsThatCallARemovedFunctionAreNamed(t *testing.T) {
 			"INSERT INTO md5 (login) VALUES (md5('s3cr3t'))", "UPDATE md5 SET token = SHA1(CONCAT('a', 'b'))",
 			"SELECT own(1), SHA2('MD5(1)', 256), LOG(2), COUNT(*), NOW(), IF(1, 2, 3), DATE_FORMAT(NOW(), '%Y') FROM md5")
 		// An earlier check must leave no statement to report.
-		g.Expect(ReadDefinitions(t.Context(), from.db, mysqltest.Dialect(t))).Error().NotTo(HaveOccurred())
+		g.Expect(ReadDefinitions(t.Context(), from.db, mysqltest.Dialect(t), nil)).Error().NotTo(HaveOccurred())
 
 		_, blocked, warned := rehearseOn(t, from, startTarget(t))
 		g.Expect(blocked).To(BeEmpty())

@@ -86,9 +86,9 @@ func (b breakage) String() string {
 
 func rehearseOn(t testing.TB, from, to server) (d rehearsal.Definitions, blocked, warned []string) {
 	t.Helper()
-	d, err := ReadDefinitions(t.Context(), from.db, mysqltest.Dialect(t))
+	d, err := ReadDefinitions(t.Context(), from.db, mysqltest.Dialect(t), nil)
 	check(t, err)
-	problems, warnings, err := Rehearse(t.Context(), to.db, mysqltest.Dialect(t), bytes.NewReader(d.Data))
+	problems, warnings, err := Rehearse(t.Context(), to.db, mysqltest.Dialect(t), bytes.NewReader(d.Data), nil)
 	check(t, err)
 	objects := func(list []rehearsal.Finding) (names []string) {
 		for _, f := range list {
@@ -184,7 +184,7 @@ func TestARehearsalFollowsTheDefinitionsAndExcusesWhatIsBroken(t *testing.T) {
 		{"ALTER TABLE b ADD v int", false, false},
 	} {
 		from.do(t, step.statement)
-		now, err := ReadDefinitions(t.Context(), from.db, mysqltest.Dialect(t))
+		now, err := ReadDefinitions(t.Context(), from.db, mysqltest.Dialect(t), nil)
 		check(t, err)
 		g.Expect([]bool{now.Digest == first.Digest, now.Shape == first.Shape}).To(Equal([]bool{step.digest, step.shape}), step.statement)
 	}
@@ -199,7 +199,7 @@ func TestARehearsalNamesMissingEnginesCollationsAndPlugins(t *testing.T) {
 		Logins:    map[string][]string{"gone": {"ann@%"}},
 	}).pack(protocol.TableCheck{})
 	check(t, err)
-	problems, warnings, err := Rehearse(t.Context(), startTarget(t).db, mysqltest.Dialect(t), bytes.NewReader(d.Data))
+	problems, warnings, err := Rehearse(t.Context(), startTarget(t).db, mysqltest.Dialect(t), bytes.NewReader(d.Data), nil)
 	check(t, err)
 	g, about := NewWithT(t), func(name string) OmegaMatcher { return HaveField("Objects", ConsistOf(name)) }
 	g.Expect(problems).To(ConsistOf(about("account ann@%"), about("database `d`"), about("table `d`.`t`")))

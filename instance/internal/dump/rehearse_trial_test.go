@@ -33,7 +33,7 @@ func TestARehearsalStartsItsOwnServerAndLogsEveryFinding(t *testing.T) {
 	for _, q := range append(statements, "DROP TABLE d.gone", "SET GLOBAL read_only = ON") {
 		g.Expect(control.ExecContext(t.Context(), q)).Error().NotTo(HaveOccurred(), q)
 	}
-	d, err := dump.ReadDefinitions(t.Context(), db, mysqltest.Dialect(t))
+	d, err := dump.ReadDefinitions(t.Context(), db, mysqltest.Dialect(t), nil)
 	g.Expect(err).NotTo(HaveOccurred())
 	for name, content := range map[string][]byte{"0": d.Data[:20], "1": d.Data[20:], "request": []byte("{}")} {
 		g.Expect(os.WriteFile(filepath.Join(dir, name), content, 0o600)).To(Succeed())

@@ -27,14 +27,18 @@ var rehearsalVariables = slices.Concat(session.WriteVariables, []string{"enforce
 type rehearser struct {
 	*copier
 	outline outline
+	// advance is called for each database, table and object.
+	advance func()
 	// created are the tables that the target has, and plugins its active plugins in lower case.
 	created []schema.Name
 	plugins map[string]bool
 }
 
 // Rehearse creates the data of ReadDefinitions on an empty server, which must be discarded afterwards. It returns what an
-// upgrade to that server would break, and what else the user should know.
-func Rehearse(ctx context.Context, target *sql.DB, d *flavor.Dialect, data io.Reader) (problems, warnings []rehearsal.Finding, err error) {
+// upgrade to that server would break, and what else the user should know. report may be nil.
+func Rehearse(ctx context.Context, target *sql.DB, d *flavor.Dialect, data io.Reader,
+	report func(rehearsal.Progress),
+) (problems, warnings []rehearsal.Finding, err error) {
 	r := &rehearser{copier: &copier{dialect: session.DialectOf(d)}, plugins: map[string]bool{}}
 	unpacked, err := gzip.NewReader(data)
 	if err == nil {
@@ -48,6 +52,7 @@ func Rehearse(ctx context.Context, target *sql.DB, d *flavor.Dialect, data io.Re
 	}
 	defer r.target.Close()
 	r.catalog.objects = objectsOf(r.outline.Objects)
+	r.advance = startStep(report, "distinct definitions", len(r.outline.Databases)+len(r.outline.Tables)+len(r.outline.Objects))
 	if changed := rehearsal.ChangedAnswersOf(r.outline.Version, r.target.Version); changed != "" {
 		r.warned.add("the application", changed, tryOnCopy)
 	}
@@ -60,7 +65,7 @@ func Rehearse(ctx context.Context, target *sql.DB, d *flavor.Dialect, data io.Re
 		}
 	}
 	err = r.tryCreated(ctx, r.created, r.catalog.objects, r.outline.Lookups)
-	return r.refused.list(), r.warned.list(), err
+	return r.outline.unfold(r.refused), r.outline.unfold(r.warned), err
 }
 
 // provideDefiners lets views be opened. An upgrade keeps the real accounts and their grants.
@@ -113,6 +118,7 @@ func (r *rehearser) tryPlugins(ctx context.Context) error {
 
 func (r *rehearser) tryTables(ctx context.Context) error {
 	for _, d := range r.outline.Databases {
+		r.advance()
 		name := flavor.Identifier(d.Name)
 		r.catalog.schemas = append(r.catalog.schemas, schema.Database{Name: d.Name, Collation: d.Collation})
 		if err := r.judge("database "+name, r.target.Exec(ctx, "CREATE DATABASE IF NOT EXISTS "+name, schema.SetCollation(d.Name, d.Collation))); err != nil {
@@ -120,6 +126,7 @@ func (r *rehearser) tryTables(ctx context.Context) error {
 		}
 	}
 	for _, t := range r.outline.Tables {
+		r.advance()
 		name := schema.Name{Schema: t.Database, Name: t.Name}
 		switch user, engine := "table "+name.String(), strings.ToLower(t.Engine); {
 		case !r.plugins[engine]:
@@ -178,14 +185,18 @@ func deprecates(code, create string) bool {
 }
 
 func (r *rehearser) tryObjects(ctx context.Context) error {
+	create := func(o schema.Object) error {
+		r.advance()
+		return r.createObject(ctx, o)
+	}
 	var views []schema.Step
 	for _, o := range r.catalog.objects {
 		if o.Kind == schema.KindView {
 			views = append(views, schema.Step{
-				Run: func() error { return r.createObject(ctx, o) }, Waits: session.Rejected,
+				Run: func() error { return create(o) }, Waits: session.Rejected,
 				GiveUp: func(err error) error { return r.judge(o.String(), err) },
 			})
-		} else if err := r.judge(o.String(), r.createObject(ctx, o)); err != nil {
+		} else if err := r.judge(o.String(), create(o)); err != nil {
 			return err
 		}
 	}

@@ -10,12 +10,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -31,35 +28,9 @@ import (
 const (
 	// annotationSummary on the Pod holds the rehearsal.Summary.
 	annotationSummary = "mysql.cnmsql.co/definitions"
-	// partSize fits in a Secret. maxResponse bounds the memory of the caller.
-	partSize, maxResponse = 900 << 10, 16 << 20
-	// deadline ends a rehearsal that hangs.
-	deadline = 2 * time.Hour
+	// partSize fits in a Secret.
+	partSize = 900 << 10
 )
-
-// ErrTooLarge means that definitions exceed maxResponse.
-var ErrTooLarge = errors.New("they take more than 12 MiB when compressed")
-
-// Caller is a client of the control API.
-type Caller interface {
-	Do(ctx context.Context, instance, method, path string, body []byte) (*http.Response, error)
-}
-
-// Fetch has an instance read its definitions.
-func Fetch(ctx context.Context, c Caller, instance string) (d rehearsal.Definitions, err error) {
-	ctx, cancel := context.WithTimeout(ctx, rehearsal.ReadTimeout)
-	defer cancel()
-	response, err := c.Do(ctx, instance, http.MethodGet, rehearsal.Path, nil)
-	if err != nil {
-		return d, err
-	}
-	defer func() { _ = response.Body.Close() }()
-	body := &io.LimitedReader{R: response.Body, N: maxResponse}
-	if err = json.NewDecoder(body).Decode(&d); err != nil && body.N == 0 {
-		err = ErrTooLarge
-	}
-	return d, err
-}
 
 // TrialPod builds the Cluster's trial Pod with these resources.
 type TrialPod func(corev1.ResourceRequirements) *corev1.Pod
@@ -76,7 +47,7 @@ func Start(ctx context.Context, k client.Writer, c *api.Cluster, trial TrialPod,
 		pod = trial(r)
 		pod.Name, pod.Annotations[annotationSummary] = name, string(summary)
 		pod.OwnerReferences[0].BlockOwnerDeletion = nil // which would need a right that users lack
-		pod.Spec.Volumes, pod.Spec.ActiveDeadlineSeconds = append(pod.Spec.Volumes, volume), new(int64(deadline.Seconds()))
+		pod.Spec.Volumes = append(pod.Spec.Volumes, volume)
 		server := &pod.Spec.Containers[0]
 		server.Command = []string{server.Command[0], rehearsal.Command}
 		server.VolumeMounts = append(server.VolumeMounts, corev1.VolumeMount{Name: volume.Name, MountPath: rehearsal.Dir, ReadOnly: true})

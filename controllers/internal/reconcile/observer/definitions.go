@@ -12,7 +12,7 @@ import (
 )
 
 // Definitions has an instance read its definitions, which opens all of its tables.
-func (o *Observer) Definitions(ctx context.Context, cluster types.NamespacedName, instance string) (rehearsal.Definitions, error) {
+func (o *Observer) Definitions(ctx context.Context, cluster types.NamespacedName, instance string, report func(rehearsal.Progress)) (rehearsal.Definitions, error) {
 	w := o.watcher(cluster, instance)
 	if w == nil {
 		return rehearsal.Definitions{}, fmt.Errorf("instance %s of %s is not observed", instance, cluster)
@@ -20,5 +20,5 @@ func (o *Observer) Definitions(ctx context.Context, cluster types.NamespacedName
 	queue.Yield(ctx)
 	ctx, cancel := w.unlessFailed(ctx)
 	defer cancel()
-	return launch.Fetch(ctx, w.group.client.Load(), instance)
+	return launch.Fetch(ctx, w.group.client.Load(), instance, report)
 }

@@ -30,7 +30,7 @@ const (
 )
 
 // Definitions has an instance read its definitions.
-type Definitions func(ctx context.Context, cluster types.NamespacedName, instance string) (rehearsal.Definitions, error)
+type Definitions func(ctx context.Context, cluster types.NamespacedName, instance string, report func(rehearsal.Progress)) (rehearsal.Definitions, error)
 
 // reading is the last attempt to read a primary's definitions.
 type reading struct {
@@ -39,6 +39,8 @@ type reading struct {
 	trouble string
 	// ended is when it ended, and next when a blocked rollout repeats it.
 	ended, next time.Time
+	// pending is set, and nothing else, while the attempt lasts.
+	pending *fetch
 }
 
 // mayRehearse reports whether a status allows a rehearsal Pod. The Pod outlasts its run, because it records the result.
@@ -81,39 +83,52 @@ func (r *reconciler) rehearse(ctx context.Context, in rollout.Input, d rollout.D
 	case !d.Rehearse || !mayRehearse(c.Status.Rollout) || pod == nil && in.Rehearsal.Trouble != "":
 		return d, nil
 	case pod == nil:
-		in.Rehearsal.Trouble, err = r.startRehearsal(ctx, c)
+		in.Rehearsal, err = r.startRehearsal(ctx, c)
 	case result == nil || result.Error != "":
 		if stuck := result != nil || pod.Status.Phase == corev1.PodPending; stuck && in.Now.Sub(pod.CreationTimestamp.Time) > rehearsalRetry {
 			err = r.deleteTrial(ctx, pod)
 		}
 	case d.StartsStep || len(result.Problems) > 0:
-		if now := r.currentReading(ctx, c, d.StartsStep); now.trouble != "" {
-			in.Rehearsal = rehearsal.State{Trouble: now.trouble}
-		} else if !result.Holds(in.Rehearsal.Of, now.summary) {
+		switch now := r.currentReading(ctx, c, d.StartsStep); {
+		case now.pending != nil && !d.StartsStep: // the problems stay in the status
+		case now.pending != nil || now.trouble != "":
+			in.Rehearsal = now.state()
+		case !result.Holds(in.Rehearsal.Of, now.summary):
 			in.Rehearsal, err = rehearsal.State{}, r.deleteTrial(ctx, pod)
 		}
 	}
-	return rollout.Decide(in), err
+	if d = rollout.Decide(in); in.Rehearsal.Reading != "" {
+		d.Recheck = freshFor
+	}
+	return d, err
 }
 
-func (r *reconciler) startRehearsal(ctx context.Context, c *api.Cluster) (trouble string, err error) {
+// state returns the state of a rehearsal that has no result for this reading.
+func (r reading) state() rehearsal.State {
+	if r.pending != nil {
+		return r.pending.state()
+	}
+	return rehearsal.State{Trouble: r.trouble}
+}
+
+func (r *reconciler) startRehearsal(ctx context.Context, c *api.Cluster) (rehearsal.State, error) {
 	key := client.ObjectKeyFromObject(c)
 	if last, _ := r.readings.Get(key); last.trouble != "" && r.now().Before(last.next) {
-		return last.trouble, nil
+		return last.state(), nil
 	}
 	definitions, now := r.readDefinitions(ctx, c)
-	if now.trouble != "" {
-		return now.trouble, nil
+	if now.pending != nil || now.trouble != "" {
+		return now.state(), nil
 	}
 	if err := r.confirm(ctx, c, func(live *api.Cluster) bool { return mayRehearse(live.Status.Rollout) }); err != nil {
-		return "", err
+		return rehearsal.State{}, err
 	}
 	trial := func(size corev1.ResourceRequirements) *corev1.Pod { return objects.TrialPod(c, r.objects, size) }
 	if _, err := launch.Start(ctx, client.WithFieldOwner(r.client, Manager), c, trial, upgrade.RehearsalPodName(c), definitions); err != nil {
 		now.trouble = err.Error()
 		r.readings.Put(key, now)
 	}
-	return now.trouble, nil
+	return now.state(), nil
 }
 
 // currentReading repeats the last one if that is due, or if a fresh one is needed.
@@ -125,19 +140,28 @@ func (r *reconciler) currentReading(ctx context.Context, c *api.Cluster, fresh b
 	return last
 }
 
+// readDefinitions starts or continues a reading. It returns no definitions while that is pending.
 func (r *reconciler) readDefinitions(ctx context.Context, c *api.Cluster) (rehearsal.Definitions, reading) {
-	const idleFactor = 10 // a blocked rollout keeps one session of the primary busy for less than a tenth of the time
-	key, primary, start := client.ObjectKeyFromObject(c), c.Status.CurrentPrimary, r.now()
-	definitions, err := r.definitions(ctx, key, primary)
-	now := reading{summary: definitions.Summary, ended: r.now()}
-	now.next = now.ended.Add(max(openRecheck, idleFactor*now.ended.Sub(start)))
-	if err != nil {
-		cause := ask.Cause(err)
-		if errors.Is(err, launch.ErrTooLarge) {
-			cause = err.Error()
-		}
-		now.trouble = "reading the definitions of " + primary + ": " + cause
+	// A blocked rollout keeps one session of the primary busy for a tenth of the time, unless a fix would then wait for hours.
+	const idleFactor, longestIdle = 10, 30 * time.Minute
+	key, primary := client.ObjectKeyFromObject(c), c.Status.CurrentPrimary
+	last, _ := r.readings.Get(key)
+	f := last.pending
+	if !f.renew(primary) {
+		f = r.startFetch(ctx, key, primary)
+	}
+	if !f.finished() {
+		r.readings.Put(key, reading{pending: f})
+		return rehearsal.Definitions{}, reading{pending: f}
+	}
+	now := reading{summary: f.definitions.Summary, ended: r.now()}
+	now.next = now.ended.Add(min(max(openRecheck, idleFactor*now.ended.Sub(f.began)), longestIdle))
+	switch {
+	case errors.Is(f.err, launch.ErrTooLarge), errors.Is(f.err, launch.ErrReading), errors.Is(f.err, rehearsal.ErrStalled):
+		now.trouble = f.activity() + f.err.Error()
+	case f.err != nil:
+		now.trouble = f.activity() + ask.Cause(f.err)
 	}
 	r.readings.Put(key, now)
-	return definitions, now
+	return f.definitions, now
 }

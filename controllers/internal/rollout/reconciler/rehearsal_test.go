@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	. "github.com/onsi/gomega"
@@ -36,7 +37,7 @@ func (u *upgrading) Report(cluster types.NamespacedName, instance string) (proto
 func newUpgrading(t *testing.T) *upgrading {
 	u := &upgrading{world: newWorld(t, api.UpdateUnsupervised, nil), now: time.Now()}
 	u.r.instances, u.r.now = u, func() time.Time { return u.now }
-	u.r.definitions = func(context.Context, types.NamespacedName, string) (rehearsal.Definitions, error) {
+	u.r.definitions = func(context.Context, types.NamespacedName, string, func(rehearsal.Progress)) (rehearsal.Definitions, error) {
 		return rehearsal.Definitions{Summary: u.schema, Data: make([]byte, 1<<20)}, u.failure
 	}
 	c := u.cluster()
@@ -123,4 +124,38 @@ func TestTablesThatWereUnreadableAreRememberedWithoutTheRehearsalPod(t *testing.
 	u.setImage("mysql:9.7.0")
 	u.reaches(api.RolloutComplete, "")
 	g.Expect(u.cluster().Annotations).NotTo(HaveKey(annotationUnreadable))
+}
+
+func TestALongReadingShowsItsProgressAndHoldsTheUpgrade(t *testing.T) {
+	for _, reverted := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			u, g, release := newUpgrading(t), NewWithT(t), make(chan struct{})
+			ended := make(chan error, 1)
+			u.r.definitions = func(ctx context.Context, _ types.NamespacedName, _ string, report func(rehearsal.Progress)) (rehearsal.Definitions, error) {
+				report(rehearsal.Progress{Step: "tables", Done: 50_000, Total: 200_000, Elapsed: 4 * time.Minute})
+				select {
+				case <-release:
+				case <-ctx.Done():
+				}
+				ended <- ctx.Err()
+				return rehearsal.Definitions{}, ctx.Err()
+			}
+			u.finish(`{"version":"9.8.0"}`)
+			for range 40 {
+				time.Sleep(openRecheck)
+				u.reaches(api.RolloutChecking, api.ReasonUpgradeCheckPending)
+			}
+			g.Expect(u.cluster().Status.Rollout.Message).To(ContainSubstring("25% of 200000 tables, about 12 min left"))
+			if reverted {
+				u.setImage("mysql:9.7.0")
+				u.reaches(api.RolloutComplete, "")
+				g.Expect(<-ended).To(MatchError(context.Canceled))
+				return
+			}
+			close(release)
+			g.Expect(<-ended).To(Succeed())
+			synctest.Wait()
+			u.reaches(api.RolloutProgressing, api.ReasonRollingOut)
+		})
+	}
 }

@@ -47,6 +47,8 @@ func (c change) incompatibleSchema() (reason, message string) {
 	switch {
 	case trouble != "":
 		return api.ReasonTrialFailed, fmt.Sprintf("the rehearsal in the Pod %s has no result, and will be retried: %s. %s", pod, strings.TrimSuffix(trouble, "."), skipAdvice(c.Cluster))
+	case c.Rehearsal.Reading != "":
+		return api.ReasonUpgradeCheckPending, c.Rehearsal.Reading
 	case result == nil:
 		return api.ReasonUpgradeCheckPending, fmt.Sprintf("rehearsing the upgrade to %s in the Pod %s", series(c.target), pod)
 	case len(result.Problems) > 0:
