@@ -31,6 +31,8 @@ type Options struct {
 	Server Server
 	// Dialect is that of the server's flavor; nil means flavor.Default.
 	Dialect *flavor.Dialect
+	// BinlogDir has the server's binary logs. Without it each scrape runs SHOW BINARY LOGS, which can stall commits.
+	BinlogDir string
 	// Heartbeat reports whether there is a heartbeat to read. Nil means never.
 	Heartbeat func() bool
 	// Configured returns a comparable value that identifies the running server's configuration. Values that rarely
@@ -55,6 +57,7 @@ type Exporter struct {
 	// kept caches the results of the collectors that run rarely, for the server's configuration at that time.
 	kept       map[string]kept
 	configured any
+	binlogs    binlogMeter
 }
 
 // kept are the metrics of a collector, and when they were read.
@@ -148,11 +151,7 @@ func (e *Exporter) run(ctx context.Context, c collector, ch chan<- prometheus.Me
 			all = append(all, m)
 		}
 	}
-	reading := c.read(&sink{dialect: e.o.Dialect, take: take, known: e.known[c.name]})
-	err := e.o.Server.Ask(ctx, c.query, reading.row)
-	if err == nil && reading.end != nil {
-		reading.end()
-	}
+	err := e.read(ctx, c, &sink{dialect: e.o.Dialect, take: take, known: e.known[c.name]})
 	if err != nil {
 		e.o.Log.V(1).Info("a collector failed", "collector", c.name, "reason", err.Error())
 	}
@@ -162,6 +161,19 @@ func (e *Exporter) run(ctx context.Context, c collector, ch chan<- prometheus.Me
 	if c.seldom && err == nil {
 		e.kept[c.name] = kept{began, all}
 	}
+}
+
+// read passes the values of a collector to a sink.
+func (e *Exporter) read(ctx context.Context, c collector, s *sink) error {
+	if c.name == binlogCollector && e.o.BinlogDir != "" {
+		return e.binlogs.collect(ctx, e.o.BinlogDir, s)
+	}
+	reading := c.read(s)
+	err := e.o.Server.Ask(ctx, c.query, reading.row)
+	if err == nil && reading.end != nil {
+		reading.end()
+	}
+	return err
 }
 
 func truth(b bool) float64 {

@@ -2,8 +2,6 @@ package exporter
 
 import (
 	"database/sql"
-	"strconv"
-	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -37,33 +35,6 @@ func named(columns []string, values []sql.RawBytes, name string) string {
 		}
 	}
 	return ""
-}
-
-var (
-	binlogSize   = generic("binlog_size_bytes", "Combined size of all registered binlog files.", prometheus.GaugeValue)
-	binlogFiles  = generic("binlog_files", "Number of registered binlog files.", prometheus.GaugeValue)
-	binlogNumber = generic("binlog_file_number", "The last binlog file number.", prometheus.GaugeValue)
-)
-
-func readBinlogs(s *sink) reading {
-	var size, files, last float64
-	return reading{
-		row: func(_ []string, values []sql.RawBytes) {
-			files++
-			if v, ok := number(values[1]); ok {
-				size += v
-			}
-			name := string(values[0])
-			if n, err := strconv.ParseFloat(name[strings.LastIndexByte(name, '.')+1:], 64); err == nil {
-				last = n
-			}
-		},
-		end: func() {
-			for to, v := range map[*series]float64{binlogSize: size, binlogFiles: files, binlogNumber: last} {
-				s.take(sample{to, v})
-			}
-		},
-	}
 }
 
 var (

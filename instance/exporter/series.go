@@ -109,14 +109,13 @@ type reading struct {
 	end func()
 }
 
-// collectors returns the collectors. Their cost depends on neither the data size nor the number of clients, except for
-// the list of binary logs, which is short.
+// collectors returns the collectors. Their cost depends on neither the data size nor the number of clients.
 func collectors(q flavor.MetricsSQL) []collector {
 	return []collector{
 		{name: "global_status", query: q.Status, read: readStatus},
 		{name: "global_variables", query: q.Variables, seldom: true, read: readVariables},
 		{name: "slave_status", query: q.Replica, read: readReplica},
-		{name: "binlog_size", query: q.Binlogs, read: readBinlogs},
+		{name: binlogCollector, query: q.Binlogs, read: readBinlogs},
 		{name: "info_schema.innodb_metrics", query: q.InnoDB, read: readInnoDB},
 		{name: "heartbeat", query: q.Heartbeat, heartbeat: true, read: readHeartbeat},
 	}

@@ -38,6 +38,8 @@ type Options struct {
 	Socket string
 	// Dial connects to it; nil for a plain connection.
 	Dial func(ctx context.Context, network, socket string) (net.Conn, error)
+	// BinlogDir has the server's binary logs. Without it, MariaDB is asked to list them all after each purge.
+	BinlogDir string
 	// User is the account to log in as. Password is called before each new connection. If it fails or the server
 	// rejects its result, the last password that worked is used.
 	User     string
@@ -122,7 +124,7 @@ func Open(o Options) *Server {
 	}
 	s.sessions = &processlist.List{DB: s.reader, SQL: d.Sessions, Timeout: o.Timeout, User: o.User, KeepUsers: o.KeepUsers, Writes: s.heartbeat.writes}
 	s.ordered.sessions = s.sessions
-	s.facts = &facts.Reader{Dialect: d, DB: s.reader, KeepUsers: o.KeepUsers}
+	s.facts = &facts.Reader{Dialect: d, DB: s.reader, KeepUsers: o.KeepUsers, BinlogDir: o.BinlogDir}
 	return s
 }
 

@@ -7,9 +7,17 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/pod/serverconfig"
 )
 
 // This file has the sizes that bound the binary logs. The option file and the purger must agree on them.
+
+const (
+	// archivedLogsPerVolume bounds the server's index, which MySQL copies at each rotation while commits wait.
+	archivedLogsPerVolume = 4096
+	// maxArchivedLogMB bounds a failover: the new primary reads a file from its start for each replica that connects.
+	maxArchivedLogMB = 256
+)
 
 // LogsArchived is the part of my.cnf that archiving adds.
 func LogsArchived(c *api.Cluster) mycnf.Archiving {
@@ -17,7 +25,18 @@ func LogsArchived(c *api.Cluster) mycnf.Archiving {
 	if !a.Enabled {
 		return mycnf.Archiving{}
 	}
-	return mycnf.Archiving{Enabled: true, MaxBinlogSize: int64(a.MaxBinlogSizeMB) << 20}
+	megabytes := int64(a.MaxBinlogSizeMB)
+	if logSizeFollowsVolume(c) {
+		megabytes = min(max(megabytes, int64(RequestedLogSpace(c)/archivedLogsPerVolume>>20)), maxArchivedLogMB)
+	}
+	return mycnf.Archiving{Enabled: true, MaxBinlogSize: megabytes << 20}
+}
+
+// logSizeFollowsVolume reports whether a Cluster with archiving leaves the size of its binary logs to the tuning.
+func logSizeFollowsVolume(c *api.Cluster) bool {
+	in := serverconfig.Input(c)
+	chosen := c.Spec.Backup.ContinuousArchiving.MaxBinlogSizeMB != 0 || mycnf.Sets(in.Parameters, in.AdditionalFiles, "max_binlog_size")
+	return in.Tuning.V3 && !chosen
 }
 
 // RequestedLogSpace is the size that the PVCs with the binary logs request, in bytes.

@@ -118,9 +118,19 @@ func (s *session) binaryLogs(ctx context.Context) (files []string, err error) {
 	return files, err
 }
 
+// filesLeft returns the files from the tail's own on. It lists them only after a rotation, because a long list stalls the
+// source's commits.
+func (t *logTail) filesLeft(ctx context.Context, s *session) ([]string, error) {
+	if end, err := s.tailAtEnd(ctx); err == nil && end.file == t.file {
+		return []string{t.file}, nil
+	}
+	files, err := s.binaryLogs(ctx)
+	return files[max(slices.Index(files, t.file), 0):], err
+}
+
 // nextChange reads up to the first change by a client that h lacks, and describes it. It returns "" at the end of the log.
 func (t *logTail) nextChange(ctx context.Context, s *session, h History) (string, error) {
-	files, err := s.binaryLogs(ctx)
+	files, err := t.filesLeft(ctx, s)
 	if err != nil {
 		return "", err
 	}
@@ -128,7 +138,7 @@ func (t *logTail) nextChange(ctx context.Context, s *session, h History) (string
 	if err != nil {
 		return "", err
 	}
-	for _, file := range files[max(slices.Index(files, t.file), 0):] {
+	for _, file := range files {
 		if file != t.file {
 			t.file, t.offset = file, 0
 		}

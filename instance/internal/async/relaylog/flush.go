@@ -35,9 +35,13 @@ func (f *flusher) flush() error {
 	if err != nil {
 		return err
 	}
+	flushed := make(map[version]bool, len(f.flushed))
+	for _, v := range f.flushed {
+		flushed[v] = true
+	}
 	var changed []string
 	for _, v := range now {
-		if !slices.Contains(f.flushed, v) {
+		if !flushed[v] {
 			changed = append(changed, v.name)
 		}
 	}

@@ -4,10 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
-	"slices"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/binlogindex"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -28,13 +27,13 @@ type truncation struct {
 }
 
 // binaryLogs returns the names of the binary log files, oldest first. There is at least one.
-func (g *Guard) binaryLogs() ([]string, error) {
-	names, err := listed(filepath.Join(g.o.LogDir, "binlog.index")) // Package mycnf sets the name.
-	if err == nil && len(names) == 0 {
+func (g *Guard) binaryLogs() (binlogindex.Index, error) {
+	names, err := binlogindex.Read(g.o.LogDir)
+	if err == nil && names.Len() == 0 {
 		err = errors.New("the index is empty")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("listing the binary logs: %w", err)
+		return names, fmt.Errorf("listing the binary logs: %w", err)
 	}
 	return names, nil
 }
@@ -82,7 +81,7 @@ func (g *Guard) recordTruncation(handoff gtid.Set) error {
 		if err != nil {
 			return err
 		}
-		d.Truncation = &truncation{Handoff: handoff, LastLog: logs[len(logs)-1]}
+		d.Truncation = &truncation{Handoff: handoff, LastLog: logs.Active()}
 	}
 	return g.record.add(d)
 }
@@ -94,9 +93,9 @@ func (g *Guard) recovered(ctx context.Context, lastLog string) (gtid.Set, error)
 	if err != nil {
 		return gtid.Set{}, err
 	}
-	first := names[len(names)-1]
-	if n := slices.Index(names[:len(names)-1], lastLog); n >= 0 {
-		first = names[n+1]
+	first := names.Active()
+	if n := names.Position(lastLog); n >= 0 && lastLog != first {
+		first = names.Name(n + 1)
 	}
 	return mysql.PositionBefore(ctx, g.Server, first)
 }

@@ -59,6 +59,12 @@ func (c *checker) recheck() { c.wanted, c.pending = true, true }
 // cost estimates the requests of a check.
 func cost(c format.Catalog) int64 { return 1 + c.Objects()/listingPage }
 
+// checkTimeout bounds a check by the size of the archive.
+func checkTimeout(c format.Catalog) time.Duration {
+	requests := cost(c) + int64(len(c.Bases)+len(c.Index.AllSpans()))
+	return catalogTimeout + time.Duration(requests)*timePerRequest
+}
+
 // affordable reports whether a periodic check stays within its share of the requests.
 func (c *checker) affordable(catalog format.Catalog) bool {
 	return cost(catalog)-refreshRequests <= c.writes/checkShare || time.Since(c.last.at) >= maxCheckInterval
@@ -85,15 +91,19 @@ func (a *Archiver) check(ctx context.Context) {
 		catalog = a.term.catalog
 		catalog.Index = new(*catalog.Index) // Uploads replace its fields.
 	}
-	requests := cost(catalog) + int64(len(catalog.Bases)+len(catalog.Index.AllSpans()))
-	ctx, c.cancel = context.WithTimeout(ctx, catalogTimeout+time.Duration(requests)*timePerRequest)
+	ctx, c.cancel = context.WithCancel(ctx)
 	done := make(chan outcome, 1)
 	c.running, c.wanted, c.writes = done, false, 0
 	go func() {
 		if own {
-			if catalog, o.err = r.Catalog(ctx); o.err == nil {
-				catalog, o.err = r.WithEnd(ctx, catalog)
-			}
+			reading, cancel := context.WithTimeout(ctx, checkTimeout(catalog))
+			catalog, o.err = r.Catalog(reading)
+			cancel()
+		}
+		ctx, cancel := context.WithTimeout(ctx, checkTimeout(catalog))
+		defer cancel()
+		if own && o.err == nil {
+			catalog, o.err = r.WithEnd(ctx, catalog)
 		}
 		if o.err == nil {
 			o.Inspection, o.err = inspector.Inspect(ctx, catalog)

@@ -59,10 +59,10 @@ func (l *Log) digest(file string, offset int64) (string, binlog.Preamble, error)
 // markStart marks the beginning of the active file. It is nil if that is unreadable, which the upload reports.
 func (l *Log) markStart(s Server) *format.Mark {
 	files, _ := l.files()
-	if len(files) == 0 {
+	if files.Len() == 0 {
 		return nil
 	}
-	active := files[len(files)-1]
+	active := files.Active()
 	sum, p, err := l.digest(active, 0)
 	if err != nil {
 		return nil
@@ -84,12 +84,12 @@ func (l *Log) lost(s Server, m *format.Mark) bool {
 		return err == nil && sum != m.SHA256
 	}
 	files, _ := l.files() // The next round decides if the index is being rewritten.
-	if len(files) == 0 || slices.Contains(files, file) {
+	if files.Len() == 0 || files.Position(file) >= 0 {
 		return false
 	}
-	previous, err := l.previous(files[0], branch.Line{})
+	previous, err := l.previous(files.Oldest(), branch.Line{})
 	purged := branch.Numbers(previous).Union(branch.Numbers(s.Purged))
-	return err == nil && (!precedes(file, files[0]) || !purged.Contains(branch.Numbers(m.Logged)))
+	return err == nil && (!precedes(file, files.Oldest()) || !purged.Contains(branch.Numbers(m.Logged)))
 }
 
 // precedes orders the names of binary log files, whose number can outgrow its width.
@@ -114,8 +114,12 @@ func (l *Log) lastFile(s Server, of gtid.Set, visit func(entry)) error {
 		return err
 	}
 	line := branch.LineOf(s.Executed)
-	for _, file := range slices.Backward(files) {
-		if previous, err := l.previous(file, line); err == nil && !previous.Contains(of) {
+	tooNew := func(file string) bool {
+		previous, err := l.previous(file, line)
+		return err == nil && previous.Contains(of)
+	}
+	for file := range files.Backward(tooNew) {
+		if previous, err := l.previous(file, line); err == nil {
 			of = of.Minus(previous)
 			break
 		}
@@ -201,10 +205,10 @@ func (l *Log) mismatch(ctx context.Context, r *repository.Repository, x *format.
 // after a backup without transactions.
 func (l *Log) startedAt() time.Time {
 	files, _ := l.files()
-	if len(files) == 0 || path.Ext(files[0]) != ".000001" {
+	if files.Len() == 0 || path.Ext(files.Oldest()) != ".000001" {
 		return time.Time{}
 	}
-	_, created := l.opening(files[0])
+	_, created := l.opening(files.Oldest())
 	return created
 }
 

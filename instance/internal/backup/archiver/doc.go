@@ -9,13 +9,13 @@
 //
 // # Invariants
 //
-//   - A transaction counts as covered only after its chunk is stored.
+//   - A transaction counts as covered only after its chunk and all earlier ones of the term are stored.
 //   - Only transactions in the primary's gtid_executed are archived, so never one that waits for an acknowledgement.
 //   - An archiver reads the catalog, then confirms that it is the current primary, then reads gtid_executed. Only with
 //     these three, in this order, does it take over the archive or disown anything.
 //   - An archiver adds to a history only while the server's binary log has its last mark. Otherwise it starts a new one.
 //   - What it reports as recoverable is planned as a recovery would, from objects that it has found in the store.
-//   - An archiver writes only under its own term, and stores one chunk after the other.
+//   - An archiver writes only under its own term. A chunk's header states which earlier ones may still be absent.
 //   - A file with an uncovered transaction is purged only from a full volume, and is then reported.
 //   - Memory use depends neither on the backlog nor on the size of a transaction.
 package archiver

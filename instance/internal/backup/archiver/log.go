@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"sort"
-	"strings"
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
@@ -18,6 +17,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/binlogindex"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -93,46 +93,13 @@ type walk struct {
 // errStop ends a walk without an error.
 var errStop = errors.New("end of the walk")
 
-// indexPause is how long a missing index is waited for. At each rotation and purge, MySQL deletes it before it renames
-// the new one.
-const indexPause = 50 * time.Millisecond
-
-// files returns the names in the server's index, oldest first. The last one is active.
-func (l *Log) files() ([]string, error) {
-	name := filepath.Join(l.Dir, "binlog.index")
-	index, err := os.ReadFile(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		time.Sleep(indexPause)
-		index, err = os.ReadFile(name)
-	}
+// files returns the server's index.
+func (l *Log) files() (binlogindex.Index, error) {
+	files, err := binlogindex.Await(l.Dir)
 	if err != nil {
-		return nil, protocol.Failf(protocol.CauseBinlogUnreadable, "listing the binary logs: %v", err)
+		return files, protocol.Failf(protocol.CauseBinlogUnreadable, "listing the binary logs: %v", err)
 	}
-	var names []string
-	for line := range strings.Lines(string(index)) {
-		if path, whole := strings.CutSuffix(line, "\n"); whole {
-			names = append(names, filepath.Base(path))
-		}
-	}
-	return names, nil
-}
-
-// File is a binary log file. Size is in bytes.
-type File struct {
-	Name string
-	Size uint64
-}
-
-// Files returns the files that exist, oldest first. The last one is active.
-func (l *Log) Files() ([]File, error) {
-	names, err := l.files()
-	var files []File
-	for _, name := range names {
-		if info, err := os.Stat(filepath.Join(l.Dir, name)); err == nil {
-			files = append(files, File{name, uint64(info.Size())})
-		}
-	}
-	return files, err
+	return files, nil
 }
 
 // previous is what the server logged before a file. It lacks what came by a clone, which only gtid_purged has.
@@ -151,15 +118,14 @@ func (l *Log) previous(name string, line branch.Line) (gtid.Set, error) {
 func (l *Log) walk(s Server, want gtid.Set, visit func(entry) error) (*walk, error) {
 	w := &walk{log: l, server: s, line: branch.LineOf(s.Executed), want: want.Minus(s.Purged), visit: visit}
 	files, err := l.files()
-	for err == nil && len(files) > 0 {
-		files = files[w.firstRelevant(files):]
-		err = w.file(files[0], len(files)-1)
+	for n := 0; err == nil && n < files.Len(); n++ {
+		n = w.firstRelevant(files, n)
+		err = w.file(files.Name(n), files.Len()-1-n)
 		if d, is := errors.AsType[*damagedFile](err); is {
 			if err = nil; w.damage == nil {
-				w.damage = protocol.Failf(protocol.CauseBinlogUnreadable, "reading %s: %v", files[0], d.error)
+				w.damage = protocol.Failf(protocol.CauseBinlogUnreadable, "reading %s: %v", files.Name(n), d.error)
 			}
 		}
-		files = files[1:]
 	}
 	// MariaDB counts a transaction as executed before it has flushed it to the file.
 	if err == nil && s.MariaDB != nil && w.damage == nil && !w.want.IsEmpty() {
@@ -171,12 +137,17 @@ func (l *Log) walk(s Server, want gtid.Set, visit func(entry) error) (*walk, err
 	return w, err
 }
 
-// firstRelevant finds the first file with a wanted or unexecuted transaction, else the active one.
-func (w *walk) firstRelevant(files []string) int {
-	return sort.Search(len(files)-1, func(i int) bool {
-		through, err := w.log.previous(files[i+1], w.line)
+// firstRelevant finds the first file from a position on with a wanted or unexecuted transaction, else the active one.
+func (w *walk) firstRelevant(files binlogindex.Index, from int) int {
+	relevant := func(i int) bool {
+		through, err := w.log.previous(files.Name(from+i+1), w.line)
 		return err != nil || !through.Intersect(w.want).IsEmpty() || !w.server.Executed.Contains(through)
-	})
+	}
+	closed := files.Len() - 1 - from
+	if closed == 0 || !relevant(closed-1) { // The usual case needs no search.
+		return from + closed
+	}
+	return from + sort.Search(closed, relevant)
 }
 
 // damagedFile is an error that a retry would meet again.
@@ -289,19 +260,19 @@ func (l *Log) backlog(s Server, want gtid.Set) (b backlog, err error) {
 
 // closedFiles yields the files that can be purged, oldest first. A file whose successor is unreadable is joined with it.
 // If the files may be encrypted, it is instead assumed to have all transactions.
-func (l *Log) closedFiles(names []string, s Server, mayBeEncrypted bool, yield func(closedFile) bool) {
+func (l *Log) closedFiles(names binlogindex.Index, s Server, mayBeEncrypted bool, yield func(closedFile) bool) {
 	purged, line := s.Purged, branch.LineOf(s.Executed)
 	f := closedFile{through: purged}
-	for i := range max(len(names)-1, 0) {
-		if info, err := os.Stat(filepath.Join(l.Dir, names[i])); err == nil {
+	for i := range max(names.Len()-1, 0) {
+		if info, err := os.Stat(filepath.Join(l.Dir, names.Name(i))); err == nil {
 			f.size, f.closedAt = f.size+uint64(info.Size()), info.ModTime()
 		}
-		through, err := l.previous(names[i+1], line)
+		through, err := l.previous(names.Name(i+1), line)
 		switch {
 		case err == nil:
-			f.next, f.gtids, f.through = names[i+1], through.Minus(f.through), through.Union(purged)
+			f.next, f.gtids, f.through = names.Name(i+1), through.Minus(f.through), through.Union(purged)
 		case mayBeEncrypted:
-			f.next, f.gtids = names[i+1], s.Executed
+			f.next, f.gtids = names.Name(i+1), s.Executed
 		default:
 			continue
 		}

@@ -51,8 +51,8 @@ func (l *Log) Complete(ctx context.Context, s Server, d *flavor.Dialect, t branc
 	}
 	s.MariaDB, s.Executed, s.Purged = m, t.History(m.Position), gtid.Set{}
 	// A file that cannot be read is reported by the upload that needs it.
-	if files, _ := l.files(); len(files) > 0 {
-		s.Purged, _ = l.previous(files[0], branch.LineOf(s.Executed))
+	if files, _ := l.files(); files.Len() > 0 {
+		s.Purged, _ = l.previous(files.Oldest(), branch.LineOf(s.Executed))
 	}
 	return s, nil
 }

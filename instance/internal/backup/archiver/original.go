@@ -44,14 +44,14 @@ func (l *Log) baseMismatch(x *format.Index, s Server) (string, error) {
 // file is from well before that time. A false alarm costs a backup, and never data.
 func (l *Log) purgedOther(x *format.Index, s Server, set gtid.Set, committed time.Time) bool {
 	files, _ := l.files() // The upload reports an unreadable log.
-	if len(files) == 0 || s.owns(x.Mark) || !s.Purged.Contains(set) {
+	if files.Len() == 0 || s.owns(x.Mark) || !s.Purged.Contains(set) {
 		return false
 	}
 	if !x.Reused.Intersect(set).IsEmpty() {
 		return true
 	}
 	// A file has the second in which the statement began that caused the rotation.
-	previous, created := l.opening(files[0])
+	previous, created := l.opening(files.Oldest())
 	return !created.IsZero() && previous.Contains(set) && created.Add(time.Second+clockTolerance).Before(committed)
 }
 

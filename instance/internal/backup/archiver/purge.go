@@ -28,6 +28,9 @@ const reserve = 5
 // uploadGrace is how long an uncovered file is kept even on a full volume while archiving works: it is about to be covered.
 const uploadGrace = time.Minute
 
+// maxPurgedFiles bounds one purge. A rotation, and so every commit, waits while the server deletes files.
+const maxPurgedFiles = 256
+
 // Usage is the space on the volume with the binary logs, in bytes.
 type Usage struct {
 	Used, Available uint64
@@ -106,9 +109,9 @@ func (l *Log) Purgeable(p Purge) (Purged, error) {
 	return p.decide(func(yield func(closedFile) bool) { l.closedFiles(names, p.Server, p.NoArchive, yield) }), err
 }
 
-// decide takes files from the oldest on, up to the first that must stay.
+// decide takes files from the oldest on, up to the first that must stay, and at most maxPurgedFiles.
 func (p Purge) decide(files iter.Seq[closedFile]) (d Purged) {
-	usage, logs := p.Usage, p.LogBytes
+	usage, logs, taken := p.Usage, p.LogBytes, 0
 	for f := range files {
 		age := p.Now.Sub(f.closedAt)
 		expired := p.Expiry > 0 && age >= p.Expiry
@@ -130,6 +133,9 @@ func (p Purge) decide(files iter.Seq[closedFile]) (d Purged) {
 		}
 		d.Before, d.Uncovered, d.GivenUp = f.next, d.Uncovered.Union(uncovered), append(d.GivenUp, lacking...)
 		usage, logs = usage.without(f.size), logs-min(logs, f.size)
+		if taken++; taken == maxPurgedFiles {
+			break
+		}
 	}
 	slices.Sort(d.GivenUp)
 	d.GivenUp = slices.Compact(d.GivenUp)

@@ -198,7 +198,7 @@ func TestTheIndexIsReadWhileTheServerReplacesIt(t *testing.T) {
 		index := n.path("binlog.index")
 		check(t, os.Rename(index, index+"_crash_safe"))
 		time.AfterFunc(indexPause/2, func() { _ = os.Rename(index+"_crash_safe", index) })
-		if files, err := (&Log{Dir: n.dir}).Files(); err != nil || len(files) == 0 {
+		if files, err := (&Log{Dir: n.dir}).files(); err != nil || files.Len() == 0 {
 			t.Errorf("got %v, %v", files, err)
 		}
 	})

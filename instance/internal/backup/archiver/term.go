@@ -15,6 +15,8 @@ import (
 const (
 	// indexEvery is how often the index is written and the base backups are listed without a cause.
 	indexEvery = format.IndexEvery
+	// indexEveryChunks bounds the headers that a reader or a successor must request beyond the index.
+	indexEveryChunks = 512
 	// heartbeatEvery is the longest time without a write if View.Heartbeat is set.
 	heartbeatEvery = 30 * time.Second
 	// catalogTimeout bounds a takeover or a refresh, which make many requests.
@@ -53,6 +55,8 @@ type term struct {
 	// dirty is set when the index must be written now.
 	dirty     bool
 	indexedAt time.Time
+	// indexedNext is Index.Next at the last attempt to write the index.
+	indexedNext int64
 
 	// refreshed is the View.Revision of the last refresh.
 	refreshed   string

@@ -3,12 +3,12 @@ package archiver
 import (
 	"cmp"
 	"context"
-	"errors"
 	"path"
 	"time"
 
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/format"
+	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -33,8 +33,12 @@ func (a *Archiver) uploadDue() bool {
 func (a *Archiver) upload(ctx context.Context) (time.Time, error) {
 	t := a.term
 	server, want := t.server, t.wanted()
-	w, err := a.log.cut(server, want, a.buffer, func(c format.Chunk, events []byte) error { return a.put(ctx, t.placeLast(c, events), events) })
-	if err != nil {
+	uploads, uncut := &pipeline{a: a, term: t}, want
+	w, err := a.log.cut(server, want, a.buffer, func(c format.Chunk, events []byte) error {
+		uncut = uncut.Minus(c.GTIDs)
+		return uploads.add(ctx, t.placeLast(c, events), events, uncut.IsEmpty())
+	})
+	if err = cmp.Or(uploads.finish(ctx), err); err != nil {
 		return time.Time{}, err
 	}
 	left := want.Minus(t.covered)
@@ -54,29 +58,21 @@ func (a *Archiver) upload(ctx context.Context) (time.Time, error) {
 	return w.until(), nil
 }
 
-// put stores the term's next chunk. It retries with the same bytes for as long as the term lasts, because an attempt
-// that failed may still arrive.
+// put stores the term's next chunk alone.
 func (a *Archiver) put(ctx context.Context, c format.Chunk, events []byte) error {
+	return (&pipeline{a: a, term: a.term}).add(ctx, c, events, true)
+}
+
+// store uploads a chunk. It retries with the same bytes for as long as the term lasts, because an attempt that failed may
+// still arrive.
+func (a *Archiver) store(ctx context.Context, sealed repository.Sealed) error {
 	t := a.term
-	c.Writer, c.Number = t.index().Writer, t.next
-	if c.Mark != nil {
-		if err := a.log.seal(t.server, t.index().Mark, c.Mark); err != nil {
-			if errors.Is(err, errTermOver) {
-				a.endTerm()
-			}
-			return err
-		}
-	}
-	sealed, err := a.destination.repository.Seal(c, events)
-	if err != nil {
-		return err
-	}
 	for {
 		attempt, cancel := context.WithTimeout(ctx, putTimeout)
 		err := a.destination.repository.PutChunk(attempt, sealed)
 		cancel()
 		if err == nil {
-			break
+			return nil
 		}
 		if protocol.CauseOf(err) == protocol.CauseObjectExists || a.view.Final {
 			a.endTerm()
@@ -90,8 +86,13 @@ func (a *Archiver) put(ctx context.Context, c format.Chunk, events []byte) error
 			return errTermOver
 		}
 	}
+}
+
+// record adds the term's next chunk, which is stored, to the index and the covered set.
+func (a *Archiver) record(ctx context.Context, c format.Chunk) {
+	t := a.term
 	t.dirty = t.dirty || !t.index().Missing.Intersect(c.GTIDs).IsEmpty()
-	t.index().Append(sealed.Chunk)
+	t.index().Append(c)
 	t.next, t.covered, t.summary = t.next+1, t.covered.Union(c.GTIDs), nil
 	// Where it is known, the time up to which the upload was complete: that one is a valid target.
 	t.lastBinlog, t.lastUpload = path.Base(c.Source), cmp.Or(c.Until, time.Now())
@@ -105,7 +106,10 @@ func (a *Archiver) put(ctx context.Context, c format.Chunk, events []byte) error
 		a.measure()
 		a.report(ctx, t.refreshErr)
 	}
-	return nil
+	if t.index().Next-t.indexedNext >= indexEveryChunks && !a.view.Final {
+		// After a failure, the next round writes the index again and reports the error.
+		t.dirty = a.putIndex(ctx, time.Time{}) != nil
+	}
 }
 
 func (a *Archiver) putIndex(ctx context.Context, until time.Time) error {
@@ -113,6 +117,7 @@ func (a *Archiver) putIndex(ctx context.Context, until time.Time) error {
 	defer cancel()
 	t := a.term
 	x := *t.index()
+	t.indexedNext = x.Next
 	x.Heartbeat, x.Stopped = a.view.heartbeat(), a.view.Final
 	x.Final = a.view.Final && a.view.Server != nil && !until.IsZero()
 	if until.After(x.Until) {

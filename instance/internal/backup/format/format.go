@@ -141,8 +141,10 @@ type Writer struct {
 type Chunk struct {
 	Format int    `json:"format"`
 	Writer Writer `json:"writer"`
-	// Number counts the writer's chunks from 1, without holes.
-	Number int64 `json:"number"`
+	// Number counts the writer's chunks from 1. Unconfirmed is how many of those right before this one were still being
+	// uploaded, so that a crash can leave them absent. All earlier ones were stored.
+	Number      int64 `json:"number"`
+	Unconfirmed int64 `json:"unconfirmed,omitempty"`
 	// Before is everything that the source had logged before the first transaction. GTIDs are the transactions that end
 	// in this chunk. Partial is the transaction that continues in the next chunk; GTIDs is then empty.
 	Before  gtid.Set `json:"before"`

@@ -46,6 +46,9 @@ func (x *Index) Append(c Chunk) {
 	x.Spans = append(slices.Clip(x.Spans), span)
 }
 
+// Confirms reports whether the writer had stored chunk n before it sent this one.
+func (c Chunk) Confirms(n int64) bool { return n < c.Number-c.Unconfirmed }
+
 // beyond reports whether a mark is later in a server's log than a set. A lagging base backup makes the archiver go back
 // for older transactions, and those prove less. m may be nil.
 func (m *Mark) beyond(source string, logged gtid.Set) bool {

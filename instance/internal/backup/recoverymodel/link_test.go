@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"iter"
+	"sync"
 
 	"cnmsql.co/operator/instance/internal/backup/store"
 	"cnmsql.co/operator/instance/protocol"
@@ -14,6 +15,8 @@ var errUnreachable = protocol.Failf(protocol.CauseStoreUnreachable, "the store i
 // A link is the archivers' connection to the store. Recoveries and Jobs have their own, which never fails.
 type link struct {
 	store.Store
+	// putting orders parallel uploads.
+	putting sync.Mutex
 	// During an outage, requests fail once putsLeft more objects are stored.
 	outage   bool
 	putsLeft int
@@ -24,6 +27,8 @@ type link struct {
 func (l *link) down() bool { return l.outage && l.putsLeft == 0 }
 
 func (l *link) Put(ctx context.Context, key string, data []byte, o store.PutOptions) error {
+	l.putting.Lock()
+	defer l.putting.Unlock()
 	if l.down() {
 		return errUnreachable
 	}

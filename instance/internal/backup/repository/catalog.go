@@ -134,16 +134,19 @@ func leadingHeaders(ctx context.Context, r *Repository, w format.Writer, first i
 }
 
 // checkEnd makes sure that an absent chunk is the end of the archive and not a lost object, which would silently cut
-// a recovery short. A writer stores chunks one after the other, so n exists if n+1 does.
+// a recovery short. It is lost if a later chunk confirms it.
 func (r *Repository) checkEnd(ctx context.Context, w format.Writer, n int64) error {
-	_, err := r.header(ctx, w, n+1)
-	if absent(err) {
-		return nil
+	for later := n + 1; ; later++ {
+		switch c, err := r.header(ctx, w, later); {
+		case absent(err):
+			return nil
+		case err != nil:
+			return err
+		case c.Confirms(n):
+			_, err = r.header(ctx, w, n) // Both may have been stored just now.
+			return err
+		}
 	}
-	if err == nil {
-		_, err = r.header(ctx, w, n) // Both may have been stored just now.
-	}
-	return err
 }
 
 // highest is the highest writer that a key under the prefix names; zero if there is none.

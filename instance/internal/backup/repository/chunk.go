@@ -9,6 +9,7 @@ import (
 	"io"
 	"iter"
 	"slices"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -23,7 +24,7 @@ const (
 	usualHeader = 16 << 10
 	maxHeader   = 4 << 20
 	// parallelReads is how many small objects are read at once.
-	parallelReads = 8
+	parallelReads = 16
 	// chunksAhead is how many chunks are in memory at a time, as stored. The archiver writes none above 4 MiB.
 	chunksAhead = 16
 )
@@ -34,22 +35,28 @@ type Sealed struct {
 	object []byte
 }
 
+// encodings recycles the buffer in which a chunk is encoded. A Sealed has a copy without spare capacity, because the
+// archiver holds many at a time.
+var encodings = sync.Pool{New: func() any { return new([]byte) }}
+
 // Seal compresses and encrypts a chunk's events and completes its header.
 func (r *Repository) Seal(c format.Chunk, events []byte) (Sealed, error) {
 	if len(events) > format.MaxChunk {
 		return Sealed{}, fmt.Errorf("a chunk holds at most %d bytes, not %d", format.MaxChunk, len(events))
 	}
-	body, err := r.codec.EncodeFast(nil, events)
+	buffer, _ := encodings.Get().(*[]byte)
+	defer encodings.Put(buffer)
+	body, err := r.codec.EncodeFast(*buffer, events)
 	if err != nil {
 		return Sealed{}, fmt.Errorf("encoding a chunk: %w", err)
 	}
+	*buffer = body
 	c.Format, c.DataSize, c.Body, c.Recipient = format.Format, int64(len(events)), describe(body), r.recipient()
 	header, err := marshal(r, format.ChunkKey(c.Writer, c.Number), c)
 	if err != nil {
 		return Sealed{}, fmt.Errorf("encoding a chunk's header: %w", err)
 	}
-	// Insert works in place if the body has spare capacity, which keeps one copy of it in memory.
-	return Sealed{Chunk: c, object: slices.Insert(body, 0, header...)}, nil
+	return Sealed{Chunk: c, object: slices.Concat(header, body)}, nil
 }
 
 // PutChunk stores a chunk.

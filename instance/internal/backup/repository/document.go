@@ -1,9 +1,11 @@
 package repository
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"slices"
 
 	"cnmsql.co/operator/instance/internal/backup/format"
@@ -13,6 +15,9 @@ import (
 
 // maxDocument bounds a JSON object, in bytes. The manifest of a 10 TiB backup fits.
 const maxDocument = 64 << 20
+
+// largeDocument is the size from which documents are read one at a time. The manifest of a 1 TB backup has 6 MiB.
+const largeDocument = 256 << 10
 
 // document is a JSON document of the store.
 type document interface {
@@ -94,9 +99,19 @@ func get[D document](ctx context.Context, r *Repository, key string) (D, error) 
 }
 
 func getEnveloped[D document](ctx context.Context, r *Repository, key string) (d D, e envelope, err error) {
-	line, err := r.read(ctx, nil, key, store.Range{}, maxDocument)
+	body, err := r.store.Get(ctx, r.key(key), store.Range{})
 	if err != nil {
-		return d, e, err
+		return d, e, fmt.Errorf("reading %s: %w", key, err)
+	}
+	defer func() { _ = body.Close() }()
+	line, err := io.ReadAll(io.LimitReader(body, largeDocument))
+	if err == nil && len(line) == largeDocument {
+		r.decoding.Lock()
+		defer r.decoding.Unlock()
+		line, err = io.ReadAll(io.LimitReader(io.MultiReader(bytes.NewReader(line), body), maxDocument))
+	}
+	if err != nil {
+		return d, e, fmt.Errorf("reading %s: %w", key, err)
 	}
 	return unmarshal[D](ctx, r, key, line)
 }

@@ -21,6 +21,8 @@ type Inspector struct {
 	sampled      map[string]bool
 	sampledChunk bool
 	previous     *inventory
+	// listed are the chunks that withEnd has just listed.
+	listed map[format.Writer][]numbers
 	// suspects are the keys of objects that are still to be read again.
 	suspects []string
 	// unsigned has the fault of a writer whose chunks have no MACs, or nil.
@@ -86,11 +88,16 @@ func (i *Inspector) inspectSome(ctx context.Context, bases []format.Manifest, sp
 			prefixes = append(prefixes, format.BaseDir(m.Base.ID))
 		}
 	}
+	v := newInventory(bases)
+	if i.listed != nil {
+		v.chunks, i.listed = i.listed, nil
+	}
 	for _, s := range spans {
-		prefixes = append(prefixes, format.ChunkDir(s.Writer))
+		if v.chunks[s.Writer] == nil {
+			prefixes = append(prefixes, format.ChunkDir(s.Writer))
+		}
 	}
 	slices.Sort(prefixes)
-	v := newInventory(bases)
 	for _, prefix := range slices.Compact(prefixes) {
 		if err := i.r.take(ctx, v, prefix, func(store.Object) {}); err != nil {
 			return format.Findings{}, err

@@ -24,7 +24,7 @@ func (r *Repository) Plan(ctx context.Context, c format.Catalog, backupID string
 	case c.Retains(backupID):
 		c, err = retained(ctx, r, c, backupID, t)
 	case t.Kind == protocol.TargetLatest:
-		c, err = r.WithEnd(ctx, c)
+		c, err = inspector.withEnd(ctx, c)
 	}
 	if err != nil {
 		return format.Plan{}, err
@@ -73,37 +73,49 @@ func implicated(c format.Catalog) []format.Manifest {
 }
 
 // WithEnd completes a catalog for a recovery to the latest point: it finds out whether the end of the archive is lost.
-func (r *Repository) WithEnd(ctx context.Context, c format.Catalog) (_ format.Catalog, err error) {
+func (r *Repository) WithEnd(ctx context.Context, c format.Catalog) (format.Catalog, error) {
+	return r.Inspector().withEnd(ctx, c)
+}
+
+// withEnd is WithEnd that keeps its listing for the next inspectSome. Weeks of chunks take a minute to list.
+func (i *Inspector) withEnd(ctx context.Context, c format.Catalog) (_ format.Catalog, err error) {
 	if c.Truncated == nil {
-		c.Truncated, err = r.truncated(ctx, c.Index)
+		c.Truncated, err = i.truncated(ctx, c.Index)
 	}
 	if err != nil || c.Truncated == nil && !c.IndexLost() {
 		return c, err
 	}
 	v := newInventory(nil)
-	err = r.take(ctx, v, format.BinlogPrefix, func(store.Object) {})
+	err = i.r.take(ctx, v, format.BinlogPrefix, func(store.Object) {})
 	c.LastStored = v.newest
 	return c, err
 }
 
-// truncated returns a failure if the writer has chunks beyond one that is missing after the index.
-func (r *Repository) truncated(ctx context.Context, x *format.Index) (*protocol.Failure, error) {
+// truncated returns a failure if a chunk after the index is missing although the writer had stored it.
+func (i *Inspector) truncated(ctx context.Context, x *format.Index) (*protocol.Failure, error) {
 	if x == nil {
 		return nil, nil
 	}
 	v := newInventory(nil)
-	if err := r.take(ctx, v, format.ChunkDir(x.Writer), func(store.Object) {}); err != nil {
+	if err := i.r.take(ctx, v, format.ChunkDir(x.Writer), func(store.Object) {}); err != nil {
 		return nil, err
 	}
 	// Chunks of an unfinished transaction, or ones stored since the index was read, follow without a hole.
-	expected := x.Next
-	for _, run := range v.chunks[x.Writer] {
+	expected, runs := x.Next, v.chunks[x.Writer]
+	i.listed = v.chunks
+	for _, run := range runs {
 		if run.first <= expected {
 			expected = max(expected, run.last+1)
 			continue
 		}
+		switch last, err := i.r.header(ctx, x.Writer, runs[len(runs)-1].last); {
+		case err == nil && !last.Confirms(expected):
+			return nil, nil // Its upload had not finished, so the archive ends before it.
+		case err != nil && !lost(err):
+			return nil, err
+		}
 		// A listing that runs beside a writer may skip a new chunk.
-		if _, err := r.header(ctx, x.Writer, expected); lost(err) {
+		if _, err := i.r.header(ctx, x.Writer, expected); lost(err) {
 			return protocol.FailureOf(err), nil
 		} else if err != nil {
 			return nil, err

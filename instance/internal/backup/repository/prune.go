@@ -135,6 +135,7 @@ func (r *Repository) sweepChunks(ctx context.Context, c format.Catalog, now time
 		return 0, nil
 	}
 	var obsolete []store.Object
+	indexed := indexedChunks(c.Index)
 	for _, prefix := range []string{format.BinlogPrefix, format.IndexPrefix} {
 		for o, err := range r.store.List(ctx, r.key(prefix), store.Recursive) {
 			if err != nil {
@@ -146,12 +147,21 @@ func (r *Repository) sweepChunks(ctx context.Context, c format.Catalog, now time
 				w, ok = format.ParseIndexKey(o.Key)
 				n = 0 // No span has a chunk 0, so an index is treated like a chunk that was not adopted.
 			}
-			if ok && c.Obsolete(w, n, o.Modified, now) {
+			if ok && !indexed.hasChunks(w, n, n) && c.Obsolete(w, n, o.Modified, now) {
 				obsolete = append(obsolete, o)
 			}
 		}
 	}
 	return len(obsolete), r.remove(ctx, obsolete)
+}
+
+// indexedChunks returns the chunks of an index. Looking one up takes a binary search, where Obsolete visits every span.
+func indexedChunks(x *format.Index) *inventory {
+	v := newInventory(nil)
+	for _, s := range x.AllSpans() {
+		v.chunks[s.Writer] = append(v.chunks[s.Writer], numbers{s.First, s.Last})
+	}
+	return v
 }
 
 // Delete removes one base backup, unless it is long-term or a live archive or a differential backup needs it, or the

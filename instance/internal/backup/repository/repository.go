@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"sync"
 
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/store"
@@ -23,6 +24,8 @@ type Repository struct {
 	// snapshots are the VolumeSnapshots that a plan may use.
 	snapshots protocol.SnapshotNames
 	policy    policy
+	// decoding is held while a large document is in memory.
+	decoding sync.Mutex
 	// oldArchiver is that of protocol.Destination.
 	oldArchiver bool
 }

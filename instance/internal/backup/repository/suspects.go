@@ -3,6 +3,7 @@ package repository
 import (
 	"context"
 	"slices"
+	"time"
 
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/store"
@@ -13,6 +14,8 @@ const (
 	// maxRereads is how many modified objects one inspection reads again. Up to maxSuspects wait for a later one.
 	maxRereads  = 8
 	maxSuspects = 1024
+	// maxOvertaking is by how much a chunk usually can arrive before one whose upload began earlier.
+	maxOvertaking = time.Minute
 )
 
 func (i *Inspector) suspect(key string) {
@@ -34,7 +37,9 @@ func (i *Inspector) watch(authenticated bool) func(store.Object) {
 		}
 		var earlier store.Object
 		if w, n, isChunk := format.ParseChunkKey(o.Key); isChunk {
-			if chunk.Key == format.ChunkKey(w, n-1) && (before == nil || !before.hasChunks(w, n, n)) {
+			// Parallel uploads must not crowd out the other suspects.
+			notable := chunk.Modified.Sub(o.Modified) > maxOvertaking || len(i.suspects) < maxRereads/2
+			if notable && chunk.Key == format.ChunkKey(w, n-1) && (before == nil || !before.hasChunks(w, n, n)) {
 				earlier = chunk
 			}
 			chunk = o

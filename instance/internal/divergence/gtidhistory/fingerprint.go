@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
@@ -56,7 +55,11 @@ func (l Logs) fingerprints(ctx context.Context, want gtid.Set) (found []fingerpr
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range slices.Backward(names) {
+	tooNew := func(name string) bool {
+		_, preamble, err := readLog(string(l), name)
+		return err == nil && want.Minus(branch.Numbers(preamble.Previous)).IsEmpty()
+	}
+	for name := range names.Backward(tooNew) {
 		if want.IsEmpty() {
 			break
 		}

@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/binlogindex"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -41,19 +41,12 @@ func (l logFile) exists(dir string) (bool, error) {
 }
 
 // logNames lists the binary logs, oldest first. There is at least one.
-func logNames(dir string) ([]string, error) {
-	index, err := os.ReadFile(filepath.Join(dir, "binlog.index")) // #nosec G304 -- the server's own index
-	if err != nil {
-		return nil, err
+func logNames(dir string) (binlogindex.Index, error) {
+	names, err := binlogindex.Read(dir)
+	if err == nil && names.Len() == 0 {
+		err = errors.New("the binary log index is empty")
 	}
-	var names []string
-	for line := range strings.Lines(string(index)) {
-		names = append(names, filepath.Base(strings.TrimSpace(line)))
-	}
-	if len(names) == 0 {
-		return nil, errors.New("the binary log index is empty")
-	}
-	return names, nil
+	return names, err
 }
 
 func newestLog(dir string) (logFile, error) {
@@ -61,7 +54,7 @@ func newestLog(dir string) (logFile, error) {
 	if err != nil {
 		return logFile{}, err
 	}
-	newest, _, err := readLog(dir, names[len(names)-1])
+	newest, _, err := readLog(dir, names.Active())
 	return newest, err
 }
 
@@ -72,7 +65,7 @@ func wasReset(dir string, anchor logFile, m *protocol.MySQL) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	oldest, preamble, err := readLog(dir, names[0])
+	oldest, preamble, err := readLog(dir, names.Oldest())
 	if err != nil {
 		return false, err
 	}

@@ -8,10 +8,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/binlogindex"
 )
 
 const (
@@ -26,19 +26,18 @@ var errDone = errors.New("the search is complete")
 
 // search reads binary logs from their end, so that finding a recent transaction takes no longer in a large file.
 type search struct {
-	// skips reports whether a file need not be read, given what precedes it.
+	// skips reports whether a file and all later ones need not be read, given what precedes it.
 	skips func(previous gtid.Set) bool
 	// visit gets the newest transaction first, and returns whether to continue.
 	visit func(entry) bool
 }
 
 func (s search) run(ctx context.Context, dir string) error {
-	index, err := os.ReadFile(filepath.Join(dir, "binlog.index"))
+	index, err := binlogindex.Read(dir)
 	if err != nil {
 		return fmt.Errorf("listing the binary logs: %w", err)
 	}
-	for _, path := range slices.Backward(strings.Fields(string(index))) {
-		name := filepath.Base(path)
+	for name := range index.Backward(func(name string) bool { return s.skipsFile(filepath.Join(dir, name)) }) {
 		if err := s.file(ctx, filepath.Join(dir, name)); errors.Is(err, errDone) {
 			break
 		} else if err != nil {
@@ -46,6 +45,17 @@ func (s search) run(ctx context.Context, dir string) error {
 		}
 	}
 	return nil
+}
+
+// skipsFile reports whether a file is readable and need not be read.
+func (s search) skipsFile(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	p, err := binlog.ReadPreamble(f)
+	return err == nil && s.skips(p.Previous)
 }
 
 func (s search) file(ctx context.Context, path string) error {

@@ -7,24 +7,23 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/internal/binlogindex"
 )
 
 // lastCommit returns the latest original commit time in the newest binary log file that has a transaction; zero if none has.
 func lastCommit(dir string) (last time.Time, err error) {
-	index, err := os.ReadFile(filepath.Join(dir, "binlog.index"))
+	index, err := binlogindex.Read(dir)
 	if err != nil {
 		return last, fmt.Errorf("listing the binary logs: %w", err)
 	}
-	for _, path := range slices.Backward(strings.Fields(string(index))) {
-		last, err = lastCommitIn(filepath.Join(dir, filepath.Base(path)))
+	for n := index.Len() - 1; n >= 0; n-- {
+		last, err = lastCommitIn(filepath.Join(dir, index.Name(n)))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return last, fmt.Errorf("reading %s: %w", filepath.Base(path), err)
+			return last, fmt.Errorf("reading %s: %w", index.Name(n), err)
 		}
 		if !last.IsZero() {
 			break

@@ -131,6 +131,7 @@ func New(t testing.TB, name string, o Options) *Server {
 	}
 	m.Kill = func() { s.Supervisor.Kill() }
 	m.Log = Log(t, name)
+	m.BinlogDir = s.Layout.Binlog
 	s.SQL = mysql.Open(m)
 	s.Supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
 		Dialect: m.Dialect,

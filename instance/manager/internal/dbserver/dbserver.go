@@ -57,6 +57,7 @@ func New(o Options) *Subsystem {
 		Password:       o.Credentials.ControlPassword,
 		OtherPasswords: func() []string { return o.Credentials.Keyring.Candidates(api.BuiltinControl) },
 		Dial:           s.Supervisor.Dial,
+		BinlogDir:      o.Layout.Binlog,
 		RowsOnly:       o.Group,
 		Kill:           func() { s.Supervisor.Kill() },
 		MayOpen:        o.Role.MayOpen,

@@ -25,8 +25,8 @@ func (s *Subsystem) monitored() *api.Cluster {
 // Metrics returns the server of the metrics port.
 func (s *Subsystem) Metrics() server.OptionalTLS {
 	mysqld := exporter.New(exporter.Options{
-		Dialect: s.Dialect,
-		Server:  s.Server.SQL, Heartbeat: func() bool { return s.Reports.Report().Heartbeat != nil }, Configured: s.configured, Log: s.Log.WithName("exporter"),
+		Dialect: s.Dialect, BinlogDir: s.Layout.Binlog,
+		Server: s.Server.SQL, Heartbeat: func() bool { return s.Reports.Report().Heartbeat != nil }, Configured: s.configured, Log: s.Log.WithName("exporter"),
 		OnlyUp: func() bool {
 			spec := s.monitored().Spec.Monitoring
 			return spec != nil && spec.DisableDefaultQueries

@@ -11,6 +11,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/binlogindex"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
@@ -172,8 +173,16 @@ func (f *Reader) startOf(ctx context.Context, file string) (gtid.Set, error) {
 	return f.Dialect.ParseGTIDs(text.String)
 }
 
-// queryOldestLog skips files that were deleted without the server's knowledge.
+// queryOldestLog returns the oldest file that exists. The server lists its files only if the index does not show that
+// one, as after a user has deleted it.
 func (f *Reader) queryOldestLog(ctx context.Context) (oldestLog, error) {
+	if f.BinlogDir != "" {
+		if files, _ := binlogindex.Read(f.BinlogDir); files.Len() > 0 {
+			if start, err := f.startOf(ctx, files.Oldest()); !errors.Is(err, errNoSuchLog) {
+				return oldestLog{name: files.Oldest(), start: start}, err
+			}
+		}
+	}
 	results, err := sqlconn.NamedResults(ctx, f.DB, f.Dialect.Facts.Positions.BinaryLogs)
 	if err != nil {
 		return oldestLog{}, err

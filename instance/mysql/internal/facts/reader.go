@@ -22,6 +22,8 @@ type Reader struct {
 	DB *sql.DB
 	// KeepUsers are the accounts of the Cluster's own replicas.
 	KeepUsers []string
+	// BinlogDir has the binary logs. It may be empty.
+	BinlogDir string
 
 	beats          Beats
 	oldestLog      cache.Value[oldestLog]

@@ -146,11 +146,12 @@ func (p *Purger) Purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 // purge reports whether it has deleted a file. If none may go, it rotates the active one where that helps.
 func (p *Purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage) (bool, error) {
 	log := archiver.Log{Dir: p.BinlogDir()}
-	files, err := log.Files()
-	if err != nil || len(files) == 0 {
+	files, err := p.gauge.logs.measure(log.Dir)
+	if err != nil || files.Len() == 0 {
 		return false, err
 	}
-	facts, allowed, err := p.gather(ctx, c, usage, files)
+	facts, allowed, err := p.gather(ctx, c, usage)
+	facts.LogBytes = files.Bytes
 	var d archiver.Purged
 	defer func() { p.publish(files, facts.Expiry, d) }()
 	if err != nil {
@@ -170,7 +171,7 @@ func (p *Purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 		return false, err
 	}
 	if d.Before == "" {
-		return false, p.rotate(ctx, files[len(files)-1], usage)
+		return false, p.rotate(ctx, files, usage)
 	}
 	// Recorded first: a statement that fails may have deleted some of the files.
 	p.recordUncovered(d.Uncovered, facts.Covered)
@@ -180,18 +181,18 @@ func (p *Purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 		return false, err
 	}
 	// The statement succeeds even if the server keeps a file that a replica is reading.
-	left, err := log.Files()
-	if err != nil || len(left) == 0 {
+	left, err := p.gauge.logs.measure(log.Dir)
+	if err != nil || left.Len() == 0 {
 		return false, err
 	}
-	if left[0].Name != d.Before {
+	if left.Oldest() != d.Before {
 		d.KeptBy, d.NeededBy = protocol.HoldServer, nil
 	}
-	if left[0].Name == files[0].Name {
+	if left.Oldest() == files.Oldest() {
 		return false, nil
 	}
 	files = left
-	switch before := left[0].Name; {
+	switch before := left.Oldest(); {
 	case !d.Uncovered.IsEmpty():
 		p.Log.Info("purged unarchived binary logs because the volume is full", "before", before, "gtids", branch.Text(d.Uncovered))
 	case len(d.GivenUp) > 0:
@@ -215,13 +216,10 @@ func (p *Purger) purgeBefore(ctx context.Context, file string, usage archiver.Us
 	return protocol.HoldServer, err
 }
 
-// gather reads the facts of a purge, except the peers. allowed is false if the user keeps all binary logs.
-func (p *Purger) gather(ctx context.Context, c *api.Cluster, usage archiver.Usage, files []archiver.File) (facts archiver.Purge, allowed bool, err error) {
+// gather reads the facts of a purge, except the peers and the size of the logs. allowed is false if the user keeps all binary logs.
+func (p *Purger) gather(ctx context.Context, c *api.Cluster, usage archiver.Usage) (facts archiver.Purge, allowed bool, err error) {
 	a := c.Archiving()
 	facts = archiver.Purge{Now: time.Now(), Usage: usage, NoArchive: !a.Enabled, Diverged: slices.Contains(c.Status.DivergedInstances, p.Instance)}
-	for _, f := range files {
-		facts.LogBytes += f.Size
-	}
 	if facts.NoArchive {
 		if facts.Expiry, err = p.serverExpiry(ctx, c); facts.Expiry == 0 {
 			return facts, false, err

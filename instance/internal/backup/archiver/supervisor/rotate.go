@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/instance/internal/backup/archiver"
+	"cnmsql.co/operator/instance/internal/binlogindex"
 	"cnmsql.co/operator/instance/mycnf"
 )
 
@@ -15,21 +16,21 @@ const spaceToRotate = 4 << 20
 const rotateLog = "FLUSH LOCAL BINARY LOGS"
 
 // rotate closes the active binary log of a crowded volume, if max_binlog_size is too large to do that in time.
-func (p *Purger) rotate(ctx context.Context, active archiver.File, usage archiver.Usage) error {
-	if !usage.AtLeast(archiver.EarlyPurgeAt) || active.Size < 2*mycnf.LogFileSize(usage.Size()) || active.Name == p.rotating {
+func (p *Purger) rotate(ctx context.Context, files binlogindex.Totals, usage archiver.Usage) error {
+	if !usage.AtLeast(archiver.EarlyPurgeAt) || files.ActiveBytes < 2*mycnf.LogFileSize(usage.Size()) || files.Active() == p.rotating {
 		return nil
 	}
 	if actual, err := VolumeUsage(p.BinlogDir()); err != nil || actual.Available < spaceToRotate {
 		return err
 	}
-	if r, err := p.ReadRetention(ctx); err != nil || active.Size >= r.MaxSize {
+	if r, err := p.ReadRetention(ctx); err != nil || files.ActiveBytes >= r.MaxSize {
 		return err // The server rotates after the commit that it is writing.
 	}
 	if err := p.Execute(ctx, rotateLog); err != nil {
 		if ctx.Err() != nil {
-			p.rotating = active.Name
+			p.rotating = files.Active()
 		}
-		return fmt.Errorf("rotating %s: %w", active.Name, err)
+		return fmt.Errorf("rotating %s: %w", files.Active(), err)
 	}
 	return nil
 }

@@ -29,6 +29,7 @@ type gauge struct {
 	busy     bool
 	nextWalk time.Time
 	quiet    quiet
+	logs     logMeter
 	// unenforced is the last nominal usage, with the requested size; nil if the file system enforces that.
 	unenforced atomic.Pointer[archiver.Usage]
 }
@@ -62,7 +63,8 @@ func (g *gauge) read(logDir string, requested uint64, now time.Time) ([]archiver
 		if now.Before(g.nextWalk) || g.quiet.holds(actual.Used, requested, now) && !g.busy {
 			return usages, nil
 		}
-		data, logs, files := diskUsage(logDir)
+		data, files := dataUsage(logDir)
+		logs := g.logs.usage(logDir, now)
 		g.nextWalk = now.Add(time.Duration(files) * pausePerFile)
 		nominal := nominalUsage(requested, data, logs)
 		usages = append(usages, nominal)
@@ -85,22 +87,26 @@ func nominalUsage(requested, data, logs uint64) archiver.Usage {
 	return archiver.Usage{Used: used, Available: size - min(size, used), Nominal: size}
 }
 
-// diskUsage adds up the files in logDir, and the others on the volume, which is its parent. It skips what it cannot
-// read: the server deletes files meanwhile.
-func diskUsage(logDir string) (data, logs uint64, files int) {
+// dataUsage adds up the files outside logDir on the volume, which is its parent.
+func dataUsage(logDir string) (size uint64, files int) {
 	_ = filepath.WalkDir(filepath.Dir(logDir), func(path string, _ fs.DirEntry, _ error) error {
-		var s unix.Stat_t
-		if filepath.Base(path) != diskfull.ReserveFile && unix.Lstat(path, &s) == nil {
-			files++
-			// A sparse file has fewer blocks than its size, and a preallocated one more.
-			size := uint64(max(min(s.Size, s.Blocks*512), 0))
-			if filepath.Dir(path) == logDir {
-				logs += size
-			} else {
-				data += size
-			}
+		if path == logDir {
+			return fs.SkipDir
+		}
+		if filepath.Base(path) != diskfull.ReserveFile {
+			size, files = size+spaceOf(path), files+1
 		}
 		return nil
 	})
-	return data, logs, files
+	return size, files
+}
+
+// spaceOf returns the bytes that a file takes. It is 0 for one that cannot be read: the server deletes files meanwhile.
+func spaceOf(path string) uint64 {
+	var s unix.Stat_t
+	if unix.Lstat(path, &s) != nil {
+		return 0
+	}
+	// A sparse file has fewer blocks than its size, and a preallocated one more.
+	return uint64(max(min(s.Size, s.Blocks*512), 0))
 }

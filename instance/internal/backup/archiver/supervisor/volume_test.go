@@ -2,6 +2,9 @@ package supervisor
 
 import (
 	"context"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -54,8 +57,28 @@ func TestNothingIsPurgedIfTheUserTurnsTheExpiryOff(t *testing.T) {
 			return mycnf.BinlogRetention{ExpireSeconds: seconds}, nil
 		}}
 		c := &api.Cluster{Spec: api.ClusterSpec{MySQL: api.MySQLConfiguration{Parameters: parameters}}}
-		if _, allowed, err := p.gather(t.Context(), c, archiver.Usage{Used: 100}, nil); allowed || err != nil {
+		if _, allowed, err := p.gather(t.Context(), c, archiver.Usage{Used: 100}); allowed || err != nil {
 			t.Errorf("%d s, %v: allowed %v, %v", seconds, parameters, allowed, err)
 		}
+	}
+}
+
+func TestBinaryLogsAreMeasuredBetweenTheListingsOfTheirDirectory(t *testing.T) {
+	var m logMeter
+	dir, now := t.TempDir(), time.Unix(1e9, 0)
+	write := func(name, text string) {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("binlog.index", "./binlog.000001\n")
+	before := m.usage(dir, now)
+	write("binlog.000001", strings.Repeat("x", 5000))
+	write("relay.000001", strings.Repeat("x", 8000))
+	if added := m.usage(dir, now) - before; added != 5000 {
+		t.Errorf("%d more bytes before the next listing, want the binary log's 5000", added)
+	}
+	if added, want := m.usage(dir, now.Add(time.Second))-before, 5000+spaceOf(filepath.Join(dir, "relay.000001")); added != want {
+		t.Errorf("%d more bytes after the next listing, want %d with the relay log", added, want)
 	}
 }
