@@ -171,7 +171,7 @@ func TestABacklogIsUploadedInParallelAndIndexedOnTheWay(t *testing.T) {
 			time.Sleep(latency)
 			return nil
 		}))
-		n.start(200)
+		n.start(300) // One transaction fills a chunk.
 		pass(chunks * latency / 14)
 		w.expectStored(n.executed)
 	})

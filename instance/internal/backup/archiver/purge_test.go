@@ -197,7 +197,7 @@ func TestTheIndexIsReadWhileTheServerReplacesIt(t *testing.T) {
 		n := nodes[0]
 		index := n.path("binlog.index")
 		check(t, os.Rename(index, index+"_crash_safe"))
-		time.AfterFunc(indexPause/2, func() { _ = os.Rename(index+"_crash_safe", index) })
+		time.AfterFunc(10*time.Millisecond, func() { _ = os.Rename(index+"_crash_safe", index) })
 		if files, err := (&Log{Dir: n.dir}).files(); err != nil || files.Len() == 0 {
 			t.Errorf("got %v, %v", files, err)
 		}
