@@ -179,7 +179,8 @@ type ContinuousArchiving struct {
 	// +kubebuilder:validation:Maximum=86400
 	// +optional
 	TargetRPOSeconds int32 `json:"targetRPOSeconds,omitempty"`
-	// MaxBinlogSizeMB is the size at which the server starts a new binary log file, in MiB. Default: 16.
+	// MaxBinlogSizeMB is the size at which the server starts a new binary log file, in MiB. Default: 16, or with
+	// tuning v3 up to 256, by the size of the volume.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=1024
 	// +optional
