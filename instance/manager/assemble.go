@@ -90,7 +90,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	})
 	m.provisioning = provisioning.New(provisioning.Options{
 		Env: env, Server: m.dbServer, Credentials: logins, Configuration: m.configuration, Backup: m.backup,
-		SourceAccess: m.replicaCluster.SourceAccess, Donor: m.replication.Donor,
+		SourceAccess: m.replicaCluster.SourceAccess, Donor: m.replication.Donor, AcceptCopy: m.replication.AcceptCopy,
 	})
 
 	// An in-place upgrade saves and resumes in this order: what can fail to resume precedes the server and the lease.

@@ -19,7 +19,7 @@ import (
 // differ while a changed spec waits for the primary's restart, which in turn waits for this replica. They are only
 // defaults for new objects, and the restart that ends the clone restores the configured ones.
 func (s *Server) matchCharsets(ctx context.Context, donor Source) error {
-	db, err := openDonor(donor, s.o.Timeout)
+	db, err := OpenDonor(donor, s.o.Timeout)
 	if err != nil {
 		return fmt.Errorf("connecting to the donor: %w", err)
 	}
@@ -37,8 +37,8 @@ func (s *Server) matchCharsets(ctx context.Context, donor Source) error {
 	return s.short(ctx, "setting character_set_filesystem", flavor.SetGlobal("character_set_filesystem", flavor.Quote(filesystem)))
 }
 
-// openDonor connects as replication does: with the client certificate, and verifying the server's.
-func openDonor(donor Source, timeout time.Duration) (*sql.DB, error) {
+// OpenDonor connects as replication does: with the client certificate, and verifying the server's.
+func OpenDonor(donor Source, timeout time.Duration) (*sql.DB, error) {
 	certificate, err := tls.LoadX509KeyPair(donor.Cert, donor.Key)
 	if err != nil {
 		return nil, err

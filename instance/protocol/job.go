@@ -69,6 +69,8 @@ type Donor struct {
 	Key         string `json:"key"`
 	// ControlPort serves PathCopy, which replaces the clone on MariaDB.
 	ControlPort uint16 `json:"controlPort,omitempty"`
+	// Critical is true if commits wait for this instance, so that the clone must leave it most of its disk.
+	Critical bool `json:"critical,omitempty"`
 }
 
 // VerifyJob restores and checks the archive.

@@ -297,7 +297,7 @@ const (
 	StepFenced = "fenced"
 	// StepInitialising: an empty server is initialized, or populated as the Cluster specifies.
 	StepInitialising = "initialising"
-	// StepCloning: the primary's data is copied.
+	// StepCloning: another instance's data is copied.
 	StepCloning = "cloning"
 	// StepRestarting: the server starts on the copied data.
 	StepRestarting = "restarting"
@@ -319,6 +319,10 @@ type Provision struct {
 	Step string `json:"step"`
 	// Percent of a clone, 0 to 100.
 	Percent int32 `json:"percent,omitempty"`
+	// SecondsLeft estimates the rest of a clone; 0 if unknown.
+	SecondsLeft int64 `json:"secondsLeft,omitempty"`
+	// Donor is the instance that is cloned. Older managers clone the primary, and do not report it.
+	Donor string `json:"donor,omitempty"`
 	// Stalled is true if a clone has received no data for several seconds.
 	Stalled bool `json:"stalled,omitempty"`
 	// Attempts counts the tries, LastError is why the last one failed.

@@ -79,6 +79,9 @@ type provisioner struct {
 	step     string
 	percent  int32
 	attempts int32
+	// donor is the instance that a join clones.
+	donor    string
+	estimate estimate
 	// failedCopies counts the attempts that failed while they copied a source.
 	failedCopies int
 	lastError    string
@@ -140,6 +143,7 @@ func (m *provisioner) failed(ctx context.Context, err error) error {
 	}
 	var problems *source.Error
 	m.attempts++
+	m.estimate = estimate{}
 	m.lastError, m.cause, m.failedStep, m.failedPercent = err.Error(), "", m.step, m.percent
 	if m.source = nil; errors.As(err, &problems) {
 		m.source = new(protocol.SourceProblems(problems.Problems))
@@ -280,6 +284,9 @@ func (m *provisioner) createData(ctx context.Context) error {
 		if err = m.setStage(Joining); err == nil {
 			err = m.join(ctx)
 		}
+		if err == nil {
+			err = m.acceptCopy(ctx)
+		}
 	default:
 		err = fmt.Errorf("unknown origin %q", origin)
 	}
@@ -369,5 +376,6 @@ func (m *provisioner) report(step string, percent int32) {
 func (m *provisioner) progress(now protocol.Provision) {
 	m.step, m.percent = now.Step, now.Percent
 	now.Attempts, now.LastError, now.Cause, now.Source = m.attempts, m.lastError, m.cause, m.source
+	now.Donor, now.SecondsLeft = m.donor, m.estimate.update(now, time.Now())
 	m.p.Progress(&now)
 }

@@ -3,12 +3,15 @@ package provision
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"time"
 
 	"cnmsql.co/operator/instance/internal/backup/mariabackup"
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/copyrate"
+	"cnmsql.co/operator/instance/internal/iowatch"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
@@ -40,9 +43,9 @@ func (m *provisioner) startServer(ctx context.Context) error {
 	return m.await(ctx, before, func(mysqld.State) bool { return true })
 }
 
-// await waits for a running server that satisfies want. It fails if the server keeps exiting or takes too long.
+// await waits for a running server that satisfies want. It fails if the server keeps exiting or makes no progress.
 func (m *provisioner) await(ctx context.Context, restarts int, want func(mysqld.State) bool) error {
-	ctx, cancel := m.limited(ctx)
+	ctx, cancel := iowatch.WithIdleLimit(ctx, m.p.Limit(), func() int { return m.p.Supervisor.State().Pid })
 	defer cancel()
 	failed := func(st mysqld.State) bool { return st.Restarts >= restarts+maxFailedStarts }
 	st, err := m.p.Supervisor.Await(ctx, func(st mysqld.State) bool {
@@ -65,7 +68,7 @@ func (m *provisioner) remedy(st mysqld.State) string {
 	return fmt.Sprintf(" (check spec.mysql.parameters and spec.mysql.additionalConfigFiles; for details, run kubectl logs %s -c mysql)", m.p.Instance)
 }
 
-// join makes this server a clone of the primary. An attempt that failed before it dropped any data is repeated on the
+// join makes this server a clone of a donor. An attempt that failed before it dropped any data is repeated on the
 // same server. After any other error the data is unusable.
 func (m *provisioner) join(ctx context.Context) error {
 	if m.p.Copy != nil {
@@ -80,6 +83,7 @@ func (m *provisioner) join(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("finding an instance to clone: %w", err)
 		}
+		m.donor = protocol.HostInstance(donor.Host)
 		m.report(protocol.StepCloning, 0)
 		m.p.Log.Info("cloning", "host", donor.Host)
 		before := m.p.Supervisor.State()
@@ -109,6 +113,7 @@ func (m *provisioner) joinByCopy(ctx context.Context) error {
 	if err := wipeData(m.p.Layout); err != nil {
 		return err
 	}
+	m.donor = protocol.HostInstance(donor.Host)
 	m.report(protocol.StepCloning, 0)
 	if err := m.p.Copy(ctx, donor, m.progress); err != nil {
 		return fmt.Errorf("cloning from %s: %w", donor.Host, err)
@@ -162,7 +167,9 @@ func (m *provisioner) clone(ctx context.Context, donor mysql.Source) error {
 		defer close(done)
 		m.watchClone(cloning, end)
 	}()
+	unlimit := m.limitClone(ctx, donor)
 	err := m.p.Server.Clone(cloning, donor)
+	unlimit()
 	why := context.Cause(cloning)
 	end(nil)
 	<-done
@@ -170,6 +177,37 @@ func (m *provisioner) clone(ctx context.Context, donor mysql.Source) error {
 		return fmt.Errorf("cloning from %s: %w", donor.Host, why)
 	}
 	return err
+}
+
+// limitClone spares the donor's clients until stop is called.
+func (m *provisioner) limitClone(ctx context.Context, donor mysql.Source) (stop func()) {
+	recipient := mysql.OpenPool(m.p.Server)
+	recipient.SetMaxIdleConns(0) // An open session would delay the shutdown that ends the clone.
+	unlimit := copyrate.Donor{
+		Dialect: m.p.Dialect, Log: m.p.Log, Open: func() (*sql.DB, error) { return mysql.OpenDonor(donor, stallAfter) },
+		Critical: func() bool { return m.p.Critical != nil && m.p.Critical(m.donor) },
+	}.LimitClone(ctx, recipient)
+	return func() {
+		unlimit()
+		_ = recipient.Close()
+	}
+}
+
+// acceptCopy runs Plan.AcceptCopy. A long wait is reported as a stalled clone: like one, it may wait for commits that in
+// turn wait for this instance, and the operator then releases them.
+func (m *provisioner) acceptCopy(ctx context.Context) error {
+	if m.p.AcceptCopy == nil {
+		return nil
+	}
+	result := make(chan error, 1)
+	go func() { result <- m.p.AcceptCopy(ctx, func(step func() error) error { return m.retryStep(ctx, step) }) }()
+	select {
+	case err := <-result:
+		return err
+	case <-time.After(stallAfter):
+		m.progress(protocol.Provision{Step: protocol.StepCloning, Percent: 100, Stalled: true})
+		return <-result
+	}
 }
 
 // watchClone reports the progress of a clone until ctx ends, and aborts the clone if it stalls.

@@ -21,7 +21,7 @@ const (
 	InitDB Origin = "initdb"
 	// Import is InitDB on the content of a logical backup.
 	Import Origin = "import"
-	// Join clones the current primary.
+	// Join clones another instance.
 	Join Origin = "join"
 	// Recover restores a backup and replays archived transactions: the first instance of a Cluster with
 	// spec.bootstrap.recovery.
@@ -46,8 +46,13 @@ type Plan struct {
 	// Accounts returns the accounts of a new server. Database returns its content, unless it is a clone.
 	Accounts func(context.Context) (Accounts, error)
 	Database func(context.Context) (Database, error)
-	// Donor returns the current primary, with the replication account. It is called again for each attempt.
+	// Donor returns the instance to clone, with the replication account. It is called again for each attempt.
 	Donor func(context.Context) (mysql.Source, error)
+	// Critical reports whether commits wait for a donor, so that CLONE must spare it. Default: only a writable one.
+	Critical func(instance string) bool
+	// AcceptCopy is called when the server runs on a join's copy, which an error discards. retry repeats a step until it
+	// succeeds, for at most Limit. Nil accepts every copy.
+	AcceptCopy func(ctx context.Context, retry func(step func() error) error) error
 	// Copy fills the empty directories of Layout with the donor's data while no server runs. After an error they are
 	// emptied and it is called again. Nil means CLONE, which runs inside a server.
 	Copy func(ctx context.Context, donor mysql.Source, progress func(protocol.Provision)) error
@@ -66,7 +71,7 @@ type Plan struct {
 	// Progress receives the current step, or nil once the data is complete. It must not block.
 	Progress func(*protocol.Provision)
 	Log      logr.Logger
-	// Limit returns how long a new server may take to initialize, and to accept connections after each start. It is
+	// Limit returns how long a new server may take to initialize, and how long each start may make no progress. It is
 	// called each time. Default: an hour.
 	Limit func() time.Duration
 	// Standstill is how long a clone may stall before it is aborted. Default: an hour.

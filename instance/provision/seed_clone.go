@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/copyrate"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/replicacluster/source"
 	"cnmsql.co/operator/internal/sql/sqlconn"
@@ -94,6 +95,9 @@ func (m *provisioner) cloneAside(ctx context.Context, host scratch.Host, request
 			return fmt.Errorf("setting %s: %w", v.Name, err)
 		}
 	}
+	defer copyrate.Donor{
+		Dialect: m.p.Dialect, Log: m.p.Log, Open: func() (*sql.DB, error) { return source.Open(a) }, Critical: func() bool { return false },
+	}.LimitClone(ctx, s.DB)()
 	cloning, stop := context.WithCancelCause(ctx)
 	done := make(chan struct{})
 	go func() {

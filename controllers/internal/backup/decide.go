@@ -89,7 +89,7 @@ func (s snapshot) joining(donor string) bool {
 		if p == nil || p.Step == protocol.StepFenced {
 			continue
 		}
-		if p.Step == protocol.StepCloning && !p.Stalled && donor == status.CurrentPrimary {
+		if p.Step == protocol.StepCloning && !p.Stalled && donor == cmp.Or(p.Donor, status.CurrentPrimary) {
 			return true
 		}
 		joining = true

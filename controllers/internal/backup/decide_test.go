@@ -111,6 +111,10 @@ func TestAPendingBackupGetsADonorOrAReasonToWait(t *testing.T) {
 			join(s, protocol.Provision{Step: protocol.StepCloning})
 			s.now = s.now.Add(joinTimeout)
 		}, "c1-2"},
+		{"a long join occupies the replica", func(s *snapshot) {
+			join(s, protocol.Provision{Step: protocol.StepCloning, Donor: "c1-2"})
+			s.now = s.now.Add(joinTimeout)
+		}, api.ReasonBackupInstanceJoining},
 		{"a long join occupies the donor", func(s *snapshot) {
 			join(s, protocol.Provision{Step: protocol.StepCloning})
 			s.now, s.backup.Spec.Target = s.now.Add(joinTimeout), api.BackupTargetPrimary

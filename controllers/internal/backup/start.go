@@ -21,6 +21,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/rules/donor"
 	"cnmsql.co/operator/webhooks/validate"
 )
 
@@ -243,7 +244,7 @@ func (r *reconciler) origins(b *api.Backup, c *api.Cluster, donor *protocol.MySQ
 
 // donor has the account, the certificate and the CAs with which a replica would clone the instance.
 func (r *reconciler) donor(ctx context.Context, c *api.Cluster, instance string) (protocol.Donor, error) {
-	d := protocol.Donor{Instance: instance, Host: c.InstanceHost(instance), Port: api.PortMySQL}
+	d := protocol.Donor{Instance: instance, Host: c.InstanceHost(instance), Port: api.PortMySQL, Critical: donor.Critical(&c.Status, instance, "")}
 	certificate, trusted := c.ReplicaTLSSecretName(), api.TrustServers
 	if dialect, _ := flavor.DialectOf(flavor.Flavor(c.Spec.Flavor)); dialect.DataTools() != nil {
 		// The copy comes from the control API, which trusts only the Cluster's own CA.

@@ -20,7 +20,7 @@ func shapeOf(r *protocol.Report) shape {
 	s.Lease.RenewedAgoMillis, s.Preflight = 0, nil
 	if s.Provision != nil {
 		p := *s.Provision
-		p.Percent = p.Percent / 10 * 10
+		p.Percent, p.SecondsLeft = p.Percent/10*10, 0
 		if q := p.Recovery; q != nil {
 			p.Recovery = &protocol.Progress{Step: q.Step, Percent: q.Percent / 10 * 10}
 		}

@@ -38,7 +38,7 @@ func Problem(i *snapshot.Instance) (message, reason string) {
 		return fmt.Sprintf("%s: recovery failed (%s): %s", i.Name, pr.Cause, pr.LastError), string(pr.Cause)
 	}
 	if pr := i.Report.Provision; pr != nil && pr.LastError != "" {
-		return fmt.Sprintf("%s: %s failed: %s", i.Name, pr.Step, withRemedy(pr.LastError, i.Name, logCause(pr.LastError))), api.ReasonServerDoesNotStart
+		return failedAttempt(i.Name, pr), api.ReasonServerDoesNotStart
 	}
 	if a := i.Report.Accounts; a != nil && i.Report.Server.LoginRefused {
 		return fmt.Sprintf("%s: the server %s; %s", i.Name, loginRefused, repairState(a)), api.ReasonServerDoesNotStart

@@ -54,7 +54,7 @@ func Progress(name string, i *snapshot.Instance) string {
 		pr := i.Report.Provision
 		switch {
 		case pr.Step == protocol.StepCloning && pr.Percent > 0:
-			return fmt.Sprintf("%s is being cloned (%d %%)", name, pr.Percent/10*10)
+			return cloneProgress(name, pr)
 		case pr.Step == protocol.StepCheckingSource:
 			return name + " is checking the source"
 		case pr.Step == protocol.StepImporting:

@@ -43,6 +43,6 @@ func TestAckWarning(t *testing.T) {
 func TestMessagesWarnBeforeTheLastAckerIsRemoved(t *testing.T) {
 	const warning = "; commits will block while c1-2 is out of service"
 	Want(t, Pair().DuplicateKey(2).Decide(), HasMessage("kubectl cnmsql reinit c1 c1-2 re-clones it"+warning))
-	Want(t, Pair().OwnPVCs().DuplicateKey(2).Reinit("c1-2").Decide(), HasEvent(api.EventReinitialising, "the clone source is c1-1"+warning))
+	Want(t, Pair().OwnPVCs().DuplicateKey(2).Reinit("c1-2").Decide(), HasEvent(api.EventReinitialising, "the primary is c1-1"+warning))
 	Want(t, Pair().Annotate(api.AnnotationRestart, RestartOrder).Decide(), HasEvent(api.EventRestarting, "a restart was requested"+warning))
 }

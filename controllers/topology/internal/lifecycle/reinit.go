@@ -110,7 +110,7 @@ func startDiscard(p *plan.Plan, name string, cause api.ReinitCause, why string) 
 	} else if more := p.LastRecorded(name).Minus(p.LastSeen()); !i.Running() && !more.IsEmpty() {
 		lost = fmt.Sprintf(", including transactions last recorded on it that the primary does not have (%s)", more)
 	}
-	p.Event(api.EventReinitialising, "re-cloning %s %s: its Pod and PVCs are deleted%s; the clone source is %s%s",
+	p.Event(api.EventReinitialising, "re-cloning %s %s: its Pod and PVCs are deleted%s; the primary is %s%s",
 		name, why, lost, p.Status.CurrentPrimary, p.Standing(name).OutageWarning())
 	discard(p, i)
 }

@@ -2,6 +2,7 @@ package basebackup
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +13,8 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/copyrate"
+	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
@@ -92,7 +95,7 @@ func (b *taker) trustDonor(ctx context.Context, s *scratch.Server) error {
 	d := b.job.Donor
 	statements := []string{flavor.SetGlobal("clone_valid_donor_list", flavor.Quote(d.Host+":"+strconv.Itoa(int(d.Port))))}
 	for variable, pem := range map[string]string{"clone_ssl_ca": d.CA, "clone_ssl_cert": d.Certificate, "clone_ssl_key": d.Key} {
-		path := filepath.Join(b.work.RunDir, variable+".pem")
+		path := b.pemFile(variable)
 		if err := os.WriteFile(path, []byte(pem), 0o600); err != nil {
 			return fmt.Errorf("writing the replication certificate: %w", err)
 		}
@@ -104,11 +107,28 @@ func (b *taker) trustDonor(ctx context.Context, s *scratch.Server) error {
 	return nil
 }
 
+// pemFile returns the file that a variable of the clone names.
+func (b *taker) pemFile(variable string) string { return filepath.Join(b.work.RunDir, variable+".pem") }
+
+// sparedDonor returns the donor for the limit of the clone's rate.
+func (b *taker) sparedDonor() copyrate.Donor {
+	d := b.job.Donor
+	source := mysql.Source{
+		Host: d.Host, Port: d.Port, User: d.User, Password: d.Password,
+		CA: b.pemFile("clone_ssl_ca"), Cert: b.pemFile("clone_ssl_cert"), Key: b.pemFile("clone_ssl_key"),
+	}
+	return copyrate.Donor{
+		Dialect: flavor.Default(), Log: b.work.Log, Critical: func() bool { return d.Critical },
+		Open: func() (*sql.DB, error) { return mysql.OpenDonor(source, connectTimeout) },
+	}
+}
+
 func (b *taker) cloneOnce(ctx context.Context, s *scratch.Server) error {
 	if err := os.RemoveAll(b.copyDir); err != nil {
 		return fmt.Errorf("removing an incomplete clone: %w", err)
 	}
 	meter := b.progress.Start(protocol.StepCloning, 0)
+	defer b.sparedDonor().LimitClone(ctx, s.DB)()
 	cloning, stop := context.WithCancelCause(ctx)
 	done := make(chan struct{})
 	go func() {

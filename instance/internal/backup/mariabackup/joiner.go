@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/internal/iowatch"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -27,7 +28,7 @@ type Joiner struct {
 	Fetch func(context.Context) (*Download, error)
 	// Progress must not block.
 	Progress func(protocol.Provision)
-	// Standstill is how long the stream may pause, and PrepareLimit how long its recovery may take. Default: an hour each.
+	// Standstill is how long the stream may pause, and PrepareLimit how long its recovery may stall. Default: an hour each.
 	Standstill, PrepareLimit time.Duration
 }
 
@@ -37,10 +38,10 @@ func (j Joiner) Run(ctx context.Context) error {
 		return err
 	}
 	j.Progress(protocol.Provision{Step: protocol.StepRestarting, Percent: 100})
-	limit := cmp.Or(j.PrepareLimit, time.Hour)
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %s (spec.maxStartDelay)", limit))
+	var pid atomic.Int64
+	ctx, cancel := iowatch.WithIdleLimit(ctx, cmp.Or(j.PrepareLimit, time.Hour), func() int { return int(pid.Load()) })
 	defer cancel()
-	_, err := j.Tools.Prepare(ctx, j.Dir)
+	_, err := j.Tools.prepare(ctx, j.Dir, func(started int) { pid.Store(int64(started)) })
 	return err
 }
 

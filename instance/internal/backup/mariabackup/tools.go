@@ -144,13 +144,23 @@ func (r *trackedReader) Read(p []byte) (int, error) {
 
 // Prepare turns an extracted copy into a data directory, and returns its Position. The caller syncs the volume.
 func (t Tools) Prepare(ctx context.Context, dir string) (gtid.Set, error) {
+	return t.prepare(ctx, dir, func(int) {})
+}
+
+// prepare is Prepare, and reports the process that does the work.
+func (t Tools) prepare(ctx context.Context, dir string, started func(pid int)) (gtid.Set, error) {
 	name := t.Dialect.DataTools().Backup
 	options := "--defaults-file=" + filepath.Join(dir, "backup-my.cnf") // the donor's page size and tablespace layout
 	args := []string{options, "--prepare", "--target-dir=" + dir}
 	if t.PrepareMemory > 0 {
 		args = append(args, fmt.Sprintf("--use-memory=%d", t.PrepareMemory))
 	}
-	if err := t.Runner().Run(ctx, name, args...); err != nil {
+	p, err := t.Runner().Start(ctx, name, t.Runner().Command(name, args...))
+	if err != nil {
+		return gtid.Set{}, err
+	}
+	started(p.Pid())
+	if err := p.Wait(ctx); err != nil {
 		return gtid.Set{}, err
 	}
 	if err := restorePoolDump(dir); err != nil {

@@ -24,7 +24,7 @@ func shape(r protocol.Report) (material, content []byte) {
 	r.MySQL = r.MySQL.Coarse()
 	if p := r.Provision; p != nil {
 		q := *p
-		q.Percent = 0
+		q.Percent, q.SecondsLeft = 0, 0
 		r.Provision = &q
 	}
 	return encode(r), content

@@ -71,6 +71,9 @@ func (r Runner) Start(ctx context.Context, name string, c mysqld.Command) (*Proc
 	return p, nil
 }
 
+// Pid returns the ID of the process.
+func (p *Process) Pid() int { return p.child.Pid() }
+
 // Abort kills the program and Waits until it is gone.
 func (p *Process) Abort() {
 	p.release()

@@ -56,6 +56,8 @@ type Watcher struct {
 	Role   func() Role
 	// Ask calls Server.Catalog on another instance.
 	Ask func(ctx context.Context, instance string, q Request) (Catalog, error)
+	// Marker is the file that records that a client has set sql_log_bin on this volume; empty for none.
+	Marker string
 	// Changed is called when Report has a new result.
 	Changed func()
 	Log     logr.Logger
@@ -140,6 +142,7 @@ func (w *Watcher) watchClients(ctx context.Context, role Role, now time.Time) er
 			w.names.due = now
 		}
 		w.warnUntil = at.Add(warnFor)
+		return w.mark()
 	}
 	return err
 }

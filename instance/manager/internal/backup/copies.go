@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"io"
 	"net"
@@ -14,12 +15,14 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/branch"
 	"cnmsql.co/operator/instance/internal/backup/mariabackup"
+	"cnmsql.co/operator/instance/internal/copyrate"
 	"cnmsql.co/operator/instance/internal/mariadb/program"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
 	"cnmsql.co/operator/instance/server"
+	"cnmsql.co/operator/internal/rules/donor"
 )
 
 // pauseTimeout bounds the wait for the lock that pauses writes. Nothing writes at that time.
@@ -129,7 +132,12 @@ func (c *Copies) stream(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return c.Tools.Stream(ctx, login, out)
+	limited, stop := copyrate.Donor{
+		Dialect: c.o.Dialect, Log: c.Log, Open: func() (*sql.DB, error) { return mysql.OpenPool(c.o.Server.SQL), nil },
+		Critical: func() bool { return donor.Critical(&c.o.Cluster().Status, c.o.Instance, "") },
+	}.LimitStream(ctx, out, c.Size())
+	defer stop()
+	return c.Tools.Stream(ctx, login, limited)
 }
 
 // Join is for provision.Plan.Copy.
@@ -137,12 +145,12 @@ func (c *Copies) Join() func(context.Context, mysql.Source, func(protocol.Provis
 	if c == nil {
 		return nil
 	}
-	return func(ctx context.Context, donor mysql.Source, progress func(protocol.Provision)) error {
+	return func(ctx context.Context, from mysql.Source, progress func(protocol.Provision)) error {
 		version, err := c.ImageVersion(ctx)
 		if err != nil {
 			return err
 		}
-		base := "https://" + net.JoinHostPort(donor.Host, strconv.Itoa(api.PortControl))
+		base := "https://" + net.JoinHostPort(from.Host, strconv.Itoa(api.PortControl))
 		return mariabackup.Joiner{
 			Tools: c.Tools, Dir: c.o.Layout.Data, Progress: progress, PrepareLimit: c.o.MaxStart(),
 			Fetch: func(ctx context.Context) (*mariabackup.Download, error) {

@@ -52,7 +52,7 @@ func (s *Subsystem) Hooks() subsystem.Hooks {
 		Report: func(o *report.Options) {
 			o.Hang, o.Queries, o.Schemas = s.hangs.State, s.queries.Report, s.unlogged.Report
 		},
-		Routes: func(c *server.Control) { c.Queries, c.Catalogs, c.Schemas = s.queries, s.unlogged.Server, s.unlogged },
+		Routes: func(c *server.Control) { c.Queries, c.Catalogs, c.Schemas = s.queries, s.unlogged, s.unlogged },
 	}
 }
 

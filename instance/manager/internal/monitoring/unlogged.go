@@ -2,6 +2,7 @@ package monitoring
 
 import (
 	"database/sql"
+	"path/filepath"
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -12,6 +13,7 @@ import (
 func (s *Subsystem) newUnloggedWatcher() *unlogged.Watcher {
 	return &unlogged.Watcher{
 		Server: unlogged.Server{Dialect: s.Dialect.OrDefault(), Open: func() *sql.DB { return mysql.OpenPool(s.Server.SQL) }},
+		Marker: filepath.Join(s.Layout.State, "unlogged"),
 		Role:   s.unloggedRole, Ask: s.Control.Peers.Catalog, Changed: s.Reports.Wake, Log: s.Log.WithName("unlogged"),
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/internal/rules/donor"
 )
 
 // Options are the subsystem's inputs.
@@ -27,6 +28,8 @@ type Options struct {
 	SourceAccess  *sourceaccess.Store
 	// Donor waits until there is an instance to clone.
 	Donor func(context.Context) (string, error)
+	// AcceptCopy is provision.Plan.AcceptCopy.
+	AcceptCopy func(ctx context.Context, retry func(step func() error) error) error
 }
 
 // Subsystem owns the volume, which stays locked as long as this process lives.
@@ -60,7 +63,7 @@ func (s *Subsystem) Provision(ctx context.Context) {
 	volume, err := provision.Ensure(ctx, provision.Plan{
 		Dialect: s.Dialect, ClusterUID: s.ClusterUID, Instance: s.Instance, Layout: s.Layout,
 		Fenced: s.Configuration.Configurer.Fenced, Origin: s.origin, Accounts: s.accounts, Database: s.database,
-		Donor: s.donor, Recovery: s.recovery(),
+		Donor: s.donor, Critical: s.critical, AcceptCopy: s.AcceptCopy, Recovery: s.recovery(),
 		Copy: s.Backup.Copies.Join(), Seeding: s.newSeeding(), Importing: s.newImporting(), Adoption: s.adoption,
 		Command: s.Configuration.Configurer.Prepare, Reaper: s.Reaper, Supervisor: s.Server.Supervisor, Server: s.Server.SQL,
 		Limit: s.MaxStart, Progress: s.progress, Log: s.Log.WithName("provision"),
@@ -92,6 +95,11 @@ func (s *Subsystem) donor(ctx context.Context) (mysql.Source, error) {
 		return mysql.Source{}, err
 	}
 	return s.Credentials.Source(instance)
+}
+
+// critical implements provision.Plan.Critical.
+func (s *Subsystem) critical(instance string) bool {
+	return donor.Critical(&s.Cluster().Status, instance, s.Instance)
 }
 
 // progress implements provision.Plan.Progress.

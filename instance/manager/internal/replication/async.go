@@ -2,7 +2,6 @@ package replication
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -10,10 +9,10 @@ import (
 	"cnmsql.co/operator/instance/agent"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/accounts/rotation"
+	"cnmsql.co/operator/instance/internal/async/donors"
 	"cnmsql.co/operator/instance/internal/async/holder"
 	"cnmsql.co/operator/instance/internal/async/relaylog"
 	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/control/report"
 	"cnmsql.co/operator/instance/internal/divergence/gtidhistory"
 	"cnmsql.co/operator/instance/internal/divergence/rewind"
@@ -39,6 +38,7 @@ type Async struct {
 	rewinder    *rewind.Rewinder // nil on MariaDB
 	relayLog    *relaylog.Guard
 	tracked     trackedServer
+	donors      *donors.Chooser
 	follower    *follower.Follower
 	heartbeat   lagMeter
 	contact     *primaryprobe.Probe
@@ -54,6 +54,7 @@ type Async struct {
 
 func newAsync(o *Options, events *scheduler.Scheduler, eventSwitch *scheduler.Switch) *Async {
 	a := &Async{Options: o, events: events, eventSwitch: eventSwitch}
+	a.donors = o.newDonorChooser()
 	a.rewinder = o.newRewinder()
 	a.cancels = o.newCancelGuard()
 	a.relayLog = o.newRelayLog(a.rewinder, a.cancels.Lapsed)
@@ -144,18 +145,6 @@ func (a *Async) Probes() *server.Probes {
 	return &server.Probes{
 		Present: a.Reports, Readiness: a.readiness, Fenced: func() time.Duration { return a.Holder.State().FencedFor },
 	}
-}
-
-// Donor is the primary.
-func (a *Async) Donor(ctx context.Context) (string, error) {
-	c, err := kube.Await(ctx, a.Cluster, a.OtherPrimary)
-	if err != nil {
-		return "", fmt.Errorf("waiting for a primary to clone: %w", err)
-	}
-	if err := a.tracked.history.BeforeClone(ctx); err != nil {
-		return "", fmt.Errorf("recording the primary's history: %w", err)
-	}
-	return c.Status.CurrentPrimary, nil
 }
 
 // publish passes a decision of the role loop to the parts that depend on the role.

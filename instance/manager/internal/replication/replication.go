@@ -53,6 +53,8 @@ type Mode interface {
 	Probes() *server.Probes
 	// Donor waits until there is an instance to clone.
 	Donor(ctx context.Context) (string, error)
+	// AcceptCopy is provision.Plan.AcceptCopy for the last Donor.
+	AcceptCopy(ctx context.Context, retry func(step func() error) error) error
 
 	hooks() subsystem.Hooks
 }
