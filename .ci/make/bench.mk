@@ -3,7 +3,7 @@
 RUNS ?= $(if $(HEAVY),1,10)
 
 ##@ Benchmarks on the lab
-.PHONY: bench-failover bench-load bench-startup bench-clients
+.PHONY: bench-failover bench-load bench-startup bench-scale bench-clients
 comma := ,
 group-bench := -sides ours-gr,gr -ways switchover,delete,kill,node
 bench-failover: build image bin/kubectl ## Measure write downtime (RUNS= TARGETS=1 STALLS=1 HEAVY=1 BENCH=)
@@ -17,6 +17,10 @@ bench-load: build image bin/kubectl ## Measure throughput and lag; needs sysbenc
 bench-startup: build image bin/kubectl ## Measure the time until a new Cluster is Ready
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
 	@bin/bench startup -archive bin/operator.tar $(BENCH)
+
+bench-scale: build image bin/kubectl ## Measure a Cluster's life at a size and at ten times that (SIZE=1GiB BENCH=)
+	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
+	@bin/bench scale -archive bin/operator.tar -flavor $(FLAVOR) -size $(or $(SIZE),1GiB) $(BENCH)
 
 bench-clients: build image bin/kubectl ## Measure five drivers and the proxy sidecar; installs them
 	@$(TELL) "installing the clients" e2e/clients/install.sh bin/client-programs
@@ -55,5 +59,5 @@ bench: ## Run the Go benchmarks
 	@go test -run '^$$' -bench . -benchmem ./api/... ./controllers/... ./instance/...
 
 ##@ Variables
-## FLAVOR=mariadb         for bench-failover and bench-clients
+## FLAVOR=mariadb         for bench-failover, bench-scale and bench-clients
 ## MODE=groupReplication  for bench-failover

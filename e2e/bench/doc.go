@@ -60,4 +60,6 @@
 // files are load*.go, and docs/reference/benchmarks.md describes its method.
 //
 // "bench startup", or `make bench-startup`, measures the time from kubectl apply to a Ready Cluster, in startup.go.
+//
+// "bench scale", or `make bench-scale`, measures a Cluster's life at two sizes, in internal/scale.
 package main

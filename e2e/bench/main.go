@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"cnmsql.co/operator/e2e/bench/internal/scale"
 	"cnmsql.co/operator/e2e/framework"
 )
 
@@ -51,6 +52,8 @@ func main() {
 		err = startLoad(ctx, os.Args[2:])
 	case len(os.Args) > 1 && os.Args[1] == "startup":
 		err = startStartup(ctx, os.Args[2:])
+	case len(os.Args) > 1 && os.Args[1] == "scale":
+		err = scale.Run(ctx, os.Args[2:], os.Stdout)
 	default:
 		err = startFailover(ctx)
 	}

@@ -2,12 +2,8 @@
 
 package framework
 
-import (
-	"context"
-	"errors"
-	"net"
-)
+import "errors"
 
-func dialInNamespace(context.Context, string, string) (net.Conn, error) {
-	return nil, errors.New("the lab needs Linux")
+func inNamespace[T any](string, func() (T, error)) (none T, _ error) {
+	return none, errors.New("the lab needs Linux")
 }
