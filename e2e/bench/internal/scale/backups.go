@@ -73,6 +73,8 @@ func (l *life) awaitScratchFreed(ctx context.Context) error {
 }
 
 func (l *life) awaitVolumes(ctx context.Context, atMost int) error {
+	ctx, cancel := context.WithTimeout(ctx, settleWithin)
+	defer cancel()
 	return l.retry(ctx, "volumes to be deleted", func(ctx context.Context) error {
 		all, count := &corev1.PersistentVolumeList{}, 0
 		err := l.e.Client.List(ctx, all)
@@ -90,7 +92,7 @@ func (l *life) awaitVolumes(ctx context.Context, atMost int) error {
 
 // deleteSource deletes the Cluster and its volumes, once the store has all of its writes.
 func (l *life) deleteSource(ctx context.Context) error {
-	if err := errors.Join(l.ensureBackup(ctx), l.e.AwaitArchived(ctx, l.account, l.limit)); err != nil {
+	if err := errors.Join(l.ensureBackup(ctx), l.e.AwaitArchived(ctx, l.account, settleWithin)); err != nil {
 		return err
 	}
 	l.disconnect()

@@ -35,7 +35,7 @@ func (l *life) onReplicaVolume(ctx context.Context, use func(replica, dir string
 		return err
 	}
 	dir := filepath.Join(volume, byHand)
-	return errors.Join(use(replica, dir), os.RemoveAll(dir))
+	return errors.Join(use(replica, dir), os.RemoveAll(dir), trim(volume))
 }
 
 // backUpByHand is the backup's baseline: a local copy on a replica, tar, zstd and an upload.

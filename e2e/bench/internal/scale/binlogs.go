@@ -93,7 +93,7 @@ func (l *life) addLogs(ctx context.Context, total int) error {
 		return fmt.Errorf("writing binary logs: %w", err)
 	}
 	// The server reads the index when it starts.
-	if err := errors.Join(l.crash(ctx, primary), l.awaitReady(ctx), l.e.AwaitArchived(ctx, l.account, l.limit)); err != nil {
+	if err := errors.Join(l.crash(ctx, primary), l.awaitReady(ctx), l.e.AwaitArchived(ctx, l.account, settleWithin)); err != nil {
 		return err
 	}
 	listed, err := l.root.QueryContext(ctx, "SHOW BINARY LOGS")

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
+	"unsafe"
 )
 
 const (
@@ -70,6 +73,22 @@ func (d *disk) traffic() (read, written float64) {
 	return (d.read - read) / sectorsPerMiB, (d.written - written) / sectorsPerMiB
 }
 
+// trim returns a volume's free space to the host. fstrim would resolve the path outside its container.
+func trim(volume string) error {
+	const fitrim = 0xc0185879 // of linux/fs.h
+	dir, err := os.Open(volume)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	syscall.Sync() // XFS frees deleted files in the background
+	startLengthMinimum := [3]uint64{0, math.MaxInt64, mebibyte}
+	if _, _, errno := syscall.Syscall(syscall.SYS_IOCTL, dir.Fd(), fitrim, uintptr(unsafe.Pointer(&startLengthMinimum))); errno != 0 {
+		return fmt.Errorf("trimming %s: %w", volume, errno)
+	}
+	return nil
+}
+
 // joinLimits makes the volumes' limits apply to a process and its later children.
 func joinLimits(pid string) error { return os.WriteFile(blkio+"/cgroup.procs", []byte(pid), 0o600) }
 
@@ -87,6 +106,7 @@ func (l *life) throttle(ctx context.Context, f figures) error {
 			args   []string
 		}{
 			{"buffered write MiB/s", l.disk.mebibytes, []string{"if=/dev/zero", "of=" + file, "bs=1M", "conv=fsync"}},
+			{"direct write MiB/s", l.disk.mebibytes, []string{"if=/dev/zero", "of=" + file, "bs=1M", "oflag=direct", "conv=notrunc"}},
 			{"read MiB/s", l.disk.mebibytes, []string{"if=" + file, "bs=1M", "iflag=direct"}},
 			{"reads/s", l.disk.operations, []string{"if=" + file, "bs=4k", "iflag=direct"}},
 		} {

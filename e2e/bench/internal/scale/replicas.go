@@ -52,7 +52,8 @@ func (l *life) disturb(ctx context.Context, do func(primary, replica string) err
 	if err := do(primary, replica); err != nil {
 		return err
 	}
-	return errors.Join(l.awaitCommit(ctx), l.awaitWrites(ctx), l.awaitReady(ctx))
+	// The first Ready can be from before the disturbance.
+	return errors.Join(l.awaitCommit(ctx), l.awaitReady(ctx), l.awaitWrites(ctx), l.awaitReady(ctx))
 }
 
 // crash kills the primary's server, and waits for the client's next commit.
@@ -103,13 +104,13 @@ func (l *life) closeSessions() {
 func (l *life) check(ctx context.Context, f figures) error {
 	l.client.stop()
 	f["acknowledged writes"] = float64(len(l.client.acknowledged()))
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
-	defer cancel()
 	return l.awaitWrites(ctx)
 }
 
 // awaitWrites waits until every instance has the writes that are acknowledged by now.
 func (l *life) awaitWrites(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, settleWithin)
+	defer cancel()
 	commits := l.client.acknowledged()
 	c, err := l.e.Cluster(ctx, key(l.name))
 	if err != nil {

@@ -10,7 +10,7 @@ type step struct {
 	name string
 	// in lists the dimensions whose cases have the step; nil means all.
 	in []dimension
-	// required steps run whatever -steps says, and their failure ends the case.
+	// required steps run whatever -steps says.
 	required bool
 	// with names the step that selects this one too.
 	with string
