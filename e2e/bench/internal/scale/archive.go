@@ -8,6 +8,9 @@ import (
 	"time"
 )
 
+// archiverRound exceeds the time between two uploads with framework.Archiving.
+const archiverRound = 2 * time.Second
+
 // archive measures how fast the archiver uploads a backlog, without and with the store's latency.
 func (l *life) archive(ctx context.Context, f figures) (err error) {
 	if err := l.execute(ctx, "CREATE TABLE burst (id SERIAL, body BLOB)"); err != nil {
@@ -30,7 +33,8 @@ func (l *life) archiveRate(ctx context.Context, latency time.Duration) (float64,
 	link.latency.Store(int64(latency))
 	link.paused.Lock()
 	l.monitor.throttle(diskLimit{})
-	err := l.execute(ctx, slices.Repeat([]string{insert}, count)...)
+	// The archiver first blocks on the client's few writes, so that its next round has the whole backlog.
+	err := errors.Join(pass(ctx, archiverRound), l.execute(ctx, slices.Repeat([]string{insert}, count)...))
 	l.monitor.throttle(l.disk)
 	before, tenth := link.sent.Load(), int64(count)*mebibyte/10
 	link.paused.Unlock()
@@ -43,5 +47,5 @@ func (l *life) archiveRate(ctx context.Context, latency time.Duration) (float64,
 	started := time.Now()
 	err = link.awaitSent(ctx, before+9*tenth)
 	rate := float64(8*tenth) / mebibyte / time.Since(started).Seconds()
-	return rate, errors.Join(err, l.e.AwaitArchived(ctx, l.account, l.limit))
+	return rate, errors.Join(err, link.awaitSent(ctx, before+10*tenth), pass(ctx, archiverRound))
 }

@@ -10,12 +10,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/e2e/framework"
 )
 
 // backup takes a backup. The first one is the operator's own, which it takes when the Cluster gets its store.
 func (l *life) backup(ctx context.Context, f figures) (err error) {
 	if l.backupID == "" {
-		err = l.setSpec(ctx, "backup", api.BackupConfiguration{Store: l.store.spec})
+		spec := &api.BackupConfiguration{Store: l.store.spec}
+		if l.benchCase.Dimension == burst {
+			spec = framework.Archiving(l.store.spec)
+		}
+		err = l.setSpec(ctx, "backup", spec)
 	} else {
 		_, err = l.e.Plugin(ctx, namespace, "backup", l.name)
 	}

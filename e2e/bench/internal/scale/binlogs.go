@@ -86,14 +86,19 @@ func (l *life) addLogs(ctx context.Context, total int) error {
 	if err := os.WriteFile(filepath.Join(dir, logName(total)), nil, 0o600); err != nil {
 		return err
 	}
+	if l.flavor.Name == api.FlavorMariaDB { // it looks for the highest number only when it starts
+		if err := l.crash(ctx, primary); err != nil {
+			return err
+		}
+	}
 	if err := l.execute(ctx, rotate, rotate, rotate); err != nil {
 		return err
 	}
 	if err := fillLogs(dir, total+1); err != nil {
 		return fmt.Errorf("writing binary logs: %w", err)
 	}
-	// The server reads the index when it starts.
-	if err := errors.Join(l.crash(ctx, primary), l.awaitReady(ctx), l.e.AwaitArchived(ctx, l.account, settleWithin)); err != nil {
+	// The server reads the index when it starts. The client then warms its buffer pool again.
+	if err := errors.Join(l.crash(ctx, primary), l.awaitReady(ctx), pass(ctx, l.window)); err != nil {
 		return err
 	}
 	listed, err := l.root.QueryContext(ctx, "SHOW BINARY LOGS")

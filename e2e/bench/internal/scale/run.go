@@ -73,7 +73,7 @@ func (b *bench) run(ctx context.Context, lab framework.Lab) error {
 	return errors.Join(err, stop(), log.Close())
 }
 
-// run runs a case's steps. It continues after a failed one, unless the client never started.
+// run runs a case's steps. It continues after a failed one, unless the others need it.
 func (l *life) run(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, l.close(context.WithoutCancel(ctx))) }()
 	if err := l.e.FreshNamespace(ctx, namespace, nil); err != nil {
@@ -90,7 +90,7 @@ func (l *life) run(ctx context.Context) (err error) {
 			continue
 		}
 		err = errors.Join(err, fmt.Errorf("step %s of %s failed", s.name, l.benchCase))
-		if len(l.client.acknowledged()) == 0 || ctx.Err() != nil {
+		if s.setup || ctx.Err() != nil {
 			break
 		}
 	}

@@ -10,8 +10,8 @@ type step struct {
 	name string
 	// in lists the dimensions whose cases have the step; nil means all.
 	in []dimension
-	// required steps run whatever -steps says.
-	required bool
+	// required steps run whatever -steps says. The failure of a setup step ends the case.
+	required, setup bool
 	// with names the step that selects this one too.
 	with string
 	// scales means that the step's time has a target.
@@ -41,12 +41,12 @@ func allSteps() []step {
 	only := func(d ...dimension) []dimension { return d }
 	lives := only(rows, tables, logs, sessions)
 	return []step{
-		{name: "create", required: true, run: (*life).create},
-		{name: "load", required: true, run: (*life).load},
-		{name: "throttle", required: true, run: (*life).throttle},
+		{name: "create", required: true, setup: true, run: (*life).create},
+		{name: "load", required: true, setup: true, run: (*life).load},
+		{name: "throttle", required: true, setup: true, run: (*life).throttle},
 		{name: stepArchive, in: only(burst), prepare: (*life).ensureBackup, run: (*life).archive},
 		{name: stepFewLogs, in: only(logs), with: stepCommits, prepare: (*life).addFewLogs, run: (*life).scraped},
-		{name: "add-logs", in: only(logs), required: true, run: (*life).addManyLogs},
+		{name: "add-logs", in: only(logs), required: true, setup: true, run: (*life).addManyLogs},
 		{name: stepCommits, in: only(logs), run: (*life).scraped},
 		{name: stepAlone, in: only(rows), with: stepJoin, run: (*life).quiet},
 		{name: stepJoin, in: lives, scales: true, prepare: (*life).openSessions, run: (*life).join},
