@@ -94,7 +94,7 @@ func joinLimits(pid string) error { return os.WriteFile(blkio+"/cgroup.procs", [
 
 // throttle limits the volumes from now on, proves that on the primary's, and starts the client.
 func (l *life) throttle(ctx context.Context, f figures) error {
-	const tolerance = 1.25
+	const tolerance = 1.5 // a probe lasts a second, and the kernel allows a burst at its start
 	l.monitor.throttle(l.disk)
 	if err := joinLimits(fmt.Sprint(os.Getpid())); err != nil {
 		return err
