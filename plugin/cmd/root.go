@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -77,7 +78,8 @@ func New(o Options) *cobra.Command {
 	o.Out, o.Err = termtext.NewWriter(o.Out), termtext.NewWriter(o.Err)
 	flags := genericclioptions.NewConfigFlags(true)
 	if o.Connect == nil {
-		o.Connect = func() (client.WithWatch, string, error) { return connect(flags) }
+		warnings := rest.NewWarningWriter(o.Err, rest.WarningWriterOptions{Deduplicate: true})
+		o.Connect = func() (client.WithWatch, string, error) { return connect(flags, warnings) }
 	}
 	if o.Dial == nil {
 		o.Dial = func() (control.Dialer, error) { return forward(flags) }
@@ -162,7 +164,8 @@ func (o Options) help(inner func(*cobra.Command, []string)) func(*cobra.Command,
 	}
 }
 
-func connect(flags *genericclioptions.ConfigFlags) (client.WithWatch, string, error) {
+// connect returns a client and its namespace. warnings gets those of the API server and its webhooks.
+func connect(flags *genericclioptions.ConfigFlags, warnings rest.WarningHandler) (client.WithWatch, string, error) {
 	namespace, _, err := flags.ToRawKubeConfigLoader().Namespace()
 	if err != nil {
 		return nil, "", fmt.Errorf("reading the kubeconfig: %w", err)
@@ -171,6 +174,7 @@ func connect(flags *genericclioptions.ConfigFlags) (client.WithWatch, string, er
 	if err != nil {
 		return nil, "", fmt.Errorf("reading the kubeconfig: %w", err)
 	}
+	config.WarningHandler = warnings
 	scheme := runtime.NewScheme()
 	err = errors.Join(api.AddToScheme(scheme), corev1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme), storagev1.AddToScheme(scheme),
 		discoveryv1.AddToScheme(scheme), authorizationv1.AddToScheme(scheme))
