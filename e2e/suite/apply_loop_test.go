@@ -35,7 +35,7 @@ func startApplyLoop(t *testing.T, e *framework.Environment, key client.ObjectKey
 	loop.Go(func() {
 		wait.UntilWithContext(t.Context(), func(ctx context.Context) {
 			git.between(func() { _ = git.apply(ctx) }) // like Flux, it retries after a refusal
-		}, 2*time.Second)
+		}, 10*time.Second)
 	})
 	t.Cleanup(loop.Wait)
 	return git

@@ -68,6 +68,9 @@ func (r *gitRun) unharmed(t *testing.T, before holdings) {
 		// An expiry would take 30 days to show, and nothing in the status shows either setting.
 		g.Expect(b.RetentionPolicy).To(Equal(api.Period("90d")))
 		g.Expect(b.ObjectStore.EncryptionKey).NotTo(BeNil())
+		schedules := &api.ScheduledBackupList{}
+		must(t, r.e.Client.List(t.Context(), schedules, client.InNamespace(c.Namespace)))
+		g.Expect(schedules.Items).NotTo(BeEmpty(), "the daily backup")
 	}
 }
 

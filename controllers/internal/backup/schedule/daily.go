@@ -21,7 +21,8 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-// daily keeps the ScheduledBackup of spec.profile, for as long as the user has none for the Cluster.
+// daily keeps the ScheduledBackup of spec.profile, for as long as the user has none for the Cluster. The schedule
+// outlasts the profile, because no status would show that backups have ended.
 type daily struct{ client client.Client }
 
 func setupDaily(mgr ctrl.Manager) error {
@@ -50,10 +51,14 @@ func (r daily) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, er
 	replaced := slices.ContainsFunc(list.Items, func(sb api.ScheduledBackup) bool {
 		return !ours(sb) && !sb.Spec.Suspend && sb.Spec.Method != api.BackupMethodLogical
 	})
-	if c.Spec.Profile != "" && c.BackupStore().IsSet() && !replaced {
+	switch n, needed := slices.IndexFunc(list.Items, ours), c.BackupStore().IsSet() && !replaced; {
+	case needed && c.Spec.Profile != "":
 		_, err = apply.Apply(ctx, r.client, Manager, c, want)
-	} else if n := slices.IndexFunc(list.Items, ours); n >= 0 {
+	case n < 0:
+	case !needed:
 		err = client.IgnoreNotFound(r.client.Delete(ctx, &list.Items[n], client.Preconditions{UID: &list.Items[n].UID}))
+	case list.Items[n].Spec.RetentionPolicy != want.Spec.RetentionPolicy:
+		_, err = apply.Apply(ctx, r.client, Manager, c, want)
 	}
 	if _, taken := errors.AsType[*apply.ForeignError](err); taken {
 		ctrl.LoggerFrom(ctx).Error(err, "scheduling the daily backup")

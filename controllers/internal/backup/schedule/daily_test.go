@@ -43,5 +43,9 @@ func TestTheProfileSchedulesABackupUnlessTheUserDoes(t *testing.T) {
 	g.Eventually(schedules).Should(ConsistOf(automatic, HaveField("Name", "own")))
 
 	g.Expect(server.Client.Patch(t.Context(), c, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"profile":null}}`)))).To(Succeed())
+	kept := And(HaveField("Name", "c1-profile-daily"), HaveField("Spec.RetentionPolicy", BeEmpty()))
+	g.Eventually(schedules).Should(ConsistOf(kept, HaveField("Name", "own")))
+
+	g.Expect(server.Client.Patch(t.Context(), own, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"method":null}}`)))).To(Succeed())
 	g.Eventually(schedules).Should(ConsistOf(HaveField("Name", "own")))
 }
