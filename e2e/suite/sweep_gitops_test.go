@@ -136,10 +136,11 @@ func TestSweepLinesDroppedInGit(t *testing.T) {
 			}
 			t.Run(name, func(t *testing.T) {
 				before := r.holdings(t)
-				defer r.reapplies(t, before)
 				if err := r.git.push(t.Context(), withoutLine(lines, n)); apierrors.IsInvalid(err) {
 					t.Log("refused: ", err)
+					must(t, r.git.push(t.Context(), r.manifest))
 				} else {
+					defer r.reapplies(t, before)
 					must(t, err)
 					r.unharmed(t, before)
 				}

@@ -2,7 +2,6 @@ package v1alpha1
 
 import (
 	"context"
-	"math"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -10,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/pod/limitrange"
 )
 
 // This file gives a new Cluster a CPU request. On a busy node, a Pod without one may get no CPU for a whole lease duration.
@@ -34,14 +34,14 @@ func cpuDefault(ctx context.Context, objects client.Reader, c, stored *api.Clust
 	}
 	ctx, cancel := context.WithTimeout(ctx, 3*relatedTimeout)
 	defer cancel()
-	ranges := &corev1.LimitRangeList{}
-	if objects.List(ctx, ranges, client.InNamespace(c.Namespace)) != nil {
-		return nil
-	}
 	r := c.Spec.Resources
 	gibibytes := max(r.Limits.Memory().Value(), r.Requests.Memory().Value()) >> 30
 	milli := min(max(gibibytes*milliCPUPerGiB, minMilliCPU), maxMilliCPU)
-	return resource.NewMilliQuantity(withinRanges(milli, ranges.Items), resource.DecimalSI)
+	requests := corev1.ResourceList{corev1.ResourceCPU: *resource.NewMilliQuantity(milli, resource.DecimalSI)}
+	if !limitrange.FitCPU(ctx, objects, c.Namespace, requests) {
+		return nil
+	}
+	return requests.Cpu()
 }
 
 // recordedCPU returns nil if the annotation is absent or invalid. Its length is limited, because a huge exponent is slow to parse.
@@ -60,27 +60,6 @@ func setsCPU(c *api.Cluster) bool {
 	_, requested := c.Spec.Resources.Requests[corev1.ResourceCPU]
 	_, limited := c.Spec.Resources.Limits[corev1.ResourceCPU]
 	return requested || limited
-}
-
-// withinRanges returns the request nearest to milli that LimitRanges admit for a container without a CPU limit of its own.
-func withinRanges(milli int64, ranges []corev1.LimitRange) int64 {
-	var items []corev1.LimitRangeItem
-	for i := range ranges {
-		items = append(items, ranges[i].Spec.Limits...)
-	}
-	most, defaultLimit := int64(math.MaxInt64), int64(0)
-	for _, item := range items {
-		if limit := item.Default.Cpu().MilliValue(); limit > 0 {
-			most, defaultLimit = min(most, limit), max(defaultLimit, limit)
-		}
-	}
-	for _, item := range items {
-		milli = max(milli, item.Min.Cpu().MilliValue())
-		if ratio := item.MaxLimitRequestRatio.Cpu().MilliValue(); ratio > 0 {
-			milli = max(milli, (defaultLimit*1000+ratio-1)/ratio)
-		}
-	}
-	return min(milli, most)
 }
 
 // defaultCPURequest stores a default request, which may be nil. It removes that request once the user sets a lower limit,

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/pod/limitrange"
 	"cnmsql.co/operator/internal/proxy/proxypatch"
 	"cnmsql.co/operator/webhooks/internal/limits"
 	"cnmsql.co/operator/webhooks/validate/accountspec"
@@ -84,6 +85,9 @@ func (i injector) inject(ctx context.Context, pod *corev1.Pod) (none admission.R
 	more, err := s.Additions(&pod.Spec)
 	if err != nil {
 		return none, err
+	}
+	if s.Size.Cpu().IsZero() {
+		limitrange.FitCPU(ctx, i.objects, pod.Namespace, more.InitContainers[0].Resources.Requests)
 	}
 	// A new Cluster's Secrets are about to be generated, and the kubelet waits for them.
 	warnings, err := i.checkSecrets(ctx, pod.Namespace, s, local && !s.Cluster.Established())

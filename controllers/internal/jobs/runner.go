@@ -20,6 +20,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
 	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/pod/limitrange"
 )
 
 // Manager is the field manager of everything that this package writes.
@@ -64,6 +65,9 @@ func (r *Runner) Start(ctx context.Context, s Spec) error {
 	}
 	if err != nil {
 		return err
+	}
+	if s.Template == nil || s.Template.Resources == nil {
+		limitrange.FitCPU(ctx, r.Live, s.Owner.GetNamespace(), b.template.Resources.Requests)
 	}
 	job := b.job()
 	if err := r.matchSource(ctx, s, &job.Spec.Template); err != nil {

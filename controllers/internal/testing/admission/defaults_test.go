@@ -74,6 +74,7 @@ func theDefaultCPURequestPassesLimitRanges(t *testing.T, s *apitest.Server) {
 		must(t, u.Create(t.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: u.namespace, Name: pod.Spec.ServiceAccountName}}))
 		g.Expect(u.Create(t.Context(), pod, client.DryRunAll)).To(Succeed(), item)
 		g.Expect(pod.Spec.Containers[0].Resources.Requests.Cpu().String()).To(Equal(want), item)
+		g.Expect(u.createPod("shop", "", "")).Error().NotTo(HaveOccurred(), "the sidecar with "+item)
 	}
 }
 

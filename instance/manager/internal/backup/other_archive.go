@@ -29,7 +29,7 @@ func otherArchive(ctx context.Context, s store.Store, d protocol.Destination) (s
 		return "", err
 	}
 	return fmt.Sprintf("this Cluster started empty, but its store has the archive %[1]s. To recover that and discard this Cluster's data, "+
-		"set spec.bootstrap.recoverIfExists.archiveID to %[2]s in the manifest, suspend any GitOps sync, run kubectl delete mysql %[3]s and "+
-		"kubectl delete pvc -l %[4]s=%[3]s, and apply the manifest. To keep this Cluster's data, set archiveID to %[5]s",
+		"set spec.bootstrap.recoverIfExists.archiveID to %[2]s in the manifest, suspend any GitOps sync, lift any deletion protection, "+
+		"run kubectl delete mysql %[3]s && kubectl delete pvc -l %[4]s=%[3]s, and apply the manifest. To keep this Cluster's data, set archiveID to %[5]s",
 		format.Describe([]format.Catalog{other}), other.Info.ID, d.Cluster, api.LabelCluster, d.ArchiveID), nil
 }
