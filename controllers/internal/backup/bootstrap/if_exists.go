@@ -24,14 +24,14 @@ func beginSuccessor(c *api.Cluster) (protocol.Recovery, error) {
 }
 
 // initialized is the condition Recovered if recoverIfExists found no archive, and otherwise nil. It outlasts the instance
-// that reported that.
+// that reported that. Adopted volumes report what an earlier Cluster found, so they do not count.
 func (p Progress) initialized() *metav1.Condition {
 	before := meta.FindStatusCondition(p.Cluster.Status.Conditions, api.ConditionRecovered)
 	empty := before != nil && before.Reason == api.ReasonNoArchive
 	for _, report := range p.Reports {
 		empty = empty || report != nil && report.Recovered != nil && report.Recovered.Automatic && report.Recovered.BackupID == ""
 	}
-	if !empty {
+	if !empty || p.Cluster.Status.AdoptedFrom != "" {
 		return nil
 	}
 	return condition(metav1.ConditionFalse, api.ReasonNoArchive, "initialized by initdb, because the store had no archive named "+p.Cluster.Name)

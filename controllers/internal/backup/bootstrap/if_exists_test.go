@@ -28,3 +28,12 @@ func TestTheStatusKeepsTheWayThatRecoverIfExistsTook(t *testing.T) {
 		}
 	}
 }
+
+func TestAdoptedVolumesAreNotReportedAsEmpty(t *testing.T) {
+	c := newCluster(api.BootstrapConfiguration{RecoverIfExists: &api.RecoverIfExists{Enabled: true}})
+	c.Status = api.ClusterStatus{CurrentPrimary: "c-1", InstanceNames: []string{"c-1"}, AdoptedFrom: "earlier"}
+	p := Progress{Cluster: c, Reports: map[string]*protocol.Report{"c-1": {Recovered: &protocol.Recovered{Automatic: true}}}}
+	if got := p.Recovered(&c.Status); got != nil {
+		t.Errorf("got %+v, want no condition", got)
+	}
+}
