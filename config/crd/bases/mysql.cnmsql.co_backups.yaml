@@ -1004,7 +1004,7 @@ spec:
                     type: object
                   deadline:
                     description: 'Deadline is how long a Job may run before it fails.
-                      Default: 24h.'
+                      Default: until it stalls, or 24h if it only deletes.'
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
@@ -1092,8 +1092,8 @@ spec:
                         anyOf:
                         - type: integer
                         - type: string
-                        description: 'Size of the volume. Default: the size of the
-                          data volume, and at least a quarter more than the data.'
+                        description: 'Size of the volume. Default: at least a quarter
+                          more than the data, and more with each retry.'
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                       storageClass:

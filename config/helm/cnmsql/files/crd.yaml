@@ -566,8 +566,9 @@ spec:
                         description: 'Enabled turns archiving on. Default: false.'
                         type: boolean
                       maxBinlogSizeMB:
-                        description: 'MaxBinlogSizeMB is the size at which the server
-                          starts a new binary log file, in MiB. Default: 16.'
+                        description: |-
+                          MaxBinlogSizeMB is the size at which the server starts a new binary log file, in MiB. Default: 16, or with
+                          tuning v3 up to 256, by the size of the volume.
                         format: int32
                         maximum: 1024
                         minimum: 1
@@ -1048,7 +1049,7 @@ spec:
                         type: object
                       deadline:
                         description: 'Deadline is how long a Job may run before it
-                          fails. Default: 24h.'
+                          fails. Default: until it stalls, or 24h if it only deletes.'
                         maxLength: 16
                         pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                         type: string
@@ -1111,9 +1112,8 @@ spec:
                             anyOf:
                             - type: integer
                             - type: string
-                            description: 'Size of the volume. Default: the size of
-                              the data volume, and at least a quarter more than the
-                              data.'
+                            description: 'Size of the volume. Default: at least a
+                              quarter more than the data, and more with each retry.'
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                           storageClass:
@@ -5981,8 +5981,8 @@ spec:
                           for which a run was started.
                         type: string
                       retries:
-                        description: Retries counts how often this run started again
-                          because its Job was killed, evicted or deleted.
+                        description: Retries counts how often this run started again,
+                          as after an eviction or a full scratch volume.
                         format: int32
                         type: integer
                       startedAt:
