@@ -152,7 +152,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 		},
 		func() error {
 			return rollout.SetupWithManager(ctx, background, rollout.Options{
-				Instances: instances, Definitions: instances.Definitions, Changes: instances.Changes(), OperatorImage: o.OperatorImage,
+				Instances: instances, Definitions: instances.ReadDefinitions, Changes: instances.Changes(), OperatorImage: o.OperatorImage,
 				Backups: o.Rights.NoBackups == nil, MaxConcurrentReconciles: n,
 			})
 		},

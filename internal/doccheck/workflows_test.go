@@ -24,7 +24,7 @@ func TestTheWorkflowsHaveEveryProgramThatTestsNeed(t *testing.T) {
 	}
 	workflow := read(t, "../.github/workflows/debian.yaml")
 	for provider, programs := range map[string][]string{
-		`golang:\S+-bookworm`:          {"go", "gcc", "git", "make", "bash", "sh", "sleep", "mount", "umount", "apt-get", "dpkg-query"},
+		`golang:\S+-bookworm`:          {"go", "gcc", "git", "make", "bash", "sh", "sleep", "dd", "mount", "umount", "apt-get", "dpkg-query"},
 		`:/usr/local/bin/micromamba`:   {"micromamba"},
 		`(?s)setup-node.*:/opt/node:`:  {"node", "npm"},
 		`apt-get install .* e2fsprogs`: {"mkfs.ext4"},

@@ -12,7 +12,14 @@ import (
 )
 
 // Definitions has an instance read its definitions, which opens all of its tables.
-func (o *Observer) Definitions(ctx context.Context, cluster types.NamespacedName, instance string, report func(rehearsal.Progress)) (rehearsal.Definitions, error) {
+func (o *Observer) Definitions(ctx context.Context, cluster types.NamespacedName, instance string) (rehearsal.Definitions, error) {
+	return o.ReadDefinitions(ctx, cluster, instance, func(rehearsal.Progress) {})
+}
+
+// ReadDefinitions is Definitions, and reports its progress.
+func (o *Observer) ReadDefinitions(
+	ctx context.Context, cluster types.NamespacedName, instance string, report func(rehearsal.Progress),
+) (rehearsal.Definitions, error) {
 	w := o.watcher(cluster, instance)
 	if w == nil {
 		return rehearsal.Definitions{}, fmt.Errorf("instance %s of %s is not observed", instance, cluster)
