@@ -5,10 +5,9 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/internal/processlist"
 	"cnmsql.co/operator/instance/mysql/internal/facts"
 	"cnmsql.co/operator/instance/protocol"
-
-	"cnmsql.co/operator/instance/internal/processlist"
 )
 
 // Age exposes facts.Beats for one source.
