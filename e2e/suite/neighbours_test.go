@@ -26,7 +26,8 @@ func TestTheReadmeManifestRunsBesideBusyNeighbours(t *testing.T) {
 	needNodes(t, e, 3)
 	c := readmeCluster(t)
 	c.Namespace, c.Spec.Backup.Store = namespace, newBucket(t, namespace, "readme").Store()
-	c.Spec.Resources.Limits[corev1.ResourceMemory] = resource.MustParse("1Gi")
+	// Below 2Gi the default CPU request is the smallest. On a lab in memory, the volume counts against the limit too.
+	c.Spec.Resources.Limits[corev1.ResourceMemory] = resource.MustParse("2000Mi")
 	key := createReady(t, e, c)
 	becomesTrue(t, e, key, api.ConditionRecoverable)
 	keepTheirPrimaries(t, e, []client.ObjectKey{key}, func(unchanged func() bool) {
