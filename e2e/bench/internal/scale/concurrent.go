@@ -17,7 +17,7 @@ func background(ctx context.Context, work func(context.Context) error) (stop fun
 }
 
 // inParallel calls do for 0 to count-1 with some workers. A worker stops at its first error.
-func inParallel(workers, count int, do func(n int) error) error {
+func inParallel(workers, count int, do func(n int) error) error { //nolint:unparam // the callers are equal by chance
 	var next atomic.Int64
 	var all sync.WaitGroup
 	errs := make([]error, workers)
