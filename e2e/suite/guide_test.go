@@ -120,7 +120,22 @@ func outputMatches(shown, got string) bool {
 	for n, part := range parts {
 		parts[n] = regexp.QuoteMeta(normalize(part))
 	}
-	return regexp.MustCompile("^" + strings.Join(parts, ".*") + "$").MatchString(normalize(got))
+	pattern := regexp.MustCompile("^" + strings.Join(parts, ".*") + "$")
+	return pattern.MatchString(normalize(got)) || pattern.MatchString(normalize(warningsFirst(got)))
+}
+
+var warningLine = regexp.MustCompile(`(?m)^Warning: .*\n`)
+
+// warningsFirst returns an output in the order of a terminal. A page's run collects standard error last.
+func warningsFirst(output string) string {
+	return strings.Join(warningLine.FindAllString(output, -1), "") + warningLine.ReplaceAllString(output, "")
+}
+
+func TestAGuideOutputMayElideAWarningButNotOmitIt(t *testing.T) {
+	const got = "upgrade requested\nWarning: the next apply undoes this\n"
+	g := NewWithT(t)
+	g.Expect(outputMatches("…\nupgrade requested", got)).To(BeTrue())
+	g.Expect(outputMatches("upgrade requested", got)).To(BeFalse())
 }
 
 func TestGuideOutputsVaryOnlyInNumbersAndElisions(t *testing.T) {
