@@ -61,14 +61,14 @@ test-e2e: build image bin/kubectl ## Run one end-to-end test for each feature
 
 # Without CNMSQL_OPERATOR_ARCHIVE, the suite installs the operator and the plugin with make up.
 test-up: bin/kubectl ## Run make up and the guide's laptop variant, on a lab of one node
-	@cd e2e && NODES=1 CNMSQL_LAB="$(CURDIR)"/$(LAB) CNMSQL_OPERATOR_ARCHIVE= CNMSQL_BIN="$(CURDIR)"/bin \
+	@cd e2e && NODES=1 ON_DISK=1 CNMSQL_LAB="$(CURDIR)"/$(LAB) CNMSQL_OPERATOR_ARCHIVE= CNMSQL_BIN="$(CURDIR)"/bin \
 	  ../.ci/with-lab $(GO_TEST) -count=1 -timeout 1h -v ./suite -run=TestGuideRunsOnALaptop $(E2E)
 
 e2e: ## Run all end-to-end tests (FEATURE= or E2E="-run TestX")
 	@CNMSQL_TEST_ALL=1 $(MAKE) test-e2e
 
 soak: ## Run both flavors under faults, and check that nothing leaks (SOAK=1h)
-	@CNMSQL_SOAK=$(SOAK) $(MAKE) test-e2e E2E="-run TestSoak"
+	@ON_DISK=1 CNMSQL_SOAK=$(SOAK) $(MAKE) test-e2e E2E="-run TestSoak"
 
 chaos: build image bin/kubectl ## Inject random faults while clients read and write (SEED= DURATION=)
 	@cd e2e && $(TELL) "compiling the chaos runner" go build -o ../bin/chaos ./chaos
