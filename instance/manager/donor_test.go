@@ -56,9 +56,13 @@ func TestAReplicaDonatesUntilAClientBypassesTheBinaryLog(t *testing.T) {
 	}
 	c.api.Change(func(o *api.Cluster) { o.Status.InstanceNames = []string{"c-1", "c-2", "c-3"} })
 	one.await("aware of the new instances", time.Minute, func(protocol.Report) bool { return len(one.watcher.Cluster().Status.InstanceNames) == 3 })
-	join(2, "c-1")
+	two := join(2, "c-1")
 	c.api.Change(func(o *api.Cluster) { o.Status.GTIDExecutedByInstance = map[string]string{"c-2": ""} })
-	join(3, "c-2").stop()
+	three := join(3, "c-2")
+	three.stop()
+	if _, err := os.Stat(filepath.Join(three.paths().Layout().State, "unlogged")); err == nil {
+		t.Error("a join and a shutdown have marked the volume")
+	}
 
 	c.must(os.RemoveAll(filepath.Join(c.dir, "c-3")))
 	query(one, "SET sql_log_bin = 0; INSERT INTO data.t VALUES (-1)")
@@ -69,6 +73,14 @@ func TestAReplicaDonatesUntilAClientBypassesTheBinaryLog(t *testing.T) {
 	if unlogged.Compare(t.Context(), one.control.Peers.Catalog, "c-1", "c-2") == nil {
 		t.Error("the unlogged write was forgotten with the server's digests")
 	}
+
+	marked := func(r protocol.Report) bool { return r.Schemas != nil && r.Schemas.EverUnlogged }
+	if marked(two.await("a replica", time.Minute, following("c-1"))) {
+		t.Error("a replica without an unlogged client reports one")
+	}
+	query(two, "SET sql_log_bin = 0; DO 1")
+	two.stop()
+	c.start(2).await("aware of the client just before its restart", time.Minute, marked)
 }
 
 // The network's limit stands in for a slow disk.

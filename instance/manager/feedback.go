@@ -36,6 +36,7 @@ func (f *feedback) connect(m *manager) {
 	}
 	f.server.Callbacks = &serverCallbacks{
 		configuration: m.configuration, replication: m.replication, backup: m.backup, accounts: m.accounts, control: m.control,
+		monitoring: m.monitoring,
 	}
 	f.configuration = m.configuration
 }

@@ -7,6 +7,7 @@ import (
 	"cnmsql.co/operator/instance/manager/internal/backup"
 	"cnmsql.co/operator/instance/manager/internal/configuration"
 	"cnmsql.co/operator/instance/manager/internal/control"
+	"cnmsql.co/operator/instance/manager/internal/monitoring"
 	"cnmsql.co/operator/instance/manager/internal/replication"
 	"cnmsql.co/operator/instance/mysqld"
 )
@@ -18,6 +19,7 @@ type serverCallbacks struct {
 	backup        *backup.Subsystem
 	accounts      *accounts.Subsystem
 	control       *control.Subsystem
+	monitoring    *monitoring.Subsystem
 }
 
 func (s *serverCallbacks) PrepareStart(ctx context.Context) (mysqld.Command, error) {
@@ -47,3 +49,5 @@ func (s *serverCallbacks) AwaitLogin(ctx context.Context) error {
 }
 
 func (s *serverCallbacks) PinPeers() func() { return s.control.Resolver.PinPeers() }
+
+func (s *serverCallbacks) BeforeStop(ctx context.Context) { s.monitoring.BeforeStop(ctx) }

@@ -60,6 +60,8 @@ type Options struct {
 	Interrupt func(thread int) error
 	// PinSource lets the server resolve its source without DNS, until unpin is called. It may be nil.
 	PinSource func() (unpin func())
+	// BeforeStop is called first by PrepareStop, to read what the server will forget. It may be nil.
+	BeforeStop func(context.Context)
 	// Kill kills the server process. Demote calls it before it returns ErrCommitsInFlight or ErrCommitsBlocked. It may be nil.
 	Kill func()
 	// RowsOnly logs the manager's own writes as rows, not as statements. A replication group requires that.

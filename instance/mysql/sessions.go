@@ -58,6 +58,9 @@ func (s *Server) KillRefusedWriters(ctx context.Context) error {
 // 2 s for any session, including the manager's own, and 8 s for replicas that read its binary log. Call it last before
 // SIGTERM, after any step-down. Afterwards the manager's connections are closed after each use, until WaitReady sees a server.
 func (s *Server) PrepareStop(ctx context.Context) error {
+	if s.o.BeforeStop != nil {
+		s.o.BeforeStop(ctx)
+	}
 	ctx, cancel := step(ctx)
 	defer cancel()
 	defer s.keepIdle(0, 0)

@@ -7,6 +7,8 @@ type Schemas struct {
 	Differences []SchemaDifference `json:"differences,omitempty"`
 	// Unlogged is true for an hour after a client of this server has turned sql_log_bin off.
 	Unlogged bool `json:"unlogged,omitempty"`
+	// EverUnlogged is true on a replica if a client has done that at any time on its volume.
+	EverUnlogged bool `json:"everUnlogged,omitempty"`
 }
 
 // SchemaDifference is how a replica differs from the primary after the same transactions.

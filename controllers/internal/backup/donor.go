@@ -36,14 +36,14 @@ func (all reports) resolved(t gtid.Timeline) reports {
 // chooseDonor returns the eligible replica with the least lag, else the primary. The primary must be serving.
 func chooseDonor(c *api.Cluster, target api.BackupTarget, all reports) string {
 	primary := c.Status.CurrentPrimary
-	if target == api.BackupTargetPrimary {
+	if target == api.BackupTargetPrimary || hadUnloggedClient(all[primary]) {
 		return primary
 	}
 	timeline := protocol.TimelineOf(&c.Status)
 	all = all.resolved(timeline)
 	candidates := slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool {
 		return name == primary || excluded(&c.Status, name) || !follows(timeline, all[name], all[primary]) || !bridgesGap(c, timeline, all[name]) ||
-			runsLaterVersion(all[name], all[primary]) || lacksObjects(name, all[primary])
+			runsLaterVersion(all[name], all[primary]) || lacksObjects(name, all[primary]) || hadUnloggedClient(all[name])
 	})
 	if len(candidates) == 0 {
 		return primary
@@ -85,6 +85,11 @@ func follows(t gtid.Timeline, replica, primary *protocol.Report) bool {
 func lacksObjects(replica string, primary *protocol.Report) bool {
 	d := primary.DifferenceOf(replica)
 	return d.Missing != "" || d.Changed != ""
+}
+
+// hadUnloggedClient reports whether an instance warns of a client that set sql_log_bin, so that its rows may differ from the others'.
+func hadUnloggedClient(r *protocol.Report) bool {
+	return r != nil && r.Schemas != nil && (r.Schemas.Unlogged || r.Schemas.EverUnlogged)
 }
 
 // runsLaterVersion reports whether the primary's server could not open a backup of the replica.

@@ -81,3 +81,21 @@ func TestAReplicaThatLacksATableOrAColumnIsNotADonor(t *testing.T) {
 		t.Errorf("got %s, want the primary", got)
 	}
 }
+
+func TestABackupHasThePrimarysRowsAfterAnUnloggedClient(t *testing.T) {
+	for _, tc := range []struct {
+		instance string
+		schemas  protocol.Schemas
+		want     string
+	}{
+		{"c1-1", protocol.Schemas{Unlogged: true}, "c1-1"},
+		{"c1-2", protocol.Schemas{EverUnlogged: true}, "c1-3"},
+		{"c1-3", protocol.Schemas{EverUnlogged: true}, "c1-2"},
+	} {
+		all := healthyReports()
+		all[tc.instance].Schemas = &tc.schemas
+		if got := chooseDonor(healthyCluster(), api.BackupTargetPreferStandby, all); got != tc.want {
+			t.Errorf("after a client of %s, the donor is %s, want %s", tc.instance, got, tc.want)
+		}
+	}
+}

@@ -57,7 +57,12 @@ func (w *Watcher) watchReplica(ctx context.Context, now time.Time) {
 		return
 	}
 	w.replicaDue = now.Add(clientsInterval)
-	ctx, cancel := context.WithTimeout(ctx, interval)
+	w.RecordClients(ctx, interval)
+}
+
+// RecordClients marks the volume if a client has set sql_log_bin since the server started.
+func (w *Watcher) RecordClients(ctx context.Context, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if _, err := w.Catalog(ctx, Request{Part: clients}); err != nil {
 		w.Log.V(1).Info("could not check for unlogged changes", "cause", err.Error())
@@ -66,10 +71,16 @@ func (w *Watcher) watchReplica(ctx context.Context, now time.Time) {
 
 // mark records on the volume that a client has set sql_log_bin, because the server forgets that when it restarts.
 func (w *Watcher) mark() error {
-	if _, err := os.Stat(w.Marker); w.Marker == "" || err == nil {
+	if w.Marker == "" || w.marked() {
 		return nil
 	}
 	return file.Replace(w.Marker, nil, 0o600)
+}
+
+// marked reports whether the volume is known to have that record.
+func (w *Watcher) marked() bool {
+	_, err := os.Stat(w.Marker)
+	return err == nil
 }
 
 // Compare returns an error unless two instances have equal catalogs now, and no client of either has set sql_log_bin.

@@ -217,13 +217,13 @@ func (w *Watcher) askAll(ctx context.Context, part Part, c *comparison, replicas
 }
 
 func (w *Watcher) publish(role Role, now time.Time) {
-	report := &protocol.Schemas{Unlogged: now.Before(w.warnUntil)}
+	report := &protocol.Schemas{Unlogged: now.Before(w.warnUntil), EverUnlogged: !role.Primary && w.marked()}
 	for _, name := range role.Replicas {
 		if d, differs := summarize(name, w.names.replicas[name].findings, w.definitions.replicas[name].findings); differs {
 			report.Differences = append(report.Differences, d)
 		}
 	}
-	if !report.Unlogged && len(report.Differences) == 0 {
+	if !report.Unlogged && !report.EverUnlogged && len(report.Differences) == 0 {
 		report = nil
 	}
 	if !reflect.DeepEqual(w.report.Swap(report), report) {

@@ -25,6 +25,8 @@ type Callbacks interface {
 	AwaitLogin(ctx context.Context) error
 	// PinPeers implements mysql.Options.PinSource.
 	PinPeers() (unpin func())
+	// BeforeStop implements mysql.Options.BeforeStop.
+	BeforeStop(ctx context.Context)
 }
 
 // Options are the subsystem's inputs.
@@ -64,6 +66,7 @@ func New(o Options) *Subsystem {
 		NonAcker:       s.nonAcker,
 		Interrupt:      s.Supervisor.Interrupt,
 		PinSource:      o.Callbacks.PinPeers,
+		BeforeStop:     o.Callbacks.BeforeStop,
 		Log:            o.Log.WithName("mysql"),
 	})
 	s.guard = s.newGuard()

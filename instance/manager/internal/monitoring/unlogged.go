@@ -1,14 +1,26 @@
 package monitoring
 
 import (
+	"context"
 	"database/sql"
 	"path/filepath"
 	"slices"
+	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/verify/unlogged"
 	"cnmsql.co/operator/instance/mysql"
 )
+
+// lastCheckTimeout is how long BeforeStop may delay a shutdown.
+const lastCheckTimeout = time.Second
+
+// BeforeStop records the clients that have set sql_log_bin since the last check.
+func (s *Subsystem) BeforeStop(ctx context.Context) {
+	if s.Reports.Report().Provision == nil {
+		s.unlogged.RecordClients(ctx, lastCheckTimeout)
+	}
+}
 
 func (s *Subsystem) newUnloggedWatcher() *unlogged.Watcher {
 	return &unlogged.Watcher{
