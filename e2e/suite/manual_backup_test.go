@@ -57,6 +57,7 @@ func backupPage() manualPage {
 			{starts: "kubectl create secret generic backup-key ", prints: "secret/backup-key created"},
 			{starts: "# recovery.yaml"},
 			{starts: "kubectl apply -f recovery.yaml", prints: "demo created"},
+			{starts: "kubectl wait mysql demo --for=condition=Recovered", prints: "condition met"},
 			{starts: "kubectl wait mysql demo --for=condition=Ready", prints: "condition met", after: expectOrders("demo", "first", "second", "third")},
 			{starts: "kubectl get mysql demo -o jsonpath", prints: "Z"},
 			{starts: "spec:", notRun: "a fragment; see TestTheSameManifestsSurviveDisasters"},

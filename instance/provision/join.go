@@ -115,6 +115,7 @@ func (m *provisioner) joinByCopy(ctx context.Context) error {
 	}
 	m.donor = protocol.HostInstance(donor.Host)
 	m.report(protocol.StepCloning, 0)
+	m.p.Log.Info("cloning", "host", donor.Host)
 	if err := m.p.Copy(ctx, donor, m.progress); err != nil {
 		return fmt.Errorf("cloning from %s: %w", donor.Host, err)
 	}

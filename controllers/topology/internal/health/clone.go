@@ -15,11 +15,19 @@ func cloneProgress(name string, pr *protocol.Provision) string {
 	return fmt.Sprintf("%s is being cloned%s (%d %%%s)", name, from, Percent(pr), timeLeft(&protocol.Progress{SecondsLeft: pr.SecondsLeft}))
 }
 
-// failedAttempt describes the last failure of an instance's provisioning, and the progress of a long clone after it.
+// failedAttempt describes the last failure of an instance's provisioning, and the clone that runs after it. Only a long
+// clone shows its progress, because each new text is an Event.
 func failedAttempt(name string, pr *protocol.Provision) string {
-	text := fmt.Sprintf("%s: %s failed: %s", name, pr.Step, withRemedy(pr.LastError, name, logCause(pr.LastError)))
-	if pr.SecondsLeft >= 60 {
+	step := pr.Step
+	if pr.Donor != "" {
+		step = protocol.StepCloning // pr.Step may be the next attempt's already
+	}
+	text := fmt.Sprintf("%s: %s failed: %s", name, step, withRemedy(pr.LastError, name, logCause(pr.LastError)))
+	switch {
+	case pr.SecondsLeft >= 60:
 		text += "; " + cloneProgress(name, pr)
+	case pr.Donor != "":
+		text += "; it retries, and its latest donor is " + pr.Donor
 	}
 	return text
 }

@@ -14,3 +14,10 @@ func TestALongCloneShowsItsDonorAndTimeLeftAfterAFailure(t *testing.T) {
 		t.Errorf("got %q, want the last error and %q", got, want)
 	}
 }
+
+func TestARetriedCloneDoesNotBlameItsPresentStep(t *testing.T) {
+	pr := &protocol.Provision{Step: protocol.StepInitialising, Donor: "c1-2", LastError: "c1-3 is gone"}
+	if got := failedAttempt("c1-4", pr); strings.Contains(got, pr.Step) || !strings.Contains(got, pr.Donor) {
+		t.Errorf("got %q, want the donor and not the step %s", got, pr.Step)
+	}
+}
