@@ -2,7 +2,6 @@ package protocol
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -13,16 +12,6 @@ const RestoreLedger = "cnmsql_restore"
 
 // RestoreUserPrefix begins the name of a Restore's account. The RestoreJob's ID follows.
 const RestoreUserPrefix = "cnmsql-restore-"
-
-// RestoreUndoTable has the script that undoes an exact Restore. It is in the database RestoreResult.ReplacedIn.
-const RestoreUndoTable = "cnmsql_undo"
-
-// RestoreUndoCommand returns the shell command that runs that script. The file ensures that all of it has been read.
-func RestoreUndoCommand(namespace, cluster, replacedIn string) string {
-	client := "kubectl cnmsql mysql " + cluster + " -n " + namespace + " --"
-	return fmt.Sprintf("%[1]s -NBre 'SELECT script FROM %[2]s.%[3]s' > %[2]s.sql && %[1]s --comments --binary-mode < %[2]s.sql",
-		client, replacedIn, RestoreUndoTable)
-}
 
 // The causes that only a Restore has.
 const (

@@ -130,7 +130,7 @@ func (c *copier) prepareTables(ctx context.Context) error {
 			c.skip(schema.Skipped{Kind: schema.SkippedDetail, Name: t.String(), Reason: "the table " + t.Doubt})
 		}
 	}
-	remedy := "; change the table on the source, or seed by clone or from a backup"
+	remedy := "; change the table on the source, or create a replica cluster that is seeded by clone or from a backup"
 	if c.snapshot.control.IsMySQL57() {
 		remedy = "; correct that on the source"
 		c.reportConversions57()
@@ -229,7 +229,7 @@ func (c *copier) checkDerived(ctx context.Context, t *schema.Table, want rows.Ch
 }
 
 var errNotReproducible = errors.New("SQL cannot reproduce the source's values, as with a stored generated column that depends on session settings; " +
-	"change the column on the source, or seed by clone or from a backup")
+	"change the column on the source, or create a replica cluster that is seeded by clone or from a backup")
 
 func (c *copier) skip(s schema.Skipped) {
 	c.mu.Lock()

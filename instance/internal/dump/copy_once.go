@@ -8,6 +8,7 @@ import (
 
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/dump/schema"
+	"cnmsql.co/operator/internal/replicacluster/hosted"
 )
 
 // Copied is the result of CopyOnce.
@@ -52,8 +53,8 @@ func (c *copier) copyReadOnly(ctx context.Context) error {
 	defer w.conn.Close()
 	err = w.during(ctx, func(ctx context.Context) error {
 		err := c.copy(ctx)
-		if err == nil && slices.ContainsFunc(c.catalog.schemas, func(d schema.Database) bool { return d.Name == bitpokeSchema }) {
-			clock.Sleep(ctx, bitpokeWatch-time.Since(c.consistentAt))
+		if err == nil && slices.ContainsFunc(c.catalog.schemas, func(d schema.Database) bool { return d.Name == hosted.BitpokeSchema }) {
+			clock.Sleep(ctx, hosted.ReadOnlyMustLast-time.Since(c.consistentAt))
 		}
 		return err
 	})

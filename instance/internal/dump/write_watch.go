@@ -13,18 +13,12 @@ import (
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/dump/session"
+	"cnmsql.co/operator/internal/replicacluster/hosted"
 	"cnmsql.co/operator/internal/sql/systemschema"
 )
 
 // ErrWritten means that the source of CopyOnce may have changes that the copy lacks.
 var ErrWritten = errors.New("the source did not stay read-only")
-
-const (
-	// bitpokeSchema has the heartbeat of bitpoke's operator, which may clear read_only every 5 s. The watch of such a server
-	// lasts at least bitpokeWatch.
-	bitpokeSchema = "sys_operator"
-	bitpokeWatch  = 15 * time.Second
-)
 
 // writeWatch notices writes to a server without GTIDs, including those of accounts that bypass read_only. It has a single
 // session, so a restart of the server is an error too.
@@ -68,7 +62,7 @@ func openWriteWatch(ctx context.Context, db *sql.DB) (*writeWatch, error) {
 
 func (w *writeWatch) traces(ctx context.Context) (writeTraces, error) {
 	tables, err := w.conn.Rows(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, UPDATE_TIME, UPDATE_TIME >= NOW() FROM information_schema.TABLES WHERE "+
-		schema.UserTables+" AND TABLE_TYPE = 'BASE TABLE' AND TABLE_SCHEMA NOT IN "+systemschema.Operator().With(bitpokeSchema).SQL())
+		schema.UserTables+" AND TABLE_TYPE = 'BASE TABLE' AND TABLE_SCHEMA NOT IN "+systemschema.Operator().With(hosted.BitpokeSchema).SQL())
 	if err != nil {
 		return writeTraces{}, fmt.Errorf("reading when the source's tables were written: %w", err)
 	}

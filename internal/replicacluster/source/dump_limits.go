@@ -47,9 +47,12 @@ func (l dumpLimits) problems(want Requirements) (list problems) {
 		return nil
 	}
 	if len(l.versionedTables) > 0 {
+		otherwise := " If that is a Cluster, set spec.replica.seed to clone instead."
+		if want.Import {
+			otherwise = ""
+		}
 		list = one(api.ReasonSourceEngines, "A dump cannot copy these system-versioned tables: %s. Save their history in other tables, "+
-			"and run ALTER TABLE ... DROP SYSTEM VERSIONING on the source. If that is a Cluster, set spec.replica.seed to clone instead.",
-			shortlist.First(maxTables, l.versionedTables))
+			"and run ALTER TABLE ... DROP SYSTEM VERSIONING on the source.%s", shortlist.First(maxTables, l.versionedTables), otherwise)
 	}
 	return slices.Concat(list,
 		warnOf(l.secondPasswords, "The retained second passwords of these accounts are not copied: %s. Move their clients to the current password first."),

@@ -9,9 +9,7 @@ import (
 )
 
 const (
-	// mustLast is how long read_only must stay on if something may clear it: three rounds of bitpoke's operator.
-	mustLast = 15 * time.Second
-	// longestStep is the most that the time between two reads adds to that. An outage shows nothing about read_only.
+	// longestStep is the most that the time between two reads adds to how long read_only has lasted. An outage shows nothing about read_only.
 	longestStep = 2 * time.Second
 
 	bitpokeRemedy = "clears read_only every 5 s, unless you set spec.readOnly to true in its MysqlCluster"
@@ -70,8 +68,8 @@ func (h *readOnlyHistory) advice() *protocol.SourceProblem {
 
 // unproven returns an obstacle until a doubtful read_only has lasted.
 func (h *readOnlyHistory) unproven() *protocol.SourceProblem {
-	if doubtful := h.bitpoke || h.cleared; !doubtful || h.lasted >= mustLast {
+	if doubtful := h.bitpoke || h.cleared; !doubtful || h.lasted >= hosted.ReadOnlyMustLast {
 		return nil
 	}
-	return new(problem(api.ReasonSourceNotChecked, "the promotion waits until read_only has lasted %s, because an operator or a tool may clear it", mustLast))
+	return new(problem(api.ReasonSourceNotChecked, "the promotion waits until read_only has lasted %s, because an operator or a tool may clear it", hosted.ReadOnlyMustLast))
 }

@@ -16,6 +16,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/undoscript"
 )
 
 // progressInterval is the least time between two writes of the progress within one step.
@@ -140,7 +141,7 @@ func (p *pass) complete(ctx context.Context, result *protocol.RestoreResult) err
 	if s.BackupID == "" {
 		message = "nothing was loaded, because a Restore with this name and spec has run before; to restore once more, use another name"
 	} else if r := p.restore; r.Spec.Exact {
-		message += "; to undo it, stop the application and run: " + protocol.RestoreUndoCommand(r.Namespace, r.Spec.Cluster.Name, result.ReplacedIn)
+		message += "; to undo it, stop the application and run: " + undoscript.Command(r.Namespace, r.Spec.Cluster.Name, result.ReplacedIn)
 	}
 	err := p.commit(ctx, state{api.ReasonBackupCompleted, message})
 	if err == nil && result.Warning != "" {

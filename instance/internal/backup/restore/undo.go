@@ -9,7 +9,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/undoscript"
 )
 
 // undo writes the script that reverses an exact restore. It needs no backup, and is the copy of every definition that
@@ -29,7 +29,7 @@ func (y *layout) stagedUndo() dump.Name {
 }
 
 func (y *layout) undoTable() dump.Name {
-	return dump.Name{Schema: y.job.ReplacedDatabase(0), Name: protocol.RestoreUndoTable}
+	return dump.Name{Schema: y.job.ReplacedDatabase(0), Name: undoscript.Table}
 }
 
 // stageUndo stores the script in a table that is published with the others.
