@@ -4,12 +4,13 @@ package controllers
 // `make manifests` writes them to config/rbac/role.yaml.
 //
 // Grant no verb without a call that needs it. The operator deletes a PVC in
-// only three cases. The user has requested a re-clone, and the stored status names the PVC by its UID
+// these cases. A re-clone, requested or automatic, or a move to other volumes names its UID in the stored status
 // (controllers/topology, core.DeleteVolume). The PVC was never bound, and must request another volume
 // (core.DeleteUnbound). Or a recovery needs a volume from a snapshot, and the Cluster has never had a primary
 // (controllers/internal/backup/archive). It patches PVCs to expand, retain and adopt them (controllers/internal/volumes).
 //
-// The operator deletes no Secret, Lease or Issuer. It changes their owners, for which the admission plugin
+// The operator deletes the generated Secret of a dropped account (controllers/internal/accounts/declared), and no Lease or
+// Issuer. It changes the owners of all three, for which the admission plugin
 // OwnerReferencesPermissionEnforcement requires delete. Only a reference to a Cluster may set blockOwnerDeletion.
 //
 // A kind that is read only through the caches needs list and watch. Direct reads from the API server need get.

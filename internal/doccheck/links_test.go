@@ -17,7 +17,7 @@ var (
 
 // Every page is in the table of contents, and every relative link has a target.
 func TestLinksResolve(t *testing.T) {
-	pages := glob(t, "*.md", "*/*.md", "internals/adr/*.md", "../*.md", "../e2e/lab/README.md")
+	pages := glob(t, "*.md", "*/*.md", "internals/adr/*.md", "../*.md", "../e2e/lab/README.md", "../controllers/README.md")
 	contents := read(t, "README.md")
 	for _, page := range pages {
 		text := read(t, page)
