@@ -46,7 +46,7 @@ func serverCommand(d *flavor.Dialect) func(args ...string) mysqld.Command {
 // archiverEnvironment limits the archiver to one core and a small heap. Most of that is buffers, which a collection
 // need not scan. If a variable occurs twice, Go uses the first value.
 func archiverEnvironment(inherited []string) []string {
-	return append([]string{"GOMAXPROCS=1", "GOMEMLIMIT=40MiB", "GOGC=25"}, inherited...)
+	return append([]string{"GOMAXPROCS=1", "GOMEMLIMIT=48MiB", "GOGC=25"}, inherited...)
 }
 
 // environment reads the configuration from the Pod's environment.

@@ -259,7 +259,7 @@ func (b *bench) startArchiver(t *testing.T) *archiverRun {
 	defer f.Close()
 	// The environment is the one that the instance manager sets.
 	a.process, err = b.Reaper.Start(mysqld.Command{
-		Args: []string{os.Getenv("CNMSQL_BENCH_INSTANCE"), "archive"}, Env: []string{"GOMAXPROCS=1", "GOMEMLIMIT=40MiB", "GOGC=25"}, Files: []*os.File{f},
+		Args: []string{os.Getenv("CNMSQL_BENCH_INSTANCE"), "archive"}, Env: []string{"GOMAXPROCS=1", "GOMEMLIMIT=48MiB", "GOGC=25"}, Files: []*os.File{f},
 	})
 	check(t, err)
 	return a

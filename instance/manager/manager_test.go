@@ -153,10 +153,10 @@ func (c *cluster) start(n int) *member {
 			return mysqld.Command{Args: []string{"/proc/self/exe"}, Env: []string{beWatchdog + "=1"}}
 		},
 		Archiver: func() mysqld.Command {
-			return mysqld.Command{Args: []string{"/proc/self/exe"}, Env: []string{beArchiver + "=1", "GOMAXPROCS=1", "GOMEMLIMIT=40MiB"}}
+			return mysqld.Command{Args: []string{"/proc/self/exe"}, Env: []string{beArchiver + "=1", "GOMAXPROCS=1", "GOMEMLIMIT=48MiB"}}
 		},
 		ArchiveReader: func() mysqld.Command {
-			return mysqld.Command{Args: []string{"/proc/self/exe"}, Env: []string{beArchiveReader + "=1", "GOMAXPROCS=1", "GOMEMLIMIT=40MiB"}}
+			return mysqld.Command{Args: []string{"/proc/self/exe"}, Env: []string{beArchiveReader + "=1", "GOMAXPROCS=1", "GOMEMLIMIT=48MiB"}}
 		},
 	}
 	c.api.SetPod(metav1.ObjectMeta{Name: name, UID: types.UID(e.PodUID)})

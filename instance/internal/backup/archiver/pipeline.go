@@ -11,10 +11,10 @@ import (
 )
 
 // The next chunk is sealed only while the unconfirmed ones are below both limits. At 100 ms a request, they allow
-// 120 MiB/s after compression.
+// 200 MiB/s after compression.
 const (
 	maxUploads     = 16
-	maxUploadBytes = 12 << 20
+	maxUploadBytes = 20 << 20
 )
 
 // pipeline stores consecutive chunks of a term at the same time, and confirms them in order. Only a confirmed chunk
