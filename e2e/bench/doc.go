@@ -50,16 +50,43 @@
 // the writers, in milliseconds since the last write before the pause. An API change has the time at which its watch
 // event arrived, and a log line has its own timestamp. Tracing takes CPU, so take figures without it.
 //
-// -stalls measures other ways, which docs/internals/testing.md lists, with the Clusters of the first four sides running at once.
-// Its files are stalls*.go.
-//
-// -heavy measures faults after heavy work, each against a baseline, with the production profile. docs/internals/testing.md
-// lists them, and its files are heavy*.go.
-//
 // "bench load", or `make bench-load`, measures commit rates, replica lag and write gaps under sysbench instead. Its
 // files are load*.go, and docs/reference/benchmarks.md describes its method.
 //
 // "bench startup", or `make bench-startup`, measures the time from kubectl apply to a Ready Cluster, in startup.go.
 //
 // "bench scale", or `make bench-scale`, measures a Cluster's life at two sizes, in internal/scale.
+//
+// # Targets
+//
+// -targets measures fencing by acknowledgements. Each ratio is the median downtime through the Service, divided by that
+// of gr after a lost node. The limit is 0.65 for node and cut, and 1.625 for leader. On MySQL, the former primary must
+// also keep its PVC in ten runs each of kill, node and cut.
+//
+// # Stalls
+//
+// -stalls (stalls*.go) runs the Clusters of the first four sides on CSI volumes, with 20 writes a second through the
+// Service. A flavor's two Clusters get each fault at once, and switchovers run one at a time. A fault is repaired only
+// after writes have resumed; if they do not within two minutes, the command fails at the end. The failed node runs
+// neither DNS nor the operator's leader. The ways and their targets are:
+//
+//   - switchover, node: the baselines.
+//   - alter, huge: a switchover right after an ALTER TABLE of about 16 s, or a million-row transaction. Twice
+//     switchover.
+//   - evict: the primary's Pod is deleted right after that ALTER TABLE. No target.
+//   - hang, disk, peers: SIGSTOP of the primary's mysqld; its file system is frozen; its node loses the other nodes.
+//     1.2 times node with the lease, and 3 times with acknowledgements.
+//   - freeze: its container is paused. 3 times node with acknowledgements.
+//   - api: its node loses the API server. The lab marks it NotReady after 16 s, not 50 s. No target.
+//   - acker: SIGSTOP of one replica's mysqld, with the other in neverPromote. 4 times node with the lease, for both
+//     methods.
+//   - single: SIGSTOP of a single instance's mysqld, only with the lease. 4 times node.
+//
+// # Heavy work
+//
+// -heavy (heavy*.go) uses the production profile on a real disk. Each fault follows each of the workloads alter,
+// updates, keyless and load, which is ten minutes of oltp_write_only. A primary that will restart begins each run with
+// a checkpoint and a new binary log. docs/reference/benchmarks.md has the other workloads, and the baseline and target
+// of each fault. The ways are kill, container, delete and node; stall is the workload transaction without a fault, and
+// compressed is the same with binary log compression, on MySQL.
 package main

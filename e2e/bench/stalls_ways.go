@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// stallWay is a way of -stalls; docs/internals/testing.md describes them.
+// stallWay is a way of -stalls; doc.go describes them.
 type stallWay struct {
 	name            string
 	prepare, inject func(*trial, context.Context) error

@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// The checks, by the codes that docs/internals/testing.md uses.
+// The checks, by the codes that a Violation prints.
 const (
 	// checkOneGroup: two groups never both have a majority, and one instance commits at a time.
 	checkOneGroup = "G1"
@@ -20,7 +20,8 @@ const (
 	checkDurable = "G2"
 	// checkSameHistory: members of one group never hold different transactions under one GTID.
 	checkSameHistory = "G3"
-	// checkStatus: the CRD accepts every status, and currentPrimary follows the group's elections in their order.
+	// checkStatus: the CRD accepts every status, and currentPrimary follows the elections that a majority knew of, in
+	// their order.
 	checkStatus = "G4"
 	// checkOneLabel: two Pods never have the primary label.
 	checkOneLabel = "G5"
@@ -28,10 +29,10 @@ const (
 	checkNotEmpty = "G6"
 	// checkOnce: an instance runs an attempt to bootstrap at most once.
 	checkOnce = "G7"
-	// checkOrdered: an instance is excluded only on a valid request, and its data is discarded only on request or by
-	// failoverPolicy.autoReinit.
+	// checkOrdered: an instance is excluded only on a valid request, or for data that a recovered group lacks. Its data
+	// is discarded only on request or by failoverPolicy.autoReinit.
 	checkOrdered = "G8"
-	// checkProgress: after the repair the Cluster becomes Ready, with the user's help only where the rules call for it.
+	// checkProgress: after the repair the Cluster becomes Ready, and needs the user only for lost volumes and diverged data.
 	checkProgress = "G9"
 	// checkQuiet: a converged Cluster causes no writes.
 	checkQuiet = "G10"
@@ -39,7 +40,11 @@ const (
 	checkReclone = "G11"
 	// checkExec: execs of good binaries alone move no primary and stop no write.
 	checkExec = "G12"
-	// checkResumes: writes resume while a fault lasts, if enough instances are left.
+	// checkResumes: while faults last, writes through the rw Service resume and go on for a minute, if a majority of the
+	// instances works, holds every acknowledged write, and reaches each other, the API server and the operator. It allows
+	// 90 s after a single fault, and four minutes after several. It has two exceptions, and neither applies to a single
+	// fault. A primary that is made read-only again waits for the cooldown. A group that has lost its majority while an
+	// instance is out must report Blocked; the totals count those schedules.
 	checkResumes = "G13"
 )
 

@@ -9,4 +9,11 @@
 // has converged. checks.go lists what must hold throughout. The same Plan always runs the same way.
 //
 // The package is test support. It uses no clock, file or goroutine, and all randomness comes from the seed.
+//
+// A Plan has one to five instances, and up to seven faults or user actions. A transaction has an identity apart from
+// its GTID, so reused GTIDs are detected.
+//
+// Not modelled: flow control, one-way partitions, clock skew, full disks, purged binary logs, applier errors, rollouts,
+// mixed versions, client sessions, Service endpoints and adoption. The real-server and e2e tests check the server
+// itself.
 package groupsim
