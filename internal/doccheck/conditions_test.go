@@ -73,29 +73,28 @@ func capitalize(text string) string {
 	return strings.ToUpper(text[:1]) + text[1:]
 }
 
-// remedyLink links to the first section of the troubleshooting page that mentions a reason.
-func remedyLink(troubleshooting, reason string) string {
+// linkedToRemedy formats a reason, with a link to the first section of the troubleshooting page that mentions it.
+func linkedToRemedy(troubleshooting, reason string) string {
 	before, _, found := strings.Cut(troubleshooting, codeList(reason))
 	if !found {
-		return ""
+		return codeList(reason)
 	}
 	headings := heading.FindAllStringSubmatch(before, -1)
 	title := headings[len(headings)-1][1]
-	return "[" + title + "](../troubleshooting.md#" + anchor(title) + ")"
+	return "[" + codeList(reason) + "](../troubleshooting.md#" + anchor(title) + ")"
 }
 
 func TestTheConditionsPageListsEveryConditionReasonAndEvent(t *testing.T) {
 	troubleshooting := read(t, "troubleshooting.md")
 	for _, kind := range []string{"Condition", "Reason", "Event"} {
 		meanings := apiConstants(t, kind)
-		columns := []string{kind, "Meaning", "Remedy"}
-		if kind == "Condition" {
-			columns = columns[:2]
-		}
-		out := newTable(columns...)
+		out := newTable(kind, "Meaning")
 		for _, value := range slices.Sorted(maps.Keys(meanings)) {
-			cells := []string{codeList(value), strings.Join(meanings[value], "<br>"), remedyLink(troubleshooting, value)}
-			out.row(cells[:len(columns)]...)
+			name := codeList(value)
+			if kind != "Condition" {
+				name = linkedToRemedy(troubleshooting, value)
+			}
+			out.row(name, strings.Join(meanings[value], "<br>"))
 		}
 		generated(t, "reference/conditions.md", strings.ToLower(kind)+"s", out.String())
 	}

@@ -2,6 +2,7 @@ package doccheck
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -18,11 +19,37 @@ func TestPluginPageListsTheCommands(t *testing.T) {
 	for _, verb := range root.Commands() {
 		describe(&b, verb)
 	}
-	generated(t, "reference/plugin.md", "verbs", b.String())
+	generated(t, "reference/plugin.md", "verbs", statedOnce.Replace(b.String()))
+}
+
+// commonFlags matches the rows of the flags that the page explains above the commands, with their usual help texts.
+var commonFlags = map[*regexp.Regexp]string{
+	regexp.MustCompile(`.*--yes. \| do not ask for confirmation \|`):                                        " [--yes]",
+	regexp.MustCompile(`.*--output json.* \| output format \(default: text\) \|`):                           " [-o json|yaml]",
+	regexp.MustCompile(`.*--timeout .* \| how long to wait; the operation continues .*default: (\w+)\) \|`): " [--timeout=$1]",
+}
+
+// inUsage returns how the usage line shows the flag of a row, or "" if the flag needs its row.
+func inUsage(row string) string {
+	for pattern, short := range commonFlags {
+		if pattern.MatchString(row) {
+			return pattern.ReplaceAllString(row, short)
+		}
+	}
+	return ""
 }
 
 // program is the prefix of each command line.
 const program = "kubectl cnmsql "
+
+// statedOnce removes the help texts that many commands share. The page has them above the commands.
+var statedOnce = strings.NewReplacer(
+	" CLUSTER is optional if the namespace has only one.", "",
+	" INSTANCE is a name (demo-2) or a number (2).", "",
+	" Without --wait the command only submits the request; the operator reports a refusal in an event.", "",
+	" Requires kubectl in the PATH and permission to create pods/exec.", "",
+	" Reading the store requires kubectl in the PATH and permission to create pods/exec.", "",
+)
 
 func describe(b *strings.Builder, c *cobra.Command) {
 	if !c.HasSubCommands() || strings.Contains(c.Use, " ") { // skip a command that only groups subcommands
@@ -34,11 +61,28 @@ func describe(b *strings.Builder, c *cobra.Command) {
 }
 
 func describeOne(b *strings.Builder, c *cobra.Command) {
+	usage := strings.TrimSuffix(c.UseLine(), " [flags]")
+	var flags []string
+	for _, row := range flagRows(c) {
+		if short := inUsage(row); short != "" {
+			usage += short
+		} else {
+			flags = append(flags, row)
+		}
+	}
 	name := strings.TrimPrefix(c.CommandPath(), program)
-	fmt.Fprintf(b, "### %s\n\n    kubectl cnmsql %s\n\n%s\n", name, strings.TrimPrefix(strings.TrimSuffix(c.UseLine(), " [flags]"), program), oneLine(c))
+	fmt.Fprintf(b, "### %s\n\n    kubectl cnmsql %s\n\n%s\n", name, strings.TrimPrefix(usage, program), oneLine(c))
 	if c.Example != "" {
 		fmt.Fprintf(b, "\n```\n%s\n```\n", strings.ReplaceAll(c.Example, "\n  ", "\n")[2:])
 	}
+	if len(flags) > 0 {
+		fmt.Fprintf(b, "\n| | |\n| --- | --- |\n%s\n", strings.Join(flags, "\n"))
+	}
+	b.WriteString("\n")
+}
+
+// flagRows returns a table row for each of the command's own flags.
+func flagRows(c *cobra.Command) []string {
 	var flags []string
 	c.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if f.Name == "help" || f.Hidden {
@@ -60,10 +104,7 @@ func describeOne(b *strings.Builder, c *cobra.Command) {
 		}
 		flags = append(flags, text)
 	})
-	if len(flags) > 0 {
-		fmt.Fprintf(b, "\n| | |\n| --- | --- |\n%s\n", strings.Join(flags, "\n"))
-	}
-	b.WriteString("\n")
+	return flags
 }
 
 func oneLine(c *cobra.Command) string {

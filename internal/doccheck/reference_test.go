@@ -21,6 +21,9 @@ import (
 func TestTheReferenceListsEveryField(t *testing.T) {
 	listed := map[reflect.Type]string{
 		reflect.TypeFor[api.ObjectStore](): "", reflect.TypeFor[api.VolumeStore](): "", reflect.TypeFor[api.JobTemplate](): "",
+		reflect.TypeFor[api.StorageConfiguration](): "", reflect.TypeFor[api.ServiceTemplate](): "", reflect.TypeFor[api.EmbeddedMetadata](): "",
+		reflect.TypeFor[api.Grant](): "", reflect.TypeFor[api.RecoveryTarget](): "", reflect.TypeFor[api.JobProgress](): "",
+		reflect.TypeFor[api.TransactionCount](): "", reflect.TypeFor[api.GTIDCheckpoint](): "", reflect.TypeFor[api.AcceptedStorage](): "",
 	}
 	comments := fieldComments(t)
 	for _, table := range []struct {
@@ -73,7 +76,7 @@ func schemaOf(t *testing.T, plural string) *apiextensions.JSONSchemaProps {
 type reference struct {
 	t    *testing.T
 	rows []string
-	// listed has the first path of each large type that several fields share.
+	// listed has the first path of each type that several fields share.
 	listed map[reflect.Type]string
 	// comments describe the status fields whose description the CRD leaves out.
 	comments map[string]string
@@ -145,7 +148,8 @@ func (r *reference) field(path string, of reflect.Type, schema apiextensions.JSO
 	if schema.Description == "" {
 		r.t.Errorf("kubectl explain has no description of %s: add a comment to the field", path)
 	}
-	ours := inner.Kind() == reflect.Struct && strings.HasPrefix(inner.PkgPath(), "cnmsql.co/")
+	// The page's introduction defines SecretKeySelector.
+	ours := inner.Kind() == reflect.Struct && strings.HasPrefix(inner.PkgPath(), "cnmsql.co/") && inner != reflect.TypeFor[api.SecretKeySelector]()
 	r.rows = append(r.rows, fmt.Sprintf("| `%s` | %s%s | %s |\n", path, what, typeName(inner, element, ours), describeField(schema, element)))
 	if first, shared := r.listed[inner]; shared && first != "" {
 		r.rows = append(r.rows, fmt.Sprintf("| `%s.*` | | As in the Cluster's `%s`. |\n", path, first))
@@ -174,6 +178,12 @@ func typeName(of reflect.Type, schema apiextensions.JSONSchemaProps, ours bool) 
 	}
 	return schema.Type
 }
+
+// The limits of a Duration and a Quantity, which the page's introduction states.
+const (
+	durationLimits = "at most 16 characters; matches `^([0-9]{1,6}(\\.[0-9]{1,9})?(ms\\|s\\|m\\|h))+$`"
+	quantityLimits = "matches `^(\\+\\|-)?(([0-9]+(\\.[0-9]*)?)\\|(\\.[0-9]+))(([KMGTPE]i)\\|[numkMGTPE]\\|([eE](\\+\\|-)?(([0-9]+(\\.[0-9]*)?)\\|(\\.[0-9]+))))?$`"
+)
 
 // describeField is the comment of the field, and the limits that the schema has beside it.
 func describeField(schema, element apiextensions.JSONSchemaProps) string {
@@ -206,8 +216,9 @@ func describeField(schema, element apiextensions.JSONSchemaProps) string {
 			break
 		}
 	}
-	if len(limits) > 0 {
-		text += " *" + strings.Join(limits, "; ") + "*"
+	own := strings.NewReplacer(durationLimits+"; ", "", quantityLimits+"; ", "").Replace(strings.Join(limits, "; ") + "; ")
+	if own = strings.TrimSuffix(own, "; "); own != "" {
+		text += " *" + own + "*"
 	}
 	return strings.ReplaceAll(text, "\n", " ")
 }
