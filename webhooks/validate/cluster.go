@@ -86,6 +86,7 @@ var changes = []func(before, after *api.Cluster) field.ErrorList{
 	groupNameChange,
 	storageChange,
 	bootstrapChange,
+	importedOwnerChange,
 	imageChange,
 	parametersChange,
 	servicesChange,

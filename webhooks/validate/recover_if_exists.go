@@ -1,11 +1,17 @@
 package validate
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
+
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 )
+
+var recoverIfExistsPath = spec.Child("bootstrap", "recoverIfExists", "enabled")
 
 // recoverIfExists also checks an established Cluster, whose manifest must be accepted again after a disaster.
 func recoverIfExists(c *api.Cluster) field.ErrorList {
@@ -26,7 +32,7 @@ func recoverIfExists(c *api.Cluster) field.ErrorList {
 	default:
 		return nil
 	}
-	return field.ErrorList{field.Forbidden(spec.Child("bootstrap", "recoverIfExists", "enabled"), problem)}
+	return field.ErrorList{field.Forbidden(recoverIfExistsPath, problem)}
 }
 
 func recoveryFromVolume(c *api.Cluster) string {
@@ -45,6 +51,46 @@ func replaceRecovery(was *api.RecoveryConfiguration, after *api.Cluster) field.E
 		return nil
 	}
 	return field.ErrorList{field.Forbidden(spec.Child("bootstrap", "initdb", "secret"), "give initdb the owner and secret that bootstrap.recovery had")}
+}
+
+// unmanagedOwner returns why recoverIfExists is unsafe to enable, or "". If no Secret has the application's password, as in
+// a copy of another server, the Cluster that is created after a disaster generates one and sets it.
+func unmanagedOwner(before, after *api.Cluster) string {
+	if before.RecoversIfExists() || !after.RecoversIfExists() || !before.Established() {
+		return ""
+	}
+	copied := before.ImportsAccounts() || before.Status.Replica != nil
+	hasSecret := slices.ContainsFunc(before.Status.Passwords, func(p api.BuiltinPassword) bool { return p.Account == api.BuiltinApp })
+	if !copied || hasSecret {
+		return ""
+	}
+	return fmt.Sprintf("a recovery would replace the password of an account named %q with a generated one. First create the Secret %s "+
+		"with the keys %q and %q of your application's account, and keep it with this manifest",
+		defaultOwner(after), after.AppSecretName(), api.SecretKeyUsername, api.SecretKeyPassword)
+}
+
+// defaultOwner returns the account that a generated Secret is for.
+func defaultOwner(c *api.Cluster) string {
+	if initdb := c.Spec.Bootstrap.InitDB; initdb != nil {
+		return cmp.Or(initdb.Owner, initdb.Database, api.DefaultDatabase)
+	}
+	return api.DefaultDatabase
+}
+
+// importedOwnerChange refuses an unmanagedOwner of an imported server.
+func importedOwnerChange(before, after *api.Cluster) field.ErrorList {
+	if problem := unmanagedOwner(before, after); problem != "" && before.ImportsAccounts() {
+		return field.ErrorList{field.Forbidden(recoverIfExistsPath, problem)}
+	}
+	return nil
+}
+
+// replicatedOwner warns of an unmanagedOwner of a promoted replica cluster, which earlier releases accepted.
+func replicatedOwner(before, after *api.Cluster) []string {
+	if problem := unmanagedOwner(before, after); problem != "" && !before.ImportsAccounts() {
+		return []string{recoverIfExistsPath.String() + ": " + problem}
+	}
+	return nil
 }
 
 func abandonedArchive(before, after *api.Cluster) []string {

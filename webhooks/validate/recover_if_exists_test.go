@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 )
@@ -59,6 +61,29 @@ func TestRecoverIfExistsIsAddedToARunningCluster(t *testing.T) {
 		before.Status.Recovery = &api.RecoveryStatus{}
 		if errs := bootstrapChange(before, after); len(errs) != tc.errors {
 			t.Errorf("%s: %v", name, errs)
+		}
+	}
+}
+
+func TestRecoverIfExistsNeedsTheSecretOfACopiedAccount(t *testing.T) {
+	imported := []metav1.Condition{{Type: api.ConditionImported, Reason: api.ReasonServerImported}}
+	secret := []api.BuiltinPassword{{Account: api.BuiltinApp}}
+	for name, tc := range map[string]struct {
+		status          api.ClusterStatus
+		refused, warned bool
+	}{
+		"initialized":               {},
+		"imported":                  {status: api.ClusterStatus{Conditions: imported}, refused: true},
+		"imported, with the Secret": {status: api.ClusterStatus{Conditions: imported, Passwords: secret}},
+		"promoted":                  {status: api.ClusterStatus{Replica: &api.ReplicaStatus{}}, warned: true},
+		"promoted, with the Secret": {status: api.ClusterStatus{Replica: &api.ReplicaStatus{}, Passwords: secret}},
+	} {
+		before, after := withRecoverIfExists(func(s *api.ClusterSpec) { s.Bootstrap = nil }), withRecoverIfExists(func(*api.ClusterSpec) {})
+		tc.status.CurrentPrimary = "c-1"
+		before.Status, after.Status = tc.status, tc.status
+		refused := slices.ContainsFunc(Update(before, after), func(e *field.Error) bool { return e.Field == recoverIfExistsPath.String() })
+		if warned := len(replicatedOwner(before, after)) > 0; refused != tc.refused || warned != tc.warned {
+			t.Errorf("enabling it on a Cluster that was %s: refused %t and warned %t, want %t and %t", name, refused, warned, tc.refused, tc.warned)
 		}
 	}
 }
