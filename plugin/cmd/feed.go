@@ -27,6 +27,10 @@ const containerPoll = 2 * time.Second
 // errContainerExited is the cause that makes feed kill kubectl.
 var errContainerExited = errors.New("the server's container exited during the script, which may be partly applied; see kubectl cnmsql status")
 
+// errScriptInterrupted reports an interrupt, which reaches kubectl but not the client in the Pod.
+var errScriptInterrupted = interruption{errors.New("interrupted, but the client in the Pod continues with the statements that it has received; " +
+	"to stop it, find its session with SHOW PROCESSLIST and KILL it")}
+
 // feed runs a kubectl exec, and sends it the input until the remote command exits. It does not wait for a blocked Read.
 func feed(ctx context.Context, kubectl *exec.Cmd, in io.Reader, errOut io.Writer) error {
 	marker := rand.Text()
@@ -61,8 +65,11 @@ func feed(ctx context.Context, kubectl *exec.Cmd, in io.Reader, errOut io.Writer
 			_ = stdin.Close()
 		}
 	}
-	if err = kubectl.Wait(); err != nil && exited() {
+	switch err = kubectl.Wait(); {
+	case err != nil && exited():
 		return errContainerExited
+	case err != nil && ctx.Err() != nil:
+		return errScriptInterrupted
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package cmd
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"io"
 	"os/exec"
 	"strings"
@@ -46,6 +47,15 @@ func TestAScriptEndsWithItsContainer(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- feed(ctx, stallingKubectl(t, "kill -9 $PPID"), rand.Reader, io.Discard) }()
 	NewWithT(t).Eventually(done, "1m").Should(Receive(MatchError(errContainerExited)))
+}
+
+func TestAnInterruptSaysThatTheScriptContinues(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	err := feed(ctx, stallingKubectl(t, "exit 1"), strings.NewReader(""), io.Discard)
+	if !errors.Is(err, errScriptInterrupted) || Told(err) || ExitCode(err) != ExitInterrupted {
+		t.Errorf("an interrupted script returned %v with exit code %d, want a message and %d", err, ExitCode(err), ExitInterrupted)
+	}
 }
 
 func TestARestartOfTheContainerIsNoticed(t *testing.T) {

@@ -92,10 +92,16 @@ func (w *world) deploy(t *testing.T, d deployment) (before, after string) {
 // undo runs the two clients of the printed command.
 func (s server) undo(t *testing.T, result protocol.RestoreResult) error {
 	t.Helper()
+	_, err := s.undoOutput(t, result)
+	return err
+}
+
+// undoOutput is undo, and also returns what the script prints.
+func (s server) undoOutput(t *testing.T, result protocol.RestoreResult) (string, error) {
+	t.Helper()
 	script, err := s.Tool(t, "mysql", "", "-NBre", "SELECT script FROM "+result.ReplacedIn+".cnmsql_undo")
 	check(t, err)
-	_, err = s.Tool(t, "mysql", script, "--comments", "--binary-mode")
-	return err
+	return s.Tool(t, "mysql", script, "--comments", "--binary-mode")
 }
 
 func (s server) expectDump(t *testing.T, when, want string, more ...string) {
@@ -115,6 +121,7 @@ func TestExactRestoreOnRealServers(t *testing.T) {
 		{"several databases return, also a dropped one", severalDatabasesReturn},
 		{"routines keep their grants, however many databases there are", routinesKeepTheirGrants},
 		{"an invalid view stops neither the restore nor its undo", invalidViewStopsNothing},
+		{"an open transaction stops the undo before any change", openTransactionStopsTheUndoBeforeAnyChange},
 		{"replicated events get the status of their primary", replicatedEventsGetThePrimarysStatus},
 		{"without exact the newer tables are named", newerTablesAreNamed},
 		{"certain failures precede the recovery", certainFailuresPrecedeTheRecovery},
@@ -212,8 +219,21 @@ func invalidViewStopsNothing(t *testing.T, w *world) {
 	w.live.expectDump(t, result.Warning, before)
 	g := NewWithT(t)
 	g.Expect(w.live.get(t, "SELECT script FROM "+result.ReplacedIn+".cnmsql_undo")).To(ContainSubstring("VIEW `broken` AS"))
-	check(t, w.live.undo(t, result))
+	g.Expect(w.live.undoOutput(t, result)).To(ContainSubstring("`app`.`broken`"))
 	g.Expect(w.live.get(t, "SHOW TABLES FROM app")).To(Equal("orders, orphan, totals"))
+}
+
+func openTransactionStopsTheUndoBeforeAnyChange(t *testing.T, w *world) {
+	t.Helper()
+	before, after := w.deploy(t, smallDeployment)
+	result, reader := w.restore(t, exactly("app")), w.live.session(t)
+	// Dropping the restored triggers does not lock this table, so only the RENAME would wait for it.
+	check(t, reader.Exec(t.Context(), "BEGIN", "SELECT * FROM "+result.ReplacedIn+".refunds"))
+	NewWithT(t).Expect(w.live.undo(t, result)).NotTo(Succeed())
+	w.live.expectDump(t, "after the refused undo", before)
+	check(t, reader.Exec(t.Context(), "COMMIT"))
+	check(t, w.live.undo(t, result))
+	w.live.expectDump(t, "after the undo", after)
 }
 
 func replicatedEventsGetThePrimarysStatus(t *testing.T, w *world) {

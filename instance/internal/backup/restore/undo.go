@@ -56,17 +56,53 @@ func (s *preparation) stageUndo(ctx context.Context, removed, created []dump.Pro
 func (u undo) text() []byte {
 	u.Comment("This undoes Restore " + u.job.Name + ". Stop the application first: the tables lack their triggers for a moment.")
 	u.refuseChangedSchema()
+	u.refuseTablesInUse()
 	u.Comment("Remove the restored definitions. Until the RENAME TABLE has succeeded, you can run the script again.")
 	u.dropRestored()
 	u.swapTables()
 	u.Comment("Create the former definitions.")
 	u.createFormer()
-	var databases []string
+	u.Add("SELECT " + flavor.Quote(u.outcome()) + " AS Undone")
+	return u.Bytes()
+}
+
+// outcome returns the script's last message, which also names the views that it could not create.
+func (u undo) outcome() string {
+	var databases, views []string
 	for _, name := range u.job.Destinations() {
 		databases = append(databases, u.undone(name))
 	}
-	u.Add("SELECT " + flavor.Quote("The restored tables are now in "+strings.Join(databases, ", ")) + " AS Undone")
-	return u.Bytes()
+	for _, p := range u.removed {
+		if u.invalid(p) {
+			views = append(views, p.Name.String())
+		}
+	}
+	text := "The restored tables are now in " + strings.Join(databases, ", ")
+	if len(views) > 0 {
+		text += ". These views were invalid, so they were not put back: " + strings.Join(views, ", ") + ". The script has their definitions in comments"
+	}
+	return text
+}
+
+// undoLockTimeout is how many seconds the script waits for the transactions that use its tables.
+const undoLockTimeout = 5
+
+// refuseTablesInUse makes the script fail before its first change if a transaction holds one of the tables. The RENAME
+// would wait for it while the tables lack their triggers. MariaDB cannot rename locked tables, so the locks are released.
+func (u undo) refuseTablesInUse() {
+	var locks []string
+	for _, m := range u.moves {
+		locks = append(locks, m.final.String()+" WRITE")
+	}
+	for _, m := range u.leaving() {
+		locks = append(locks, m.kept.String()+" WRITE")
+	}
+	if len(locks) == 0 {
+		return
+	}
+	u.Add("SELECT 'After a lock wait timeout here, nothing was undone: end the open transactions and try again' AS `Locking the tables`",
+		fmt.Sprint("SET SESSION lock_wait_timeout = ", undoLockTimeout), "LOCK TABLES "+strings.Join(locks, ",\n  "), "UNLOCK TABLES",
+		"SET SESSION lock_wait_timeout = DEFAULT")
 }
 
 // undone returns the database that keeps the restored tables of a destination, with the writes since the restore.
