@@ -179,7 +179,7 @@ func incomplete(a account, username, password, established bool) string {
 	if password {
 		lacking = append(lacking, api.SecretKeyPassword)
 	}
-	text := fmt.Sprintf("Secret %s: %s missing or empty: set it", a.secret, strings.Join(lacking, " and "))
+	text := fmt.Sprintf("Secret %s: the key %s is missing or empty: set it", a.secret, strings.Join(lacking, " and the key "))
 	if established && password {
 		text += " to the password that the servers know; the empty value is ignored"
 	}

@@ -57,7 +57,7 @@ func backupCommand(o Options) *cobra.Command {
 			if !w.wait {
 				return nil
 			}
-			return w.until(cmd.Context(), o.Out, "kubectl delete mybackup "+b.Name, backupDone(c, b))
+			return w.until(cmd.Context(), o.Out, "kubectl delete mybackup "+b.Name+" -n "+b.Namespace, backupDone(c, b))
 		},
 	}
 	cmd.Flags().StringVar(&kind, "type", "", "full, or differential for only the pages that differ from the newest full backup (default: full)")

@@ -41,7 +41,7 @@ func replicaCheckCommand(o Options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return k.report(problems)
+			return k.report(append(problems, k.unusableRootSecret(cmd.Context())...))
 		},
 	}
 	cmd.Flags().StringVarP(&file, "filename", "f", "", "manifest with the Cluster, or - for standard input")
@@ -122,6 +122,27 @@ func (k *sourceCheck) run(ctx context.Context) ([]protocol.SourceProblem, error)
 		k.say("The instances connect from their Pods, so their network path and client address differ from this check's.")
 	}
 	return problems, nil
+}
+
+// unusableRootSecret returns the problem of an import whose spec.rootPasswordSecret has no password, as when it names the old
+// server's Secret. A Secret that cannot be read is left to the operator.
+func (k *sourceCheck) unusableRootSecret(ctx context.Context) []protocol.SourceProblem {
+	c := k.subject
+	if !c.AwaitsServerImport() || c.Spec.RootPasswordSecret == nil {
+		return nil
+	}
+	secret := k.given[c.RootSecretName()]
+	if secret == nil {
+		secret = &corev1.Secret{}
+		if k.c.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: c.RootSecretName()}, secret) != nil {
+			return nil
+		}
+	}
+	if len(secret.Data[api.SecretKeyPassword]) > 0 {
+		return nil
+	}
+	return []protocol.SourceProblem{{Reason: api.ReasonSecretIncomplete, Message: fmt.Sprintf(
+		"spec.rootPasswordSecret: the Secret %s lacks the key %q. Name a Secret that has root's password under that key.", c.RootSecretName(), api.SecretKeyPassword)}}
 }
 
 // requirements leaves out seeding if the Cluster has data, or does not get it from the source.

@@ -200,3 +200,20 @@ func TestReplicaCheckChecksTheServerOfAPendingImport(t *testing.T) {
 		t.Errorf("the check asked for %+v and returned %v, want a failed check of an import", asked, err)
 	}
 }
+
+func TestReplicaCheckRefusesARootSecretWithoutThePasswordKey(t *testing.T) {
+	for key, refused := range map[string]bool{"mysql-root-password": true, api.SecretKeyPassword: false} {
+		c := storedCluster()
+		c.Status, c.Spec.ExternalClusters = api.ClusterStatus{}, west("old")
+		c.Spec.Bootstrap = &api.BootstrapConfiguration{InitDB: &api.InitDBConfiguration{Import: &api.Import{BackupReference: api.BackupReference{Source: "west"}}}}
+		c.Spec.RootPasswordSecret = &corev1.LocalObjectReference{Name: "release"}
+		root := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: "release"}, Data: map[string][]byte{key: []byte("old")}}
+		var out strings.Builder
+		o := newWorld(t, append(aService("a", "old", "old-0"), c, sourceSecret(), root)...).options(&out)
+		o.Dial, o.checkSource = metricsDialer(t), noProblems
+		err := execute(t, o, "replica check")
+		if (err != nil) != refused || strings.Contains(out.String(), api.ReasonSecretIncomplete) != refused {
+			t.Errorf("with the key %s, the check printed %q and returned %v; want a refusal: %t", key, &out, err, refused)
+		}
+	}
+}

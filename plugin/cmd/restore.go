@@ -190,6 +190,8 @@ func (r *restoration) plan(cmd *cobra.Command, o Options, c client.Client, clust
 		return nil, err
 	case cause == protocol.CauseLogicalBackup:
 		return nil, nil
+	case r.dryRun && cause == protocol.CauseTargetBeyondArchive:
+		return nil, fmt.Errorf("cannot show the plan yet (%s): %w. Without --dry-run, the Restore waits until a recent target is archived", cause, err)
 	case slices.Contains(finalCauses, cause), r.dryRun && cause != protocol.CauseOther:
 		return nil, refusedTarget("restore", cluster.Name, err)
 	}
@@ -231,7 +233,8 @@ func (r *restoration) create(ctx context.Context, o Options, c client.Client, re
 		}
 		return nil
 	}
-	return r.until(ctx, o.Out, "kubectl delete myrestore "+restore.Name, func(ctx context.Context) (bool, string, error) {
+	cancel := fmt.Sprintf("kubectl delete myrestore %s -n %s, which has no effect once it has completed", restore.Name, restore.Namespace)
+	return r.until(ctx, o.Out, cancel, func(ctx context.Context) (bool, string, error) {
 		now := &api.Restore{}
 		switch err := c.Get(ctx, client.ObjectKeyFromObject(restore), now); {
 		case apierrors.IsNotFound(err), err == nil && now.UID != restore.UID:

@@ -74,6 +74,9 @@ func TestRestoreWaitsForATargetThatIsNotArchivedYet(t *testing.T) {
 	const line = "restore c1 --tables app.orders --replace --yes --wait --target-before-gtid " + badGTID
 	w := newBackupWorld(t, storedCluster())
 	w.instance.failure = &protocol.Failure{Cause: protocol.CauseTargetBeyondArchive, Message: "not yet"}
+	_, err := w.line("restore c1 --tables app.orders --dry-run --target-before-gtid " + badGTID)
+	wantError(t, err, "Without --dry-run, the Restore waits")
+
 	progress(w, func(*api.Restore) bool { return true }, state(api.RestoreCompleted, api.ReasonBackupCompleted))
 	out, err := w.line(line)
 	wantAll(t, out, err, "rows: 7", "database kept", "Warning: look")

@@ -396,7 +396,11 @@ func trouble(c *api.Cluster, name string, outOfSpace bool) []string {
 		}
 	}
 	if slices.Contains(st.FailedInstances, name) {
-		out = append(out, "its Pod or mysqld is down or hung (see State and kubectl cnmsql logs "+c.Name+" "+name+")")
+		problem := "its Pod or mysqld is down or hung"
+		if c.AwaitsServerImport() {
+			problem = "it cannot finish the import yet"
+		}
+		out = append(out, problem+" (see State and kubectl cnmsql logs "+c.Name+" "+name+")")
 	}
 	return out
 }

@@ -26,7 +26,7 @@ func (c *copier) withMissingDefiners(ctx context.Context, create func() error) e
 		if exists[o.Definer] || exists[o.Definer+"@"] {
 			continue
 		}
-		c.skip(schema.Skipped{Kind: schema.SkippedDefiner, Name: o.String(), Reason: "its definer " + o.Definer + " was not copied; create that account once the Cluster is writable"})
+		c.skip(schema.Skipped{Kind: schema.SkippedDefiner, Name: o.String(), Reason: "its definer " + o.Definer + " does not exist here; create that account once the Cluster is writable"})
 		if at := strings.LastIndexByte(o.Definer, '@'); (o.Kind == schema.KindView || o.Kind == schema.KindFunction) && at > 0 && at < len(o.Definer)-1 {
 			temporary = append(temporary, accounts.Account{User: o.Definer[:at], Host: o.Definer[at+1:]}.String())
 		}
