@@ -109,7 +109,8 @@ type Programs struct {
 	Repair []string
 }
 
-// Error numbers that all flavors share.
+// Error numbers that all flavors share, for other modules. They repeat package errno, because they were released as
+// untyped constants. TestReleasedErrorNumbersMatchTheTable compares them.
 const (
 	ErrnoAccessDenied    = 1045
 	ErrnoUnknownDatabase = 1049

@@ -19,5 +19,5 @@
 // mariadb*.go have the tables. Statements that are package constants or functions are MySQL's; the instance manager
 // reads them through its Dialect.
 //
-// Imports: the standard library and instance/gtid. Pure: no clock, no environment, no I/O.
+// Imports: the standard library, instance/gtid and internal/sql/errno. Pure: no clock, no environment, no I/O.
 package flavor

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // mariadbDialect is the table of MariaDB. It has no Clone: replicas join from a mariadb-backup stream.
@@ -93,13 +94,13 @@ var mariadbPrograms = Programs{
 
 var mariadbErrors = Errors{
 	Denied: []uint16{
-		ErrnoAccessDenied, ErrnoPluginNotLoaded,
-		1130,                   // no account for this host
-		1044, 1142, 1143, 1227, // a privilege is missing
-		1203, 1226, // max_user_connections, or a resource limit of the account
-		1698,       // unix_socket rejects the system user
-		1820, 1862, // the password has expired
-		4150, 4151, // the account is blocked by max_password_errors, or locked
+		errno.AccessDenied, errno.PluginNotLoaded,
+		errno.HostNotAllowed,                                                               // no account for this host
+		errno.DatabaseDenied, errno.TableDenied, errno.ColumnDenied, errno.PrivilegeNeeded, // a privilege is missing
+		errno.UserConnections, errno.UserLimit, // max_user_connections, or a resource limit of the account
+		errno.AccessDeniedNoPassword,                    // unix_socket rejects the system user
+		errno.MustChangePassword, errno.PasswordExpired, // the password has expired
+		errno.UserBlocked, errno.AccountLockedMariaDB, // the account is blocked by max_password_errors, or locked
 	},
 }
 

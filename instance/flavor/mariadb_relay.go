@@ -1,6 +1,10 @@
 package flavor
 
-import "fmt"
+import (
+	"fmt"
+
+	"cnmsql.co/operator/internal/sql/errno"
+)
 
 // RelayLogSQL is how to apply a relay log that the server would discard if its threads were simply started, and how to
 // discard one that it cannot read. A flavor with KeepsRelayLog has only UseGTIDs, Reset and Unusable.
@@ -34,6 +38,8 @@ var mariadbRelayLog = RelayLogSQL{
 	UseGTIDs: "CHANGE MASTER TO MASTER_USE_GTID = slave_pos",
 	Reset:    "RESET SLAVE",
 	// EE_FILENOTFOUND, ER_MASTER_INFO, ER_RELAY_LOG_FAIL, ER_RELAY_LOG_INIT, ER_SLAVE_RELAY_LOG_READ_FAILURE
-	Unusable:       []uint16{29, 1201, 1371, 1380, 1594},
+	Unusable: []uint16{
+		errno.OpenFile, errno.ConnectionMetadata, errno.RelayLogPurge, errno.RelayLogInit, errno.RelayLogRead,
+	},
 	TruncateOption: "--init-rpl-role=SLAVE",
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // mysqlDialect is the table of MySQL and Percona Server.
@@ -106,20 +107,20 @@ var mysqlPrograms = Programs{
 
 var mysqlErrors = Errors{
 	Denied: []uint16{
-		ErrnoAccessDenied, ErrnoPluginNotLoaded,
-		1130,                   // no account for this host
-		1044, 1142, 1143, 1227, // a privilege is missing
-		1226,       // a resource limit of the account
-		1698,       // auth_socket rejects the system user
-		1820, 1862, // the password has expired
-		3032,       // offline_mode, which admits only administrators
-		3118, 3955, // the account is locked
+		errno.AccessDenied, errno.PluginNotLoaded,
+		errno.HostNotAllowed,                                                               // no account for this host
+		errno.DatabaseDenied, errno.TableDenied, errno.ColumnDenied, errno.PrivilegeNeeded, // a privilege is missing
+		errno.UserLimit,                                 // a resource limit of the account
+		errno.AccessDeniedNoPassword,                    // auth_socket rejects the system user
+		errno.MustChangePassword, errno.PasswordExpired, // the password has expired
+		errno.OfflineMode,                       // offline_mode, which admits only administrators
+		errno.AccountLocked, errno.PasswordLock, // the account is locked
 	},
-	BackupLock:    []uint16{3857},
-	RelayLogLost:  []uint16{1872},
-	CloneRestart:  []uint16{3707},
-	CloneConfig:   []uint16{3868},
-	ClonePlatform: []uint16{3866},
+	BackupLock:    []uint16{errno.BackupLock},
+	RelayLogLost:  []uint16{errno.ApplierMetadata},
+	CloneRestart:  []uint16{errno.RestartFailed},
+	CloneConfig:   []uint16{errno.CloneConfig},
+	ClonePlatform: []uint16{errno.ClonePlatform},
 }
 
 var mysqlLog = ErrorLog{

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 const mysqlReadGlobals = "SELECT @@global.gtid_owned AS owned, " + mysqlGlobals
@@ -129,7 +131,10 @@ var mysqlRelayLog = RelayLogSQL{
 	Reset:    "RESET REPLICA",
 	// EE_FILENOTFOUND, ER_CONNECTION_METADATA, ER_RELAY_LOG_FAIL, ER_RELAY_LOG_INIT, ER_REPLICA_AM_INIT_REPOSITORY, and the
 	// applier's: it cannot open the relay log, cannot read an event, or cannot be initialized.
-	Unusable: []uint16{29, 1201, 1371, 1380, 1872, 13117, 13121, 13124},
+	Unusable: []uint16{
+		errno.OpenFile, errno.ConnectionMetadata, errno.RelayLogPurge, errno.RelayLogInit, errno.ApplierMetadata,
+		errno.ReplicaFatal, errno.ApplierReading, errno.NoApplier,
+	},
 }
 
 func mysqlChangeSource(to Source, reposition bool) string {

@@ -3,6 +3,8 @@ package flavor
 import (
 	"slices"
 	"strings"
+
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // Replay describes how archived transactions are applied under the rules of their source.
@@ -23,7 +25,7 @@ type Replay struct {
 	// Restrict returns the source's value, extended by the engines with rows of their own that another value refuses.
 	Restrict func(source, other string) string
 	// Allow returns the value without the restriction that an applier's error may be due to.
-	Allow func(value string, errno uint16, message string) string
+	Allow func(value string, number uint16, message string) string
 
 	// NotCopied is a condition on the column ENGINE: a base backup or a new replica lacks the rows of such a table.
 	NotCopied string
@@ -145,11 +147,10 @@ func disableEngines(source, other string) string {
 }
 
 // enableEngine removes the first disabled engine that the message names. The statement, which may name others, follows it.
-func enableEngine(value string, errno uint16, message string) string {
-	const errDisabledEngine = 3161
+func enableEngine(value string, number uint16, message string) string {
 	disabled := engineList(value)
 	for word := range strings.FieldsSeq(strings.ToUpper(message)) {
-		if errno == errDisabledEngine && slices.Contains(disabled, word) {
+		if number == errno.DisabledEngine && slices.Contains(disabled, word) {
 			return strings.Join(slices.DeleteFunc(disabled, func(name string) bool { return name == word }), ",")
 		}
 	}

@@ -20,13 +20,12 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
 const (
 	cancelTimeout = 2 * time.Minute
-	// errnoLoginLimit is MariaDB's error for a login beyond max_user_connections.
-	errnoLoginLimit = 1203
 )
 
 // cancelPair returns a MariaDB primary with the table t, and its only replica.
@@ -98,10 +97,10 @@ func TestADriverCannotCancelCommitsThatNoReplicaAnswers(t *testing.T) {
 		for _, s := range sessions {
 			results = append(results, s.begin(t.Context(), "INSERT INTO t VALUES ()"))
 		}
-		g.Eventually(func() bool { return sqlconn.Errno(one.onNewConnection("DO 0")) == errnoLoginLimit }).Should(BeTrue(), fault.name)
+		g.Eventually(func() bool { return sqlconn.Errno(one.onNewConnection("DO 0")) == errno.UserConnections }).Should(BeTrue(), fault.name)
 		t.Logf("%s: logins are refused after %s", fault.name, time.Since(began).Round(time.Millisecond))
 		for n, s := range sessions {
-			g.Expect(one.onNewConnection(fmt.Sprintf("KILL QUERY %d", s.id))).To(WithTransform(sqlconn.Errno, BeEquivalentTo(errnoLoginLimit)))
+			g.Expect(one.onNewConnection(fmt.Sprintf("KILL QUERY %d", s.id))).To(WithTransform(sqlconn.Errno, BeEquivalentTo(errno.UserConnections)))
 			g.Expect(results[n]).NotTo(Receive(), "the insert still waits")
 		}
 		code, body := one.probe("/readyz")
@@ -248,7 +247,7 @@ func TestLoginsAreLimitedWhenOnlyTheReplicationStreamIsDropped(t *testing.T) {
 	result := writer.begin(t.Context(), "INSERT INTO t VALUES ()")
 	g.Eventually(func() bool {
 		g.Expect(result).NotTo(Receive(), "the replica has reconnected before any limit")
-		return sqlconn.Errno(one.onNewConnection("DO 0")) == errnoLoginLimit
+		return sqlconn.Errno(one.onNewConnection("DO 0")) == errno.UserConnections
 	}).Should(BeTrue())
 	t.Logf("logins are refused after %s", time.Since(began).Round(time.Millisecond))
 	g.Expect(two.reporter.Fresh(t.Context()).MySQL.Replication.Connected).To(BeTrue(), "the replica has not noticed")

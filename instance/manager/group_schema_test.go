@@ -7,11 +7,11 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // migratesItsSchema follows the manual's section on primary keys, and loads the time zones.
 func (g *testGroup) migratesItsSchema() {
-	const requiresKey, refusedByGroup = 3750, 3098
 	is := NewWithT(g.t)
 	// Each statement has a new session, which takes the variable's present value.
 	asApp := func(statement string) error {
@@ -22,7 +22,7 @@ func (g *testGroup) migratesItsSchema() {
 		return app.Execute(g.t.Context(), statement)
 	}
 	failsWith := func(number uint16) OmegaMatcher { return MatchError(&driver.MySQLError{Number: number}) }
-	is.Expect(asApp("CREATE TABLE app.migrated (id INT)")).To(failsWith(requiresKey))
+	is.Expect(asApp("CREATE TABLE app.migrated (id INT)")).To(failsWith(errno.TableWithoutPrimaryKey))
 
 	g.api.Change(func(o *api.Cluster) {
 		setParameter(o, "sql_require_primary_key", "OFF")
@@ -30,7 +30,7 @@ func (g *testGroup) migratesItsSchema() {
 	})
 	is.Eventually(g.primary.variable, groupTimeout).WithArguments("sql_require_primary_key").Should(Equal("OFF"))
 	g.must(asApp("CREATE TABLE app.migrated (id INT)"))
-	is.Expect(asApp("INSERT INTO app.migrated VALUES (0)")).To(failsWith(refusedByGroup))
+	is.Expect(asApp("INSERT INTO app.migrated VALUES (0)")).To(failsWith(errno.RefusedByGroup))
 	g.must(asApp("ALTER TABLE app.migrated ADD PRIMARY KEY (id)"))
 	g.must(asApp("INSERT INTO app.migrated VALUES (1)"))
 	g.primary.awaitTimeZones()

@@ -8,7 +8,7 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -22,10 +22,10 @@ func (s *Server) Denied(err error) bool {
 }
 
 // PluginNotLoaded reports whether a login failed because the server lacks the account's authentication plugin.
-func PluginNotLoaded(err error) bool { return sqlconn.Errno(err) == flavor.ErrnoPluginNotLoaded }
+func PluginNotLoaded(err error) bool { return sqlconn.Errno(err) == errno.PluginNotLoaded }
 
 // MissingTable reports whether a statement failed on a table that does not exist.
-func MissingTable(err error) bool { return sqlconn.Errno(err) == flavor.ErrnoNoSuchTable }
+func MissingTable(err error) bool { return sqlconn.Errno(err) == errno.NoSuchTable }
 
 // Account returns the result of flavor.AccountsSQL.Read by column name, or nil if the grant tables lack the account.
 func (s *Server) Account(ctx context.Context, user, host string) (map[string]string, error) {

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/processlist"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -21,7 +21,7 @@ func RequestAck(ctx context.Context, s *Server) error {
 	}
 	err := s.write(ctx, func(conn *sql.Conn) error {
 		err := run(ctx, conn, request.NoWait, request.Write)
-		if n := sqlconn.Errno(err); n == flavor.ErrnoUnknownDatabase || n == flavor.ErrnoNoSuchTable {
+		if n := sqlconn.Errno(err); n == errno.UnknownDatabase || n == errno.NoSuchTable {
 			return run(ctx, conn, s.d.Heartbeat.CreateDatabase, request.CreateTable)
 		}
 		return err

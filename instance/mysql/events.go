@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"slices"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/scheduler/eventstate"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -121,7 +121,7 @@ func (k eventStore) settle(ctx context.Context, events []eventstate.Event, decid
 			continue
 		}
 		err = fmt.Errorf("changing the scheduled event %s: %w", e, err)
-		if sqlconn.Errno(err) != flavor.ErrnoUnknownEvent {
+		if sqlconn.Errno(err) != errno.UnknownEvent {
 			return err
 		}
 		unknown = err
@@ -188,7 +188,7 @@ func (k eventStore) recordEvents(ctx context.Context, r eventstate.Record) error
 		}
 		record := k.s.d.Events.WriteRecord(uuid, r.String())
 		err := run(ctx, conn, record)
-		if n := sqlconn.Errno(err); n == flavor.ErrnoUnknownDatabase || n == flavor.ErrnoNoSuchTable {
+		if n := sqlconn.Errno(err); n == errno.UnknownDatabase || n == errno.NoSuchTable {
 			err = run(ctx, conn, k.s.d.Heartbeat.CreateDatabase, k.s.d.Events.CreateTable, record)
 		}
 		return err

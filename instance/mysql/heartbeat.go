@@ -13,6 +13,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -215,14 +216,14 @@ func (s *Server) Stamp(ctx context.Context, generation int64) error {
 	defer end()
 	err = s.heartbeat.stamp(ctx, conn, server, generation)
 	switch sqlconn.Errno(err) {
-	case flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable:
+	case errno.UnknownDatabase, errno.NoSuchTable:
 		err = run(ctx, conn, s.d.Heartbeat.CreateDatabase, s.d.Heartbeat.CreateTable)
-	case flavor.ErrnoUnknownColumn:
+	case errno.UnknownColumn:
 		if err = run(ctx, conn, s.d.Heartbeat.Probe); err != nil {
 			return fmt.Errorf("the table heartbeat.heartbeat lacks the columns of pt-heartbeat: rename it, or disable spec.replication.heartbeat: %w", err)
 		}
 		err = run(ctx, conn, s.d.Heartbeat.AddGeneration)
-	case flavor.ErrnoOptionPrevents:
+	case errno.OptionPrevents:
 		return fmt.Errorf("writing the heartbeat: %w", ErrReadOnly)
 	default:
 		if err != nil {
@@ -408,7 +409,7 @@ func (s *Server) Stamps(ctx context.Context) ([]Stamp, error) {
 	defer cancel()
 	all, err := s.heartbeat.read(ctx, s.reader)
 	switch sqlconn.Errno(err) {
-	case flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn:
+	case errno.UnknownDatabase, errno.NoSuchTable, errno.UnknownColumn:
 		return nil, nil
 	}
 	if err != nil {

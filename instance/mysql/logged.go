@@ -3,7 +3,7 @@ package mysql
 import (
 	"context"
 
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -43,7 +43,7 @@ func WriteLogged(ctx context.Context, s *Server, long bool, do func(exec func(st
 	}
 	return do(func(statement string) error {
 		err := run(ctx, conn, statement)
-		if sqlconn.Errno(err) == flavor.ErrnoOptionPrevents && s.confirmReadOnly(ctx) == nil {
+		if sqlconn.Errno(err) == errno.OptionPrevents && s.confirmReadOnly(ctx) == nil {
 			return ErrReadOnly
 		}
 		return redactSyntaxError(err)

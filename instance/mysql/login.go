@@ -5,7 +5,7 @@ import (
 	"database/sql/driver"
 	"sync"
 
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -38,7 +38,7 @@ func connect[C any](present func() (string, error), with func(password string) (
 			l.succeeded(password)
 			return c, nil
 		}
-		if sqlconn.Errno(err) != flavor.ErrnoAccessDenied {
+		if sqlconn.Errno(err) != errno.AccessDenied {
 			return c, err
 		}
 	}
@@ -68,7 +68,7 @@ func (c connector) Connect(ctx context.Context) (driver.Conn, error) {
 		return config.Connect(ctx)
 	}
 	conn, err := connect(c.present, with, c.login)
-	if sqlconn.Errno(err) != flavor.ErrnoAccessDenied || c.others == nil {
+	if sqlconn.Errno(err) != errno.AccessDenied || c.others == nil {
 		return conn, err
 	}
 	denied, _ := c.present()

@@ -7,7 +7,7 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -39,8 +39,8 @@ func step(ctx context.Context) (context.Context, context.CancelFunc) {
 
 // redactSyntaxError removes the quoted statement from a syntax error, because it may contain a password.
 func redactSyntaxError(err error) error {
-	if sqlconn.Errno(err) == flavor.ErrnoSyntax {
-		return &driver.MySQLError{Number: flavor.ErrnoSyntax, Message: "SQL syntax error (the statement is withheld because it may contain a password)"}
+	if sqlconn.Errno(err) == errno.Syntax {
+		return &driver.MySQLError{Number: errno.Syntax, Message: "SQL syntax error (the statement is withheld because it may contain a password)"}
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -32,7 +33,7 @@ func (s *Server) variables(ctx context.Context, n flavor.SemiSync, names ...stri
 func withVariables[T any](d *flavor.Dialect, n flavor.SemiSync, names []string, read func(statement string) (T, error)) (T, error) {
 	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "" }) // the flavor has no such variable
 	result, err := read(d.Variables.Select(names, []string{n.SourceEnabled, n.ReplicaEnabled}))
-	if sqlconn.Errno(err) == flavor.ErrnoUnknownVariable {
+	if sqlconn.Errno(err) == errno.UnknownVariable {
 		return read(d.Variables.Show(names...))
 	}
 	return result, err

@@ -5,6 +5,6 @@
 // operator's (subject cnmsql-control) allows everything. Another instance's server certificate allows reading, and
 // requesting confirmation of that instance's own primary lease.
 //
-// The package is pure. It imports gtid and the standard library. Both sides ignore unknown fields, so either may be a
-// version ahead.
+// The package is pure. It imports gtid, errno and the standard library. Both sides ignore unknown fields, so either may
+// be a version ahead.
 package protocol

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // Replication is the state of the replication channel.
@@ -115,18 +116,10 @@ func (r *Replication) Unconnected() string {
 	return r.IOError
 }
 
-// errAccessDenied is the receiver's error if the source rejects its login.
-const errAccessDenied = 1045
-
 // Refused reports whether the source rejects this replica's login.
-func (r *Replication) Refused() bool { return r.Unconnected() != "" && r.IOErrno == errAccessDenied }
-
-// Error numbers for a source that cannot read on in its binary logs: the one that the source sends, and the one that
-// the receiver reports.
-const (
-	errSourceReading   = 1236
-	errReceiverReading = 13114
-)
+func (r *Replication) Refused() bool {
+	return r.Unconnected() != "" && r.IOErrno == int(errno.AccessDenied)
+}
 
 // SourcePurged reports whether the receiver stopped because the source has purged binary logs that this replica needs.
 // The receiver never recovers from that. Only the message distinguishes it from other causes of the same error number.
@@ -134,17 +127,14 @@ func (r *Replication) SourcePurged() bool {
 	if r != nil && r.IOCause != "" {
 		return !r.IORunning && r.IOCause == ReceiverPurged
 	}
-	return r != nil && !r.IORunning && (r.IOErrno == errSourceReading || r.IOErrno == errReceiverReading) && strings.Contains(r.IOError, "purged")
+	return r != nil && !r.IORunning && (r.IOErrno == int(errno.SourceReading) || r.IOErrno == int(errno.ReceiverReading)) && strings.Contains(r.IOError, "purged")
 }
 
 // Forked reports whether the receiver stopped because the source does not have this replica's last transaction.
 func (r *Replication) Forked() bool { return r != nil && !r.IORunning && r.IOCause == ReceiverForked }
 
-// errNoApplier means that the server cannot initialize its applier, because the recorded relay log is missing.
-const errNoApplier = 13124
-
 // RelayLogLost reports whether the applier cannot start until the relay log is reset. A server that is killed during
 // such a reset restarts in this state, because the files are deleted before their record.
 func (r *Replication) RelayLogLost() bool {
-	return r != nil && !r.SQLRunning && r.SQLErrno == errNoApplier
+	return r != nil && !r.SQLRunning && r.SQLErrno == int(errno.NoApplier)
 }

@@ -11,6 +11,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/internal/scheduler/eventstate"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
@@ -49,7 +50,7 @@ func (m *provisioner) markEventsReplicated(ctx context.Context, s *scratch.Serve
 			continue
 		}
 		err := alterEvent(ctx, s, d, e, "DISABLE ON REPLICA")
-		if sqlconn.HasErrno(err, flavor.ErrnoSyntax) {
+		if sqlconn.HasErrno(err, errno.Syntax) {
 			err = alterEvent(ctx, s, d, e, "DISABLE ON SLAVE")
 		}
 		if err != nil {
@@ -98,7 +99,7 @@ func readEvents(ctx context.Context, s *scratch.Server, d *flavor.Dialect) (even
 		return nil, record, err
 	}
 	rows, err := s.Rows(ctx, d.Events.ReadRecord)
-	if err != nil && !sqlconn.HasErrno(err, flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable) {
+	if err != nil && !sqlconn.HasErrno(err, errno.UnknownDatabase, errno.NoSuchTable) {
 		return nil, record, err
 	}
 	if len(rows) > 0 {

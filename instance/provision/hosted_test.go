@@ -14,6 +14,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/replicacluster/follower"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
@@ -117,9 +118,9 @@ func expectNamed(t *testing.T, text string, names ...string) {
 func (m *hostedMigration) seed(t *testing.T) {
 	t.Helper()
 	p, _ := seedPlan(t, m.to, api.SeedDump, m.from.ca, func() protocol.SourceAccess { return m.from.access })
-	var skipped []dump.Skipped
+	var skipped []schema.Skipped
 	p.Seeding.Dump = func(ctx context.Context, from, to *sql.DB, _ func(int32)) (string, error) {
-		_, err := dump.Copy(ctx, dump.Options{Source: from, Target: to, Dialect: p.Dialect, Log: p.Log, Skipped: func(s dump.Skipped) { skipped = append(skipped, s) }})
+		_, err := dump.Copy(ctx, dump.Options{Source: from, Target: to, Dialect: p.Dialect, Log: p.Log, Skipped: func(s schema.Skipped) { skipped = append(skipped, s) }})
 		if err != nil {
 			t.Error(err)
 		}

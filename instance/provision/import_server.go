@@ -9,6 +9,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -84,7 +85,7 @@ func (i *importer) takeOverServer(ctx context.Context, s *scratch.Server) (err e
 	}
 	// A table of that name without the operator's columns has the user's rows.
 	switch _, err := s.Rows(ctx, flavor.ReadHeartbeats+" LIMIT 0"); {
-	case sqlconn.HasErrno(err, flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn):
+	case sqlconn.HasErrno(err, errno.UnknownDatabase, errno.NoSuchTable, errno.UnknownColumn):
 		return nil
 	case err != nil:
 		return fmt.Errorf("reading the heartbeat table: %w", err)

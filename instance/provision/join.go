@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -151,7 +152,7 @@ func (m *provisioner) setPosition(ctx context.Context) error {
 func (m *provisioner) cloneInTurn(ctx context.Context, donor mysql.Source) error {
 	for began := time.Now(); ; {
 		err := m.clone(ctx, donor)
-		if sqlconn.CloneErrno(err) != sqlconn.ErrnoDonorBusy || m.attempts > 0 || time.Since(began) >= busyTimeout {
+		if sqlconn.CloneErrno(err) != errno.CloneDonorBusy || m.attempts > 0 || time.Since(began) >= busyTimeout {
 			return err
 		}
 		if dropped, readErr := m.p.Server.CloneDropped(ctx); dropped || readErr != nil || !clock.Sleep(ctx, busyPause) {

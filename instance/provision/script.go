@@ -7,9 +7,9 @@ import (
 	"io"
 	"strings"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/sqlscript"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 )
@@ -32,7 +32,7 @@ func runPostInitSQL(ctx context.Context, s *mysql.Server, root string, items []s
 func runScript(ctx context.Context, session *mysql.Server, script string) error {
 	if err := session.Execute(ctx, script); err == nil {
 		return nil
-	} else if sqlconn.Errno(err) != flavor.ErrnoSyntax {
+	} else if sqlconn.Errno(err) != errno.Syntax {
 		return err
 	}
 	mode, err := session.SQLMode(ctx)
@@ -50,7 +50,7 @@ func runScript(ctx context.Context, session *mysql.Server, script string) error 
 		if err == nil && len(statement.SQL) > 0 {
 			err = session.Execute(ctx, string(statement.SQL))
 		}
-		if sqlconn.Errno(err) == flavor.ErrnoSyntax {
+		if sqlconn.Errno(err) == errno.Syntax {
 			err = fmt.Errorf("%w; correct it, or if it has a BEGIN ... END body, use DELIMITER or give it an item of its own", err)
 		}
 		if err != nil {

@@ -18,14 +18,8 @@ import (
 	"cnmsql.co/operator/instance/internal/copyrate"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/replicacluster/source"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
-)
-
-// The errors of CLONE for a donor that differs from the recipient: in its version, operating system, architecture,
-// character sets, settings or plugins.
-const (
-	errnoCloneVersion = 3864
-	errnoClonePlugin  = 3870
 )
 
 // seedDir takes a clone of the source. Cloning in place would restart the server with the source's accounts.
@@ -110,7 +104,8 @@ func (m *provisioner) cloneAside(ctx context.Context, host scratch.Host, request
 	}
 	stop(nil)
 	<-done
-	if n := sqlconn.Errno(err); n >= errnoCloneVersion && n <= errnoClonePlugin {
+	// The donor differs from the recipient in its version, operating system, architecture, character sets, settings or plugins.
+	if n := sqlconn.Errno(err); n >= errno.CloneVersion && n <= errno.ClonePluginMatch {
 		return &source.Error{Problems: []protocol.SourceProblem{{Reason: api.ReasonSourceSettings, Message: fmt.Sprintf(
 			"The source cannot be cloned: %v. Set spec.replica.seed to dump, or match the source in spec.mysql.parameters and spec.mysql.plugins.", err)}}}
 	}

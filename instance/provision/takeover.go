@@ -7,6 +7,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/randompassword"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
@@ -118,7 +119,7 @@ func (m *provisioner) clearHeartbeats(ctx context.Context, s *scratch.Server) er
 		return nil
 	}
 	err := s.Exec(ctx, m.p.Dialect.Heartbeat.Clear)
-	if err != nil && !sqlconn.HasErrno(err, flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable) {
+	if err != nil && !sqlconn.HasErrno(err, errno.UnknownDatabase, errno.NoSuchTable) {
 		return fmt.Errorf("emptying the heartbeat table: %w", err)
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/internal/proxy/login"
 	"cnmsql.co/operator/internal/proxy/route"
 	"cnmsql.co/operator/internal/proxy/wire"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 const (
@@ -75,9 +76,9 @@ func passing(err error, moving bool) bool {
 	case 0:
 		_, final := errors.AsType[*closing.Error](err)
 		return !final
-	case wire.CodeOfflineMode, wire.CodeServerShutdown:
+	case errno.OfflineMode, errno.ServerShutdown:
 		return true
-	case wire.CodeTooManyConnections, wire.CodeUserConnections, wire.CodeUserLimit:
+	case errno.TooManyConnections, errno.UserConnections, errno.UserLimit:
 		return moving
 	default:
 		return false

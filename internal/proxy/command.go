@@ -9,6 +9,7 @@ import (
 	"cnmsql.co/operator/internal/proxy/closing"
 	"cnmsql.co/operator/internal/proxy/sqlscan"
 	"cnmsql.co/operator/internal/proxy/wire"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // command handles the client's next command.
@@ -56,7 +57,7 @@ func (s *session) onPrimary(ctx context.Context, command wire.Command, h wire.He
 			return err
 		}
 		if s.proxy.directory.takeInterrupt(s.id) && command.Answered() {
-			return s.refuse(&wire.Error{Code: wire.CodeInterrupted, State: "70100", Message: "Query execution was interrupted"})
+			return s.refuse(&wire.Error{Code: errno.Interrupted, State: "70100", Message: "Query execution was interrupted"})
 		}
 	}
 	if s.missedDrain() {

@@ -8,6 +8,7 @@ import (
 	"cnmsql.co/operator/internal/proxy/sqlscan"
 	"cnmsql.co/operator/internal/proxy/state"
 	"cnmsql.co/operator/internal/proxy/wire"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 )
 
@@ -94,7 +95,7 @@ func (h *history) ran(f sqlscan.Facts, text string, r *wire.Response, linger tim
 }
 
 func (h *history) count(f sqlscan.Facts, r *wire.Response) {
-	if (f.CreatesTable && !h.mariaDB || f.CreatesSequence) && (r.Err == nil || r.Err.Code == wire.CodeTableExists) {
+	if (f.CreatesTable && !h.mariaDB || f.CreatesSequence) && (r.Err == nil || r.Err.Code == errno.TableExists) {
 		h.seen.Created++
 	}
 	h.seen.Opaque = h.seen.Opaque || f.Opaque

@@ -6,6 +6,7 @@ import (
 
 	"cnmsql.co/operator/internal/proxy/sqlscan"
 	"cnmsql.co/operator/internal/proxy/wire"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // doNothing gets the client the server's own OK for a KILL that the proxy has carried out.
@@ -14,7 +15,7 @@ const doNothing = "DO 0"
 const computedKill = "connection IDs have changed in a switchover; send KILL by itself and with a number"
 
 func killDenied(why string) *wire.Error {
-	return &wire.Error{Code: wire.CodeKillDenied, State: "HY000", Message: "cnmsql proxy: " + why}
+	return &wire.Error{Code: errno.KillDenied, State: "HY000", Message: "cnmsql proxy: " + why}
 }
 
 // translateKill returns what to send for a text with a KILL statement, or a refusal.

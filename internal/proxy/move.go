@@ -9,6 +9,7 @@ import (
 	"cnmsql.co/operator/internal/proxy/route"
 	"cnmsql.co/operator/internal/proxy/state"
 	"cnmsql.co/operator/internal/proxy/wire"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // drainTimeout explains why the session did not leave in time.
@@ -95,12 +96,12 @@ func (s *session) arrive(ctx context.Context) (err error) {
 	s.proxy.directory.hold(s.id)
 	for _, password := range s.proxy.authenticator.Passwords(s.login.User) {
 		err = s.connect(ctx, func(ctx context.Context, b *backend) error { return s.restore(ctx, b, password) })
-		if wire.CodeOf(err) != wire.CodeAccessDenied {
+		if wire.CodeOf(err) != errno.AccessDenied {
 			break
 		}
 	}
 	switch {
-	case wire.CodeOf(err) == wire.CodeAccessDenied:
+	case wire.CodeOf(err) == errno.AccessDenied:
 		return closing.Because(closing.Password, "the new primary refuses the Secret's password for %q; after a rotation, the Pod gets the new one within about a minute", s.login.User)
 	case err != nil:
 		return moveFailure("restoring the session on the new primary", err)

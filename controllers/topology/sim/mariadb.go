@@ -10,6 +10,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // This file models what a MariaDB server does differently, together with the manager's relay log guard. Clients write
@@ -17,9 +18,6 @@ import (
 
 // DamageRelayLog is a fault of MariaDB worlds only.
 const DamageRelayLog FaultKind = "mysqld is killed and its relay log is damaged"
-
-// Error numbers of MariaDB's receiver and applier.
-const errNotInBinlog, errOutOfOrder = 1236, 1950
 
 // mariadbCapabilities are those of the shipped dialect.
 var mariadbCapabilities = func() flavor.Capabilities {
@@ -119,7 +117,7 @@ func (s *server) mariadbFacts(m *protocol.MySQL) {
 	if s.met {
 		r.SourceUUID = s.w.serverID(s.source)
 	}
-	if s.ioErrno == errNotInBinlog {
+	if s.ioErrno == int(errno.SourceReading) {
 		r.IOCause = protocol.ReceiverForked
 	}
 }
@@ -146,7 +144,7 @@ func (s *server) queue(source *server) int {
 func (s *server) applyStrictly(n int) {
 	if len(s.relay) > 0 && len(s.log) != s.queued.number-len(s.relay) {
 		s.w.say(name(s.n), "the applier stops: a local write has taken the next sequence number")
-		s.sql, s.sqlErrno, s.replaying = false, errOutOfOrder, false
+		s.sql, s.sqlErrno, s.replaying = false, int(errno.OutOfOrder), false
 		s.pod.mgr.noticed()
 		return
 	}

@@ -7,10 +7,10 @@ import (
 
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // flushStatus is FLUSH STATUS on every replica. Its entries have the identity of the first transaction, which every
@@ -63,10 +63,10 @@ func (s *server) stopUntilRemoved() {
 	if !s.sql || !s.io {
 		return
 	}
-	s.sql, s.sqlErrno = false, flavor.ErrnoOutOfOrder
+	s.sql, s.sqlErrno = false, int(errno.OutOfOrder)
 	s.pod.mgr.noticed()
 	s.w.after(s.p, s.w.between(100*time.Millisecond, 2*time.Second), func() {
-		if s.sqlErrno == flavor.ErrnoOutOfOrder {
+		if s.sqlErrno == int(errno.OutOfOrder) {
 			s.sqlErrno = 0
 			s.startReplica(false)
 			s.pod.mgr.noticed()

@@ -1,6 +1,10 @@
 package sim
 
-import "time"
+import (
+	"time"
+
+	"cnmsql.co/operator/internal/sql/errno"
+)
 
 // sendsFrom reports whether this server is connected to that source.
 func (s *server) sendsFrom(source *server) bool {
@@ -44,7 +48,7 @@ func (s *server) connect() {
 	if s.ahead(source) {
 		// The replica has transactions that the source lacks: error 1236.
 		w.say(name(s.n), "stops receiving from %s: it holds what the source does not", name(s.source))
-		s.io, s.ioErrno = false, 1236
+		s.io, s.ioErrno = false, int(errno.SourceReading)
 		s.pod.mgr.noticed()
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -78,7 +79,7 @@ func (k *accountSync) apply(ctx context.Context, want protocol.DeclaredAccount) 
 
 // restorePassword reports whether a query that failed with err should run again.
 func (r *Runner) restorePassword(ctx context.Context, err error) bool {
-	if sqlconn.Errno(err) != flavor.ErrnoAccessDenied || r.o.RestorePassword == nil {
+	if sqlconn.Errno(err) != errno.AccessDenied || r.o.RestorePassword == nil {
 		return false
 	}
 	password, err := r.client.password()

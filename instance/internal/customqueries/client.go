@@ -13,6 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -82,7 +83,7 @@ func (c *client) connect(ctx context.Context, database string) (*session, error)
 		return nil, err
 	}
 	s, err := c.login(ctx, password, database)
-	if sqlconn.Errno(err) == flavor.ErrnoAccessDenied && c.accepted != "" && c.accepted != password {
+	if sqlconn.Errno(err) == errno.AccessDenied && c.accepted != "" && c.accepted != password {
 		return c.login(ctx, c.accepted, database)
 	}
 	return s, err

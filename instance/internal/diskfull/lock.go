@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/processlist"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -140,7 +141,7 @@ func (l *Lock) kill(ctx context.Context, conn *sql.Conn, id uint64) error {
 	if l.Dialect.KillEndsAckWait {
 		kill = l.Dialect.Sessions.KillSoftly
 	}
-	if _, err := conn.ExecContext(ctx, kill(id)); err != nil && sqlconn.Errno(err) != flavor.ErrnoUnknownThread {
+	if _, err := conn.ExecContext(ctx, kill(id)); err != nil && sqlconn.Errno(err) != errno.UnknownThread {
 		return fmt.Errorf("killing a waiting write: %w", err)
 	}
 	return nil

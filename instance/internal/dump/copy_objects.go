@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/dump/session"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -31,7 +31,7 @@ func (c *copier) createObject(ctx context.Context, o schema.Object) (err error) 
 		if !ok {
 			return errors.New("its definition has no status")
 		}
-		if err = run(schema.RunnableEvent(create, o.SQLMode)); !sqlconn.HasErrno(err, flavor.ErrnoSyntax) {
+		if err = run(schema.RunnableEvent(create, o.SQLMode)); !sqlconn.HasErrno(err, errno.Syntax) {
 			break
 		}
 	}
@@ -77,8 +77,8 @@ func (c *copier) viewSteps(ctx context.Context) []schema.Step {
 			},
 			Waits: session.Rejected,
 			GiveUp: func(err error) error {
-				if !sqlconn.HasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn, flavor.ErrnoUnknownDatabase,
-					session.ErrnoNoSuchRoutine, session.ErrnoInvalidView, session.ErrnoNoSuchDefiner, session.ErrnoTableDenied, session.ErrnoColumnDenied, session.ErrnoRoutineDenied) {
+				if !sqlconn.HasErrno(err, errno.NoSuchTable, errno.UnknownColumn, errno.UnknownDatabase,
+					errno.NoSuchRoutine, errno.InvalidView, errno.NoSuchDefiner, errno.TableDenied, errno.ColumnDenied, errno.RoutineDenied) {
 					return c.refuseView(ctx, o, err)
 				}
 				c.skip(schema.Skipped{Kind: schema.SkippedView, Name: o.Name.String(), Reason: err.Error()})

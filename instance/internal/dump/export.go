@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
@@ -15,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/instance/internal/scheduler/eventstate"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -245,14 +245,14 @@ func (e *exporter) invalid(ctx context.Context, view schema.Object) (bool, error
 		return false, err
 	}
 	warnings, err := e.source.Rows(ctx, "SHOW WARNINGS")
-	return slices.ContainsFunc(warnings, func(w []string) bool { return w[1] == strconv.Itoa(session.ErrnoInvalidView) }), err
+	return slices.ContainsFunc(warnings, func(w []string) bool { return w[1] == errno.Text(errno.InvalidView) }), err
 }
 
 // withPrimaryStatus returns the definition of an event with the status that it has on the primary. A replica disables
 // every event, so only the primary's record shows which of them run.
 func (e *exporter) withPrimaryStatus(ctx context.Context, event schema.Object) (string, error) {
 	rows, err := e.source.Rows(ctx, e.dialect.Events.ReadRecord)
-	if err != nil && !sqlconn.HasErrno(err, flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable) {
+	if err != nil && !sqlconn.HasErrno(err, errno.UnknownDatabase, errno.NoSuchTable) {
 		return "", err
 	}
 	var record eventstate.Record

@@ -8,10 +8,10 @@ import (
 
 	mysql "github.com/go-sql-driver/mysql"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/internal/rehearsal"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
@@ -30,7 +30,7 @@ func (r *refusals) rejection(user string, err error, remedy string) error {
 	}
 	// A syntax error quotes the statement from where it stopped.
 	message := answer.Message
-	if _, near, found := strings.Cut(message, " near "); found && answer.Number == flavor.ErrnoSyntax {
+	if _, near, found := strings.Cut(message, " near "); found && answer.Number == errno.Syntax {
 		message = "it has no such syntax near " + strings.Join(strings.Fields(near), " ")
 		remedy += ", or quote the name if it is a reserved word"
 	}
@@ -108,8 +108,7 @@ func openTable(ctx context.Context, s *session.Conn, name schema.Name) error {
 
 // openView does not run its query, which may call functions and read tables even with LIMIT 0.
 func openView(ctx context.Context, s *session.Conn, name schema.Name) error {
-	const errnoTooManyStatements = 1461
-	if err := schema.PrepareOnly(ctx, s, "SELECT * FROM "+name.String()); !sqlconn.HasErrno(err, errnoTooManyStatements) {
+	if err := schema.PrepareOnly(ctx, s, "SELECT * FROM "+name.String()); !sqlconn.HasErrno(err, errno.TooManyStatements) {
 		return err
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/instance/internal/timezone"
 	"cnmsql.co/operator/internal/rehearsal"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 )
@@ -232,7 +233,7 @@ func (m *importer) viewStep(ctx context.Context, view StoredObject) schema.Step 
 		Run:   func() error { return m.create(ctx, view) },
 		Waits: func(err error) bool { return sqlconn.Errno(err) != 0 },
 		GiveUp: func(err error) error {
-			if sqlconn.HasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase) || sqlconn.HasErrno(err, session.ErrnoNoSuchRoutine) && storedFunctionCall.Matches(string(view.Create)) {
+			if sqlconn.HasErrno(err, errno.NoSuchTable, errno.UnknownDatabase) || sqlconn.HasErrno(err, errno.NoSuchRoutine) && storedFunctionCall.Matches(string(view.Create)) {
 				m.result.Warnings = append(m.result.Warnings, fmt.Sprintf("%s was left out, because it needs a database that was not loaded (%v)", view, err))
 				return nil
 			}

@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -107,10 +108,9 @@ func readInsert(in *bufio.Reader, prefix string) (string, error) {
 
 // run loads one statement. The server turns most bad values into warnings; checkRows finds their effect.
 func (m *importer) run(ctx context.Context, s *session.Conn, next insert) error {
-	const errnoTableFull = 1114
 	t := m.contents.Tables[next.table]
 	err := s.Exec(ctx, next.sql)
-	if sqlconn.HasErrno(err, errnoTableFull) {
+	if sqlconn.HasErrno(err, errno.TableFull) {
 		return protocol.Failf(protocol.CauseVolumeFull, "loading %s: %v; use a larger volume", t, err)
 	}
 	if err != nil {

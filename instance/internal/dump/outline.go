@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/rehearsal"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -103,7 +104,6 @@ func tableCheck(unreadable []string) protocol.TableCheck {
 
 // openEach visits the tables that can be opened, and returns the others.
 func openEach(ctx context.Context, s *session.Conn, report func(rehearsal.Progress), visit func(*schema.Table) error) (unreadable []string, err error) {
-	const errnoStorageEngine = 1030
 	list := "SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE FROM information_schema.TABLES WHERE TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND " +
 		schema.UserTables + " ORDER BY TABLE_TYPE <> 'SEQUENCE', CAST(TABLE_SCHEMA AS BINARY), CAST(TABLE_NAME AS BINARY)"
 	rows, err := s.Rows(ctx, list)
@@ -117,7 +117,7 @@ func openEach(ctx context.Context, s *session.Conn, report func(rehearsal.Progre
 		if err = openTable(ctx, s, t.Name); err == nil {
 			err = visit(t)
 		}
-		if session.Rejected(err) || sqlconn.HasErrno(err, errnoStorageEngine) {
+		if session.Rejected(err) || sqlconn.HasErrno(err, errno.StorageEngine) {
 			failed[t.Name] = true
 		} else if err != nil {
 			return nil, fmt.Errorf("opening table %s: %w", t, err)

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump/rows"
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/dump/session"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -81,7 +81,6 @@ func (m *importer) rehearseStored(ctx context.Context) error {
 
 // tryCreated opens the tables and views on the target, and looks up what the objects refer to.
 func (c *copier) tryCreated(ctx context.Context, tables []schema.Name, objects []schema.Object, before schema.Lookups) error {
-	const errnoAccessDenied = 1045
 	for _, name := range tables {
 		if err := c.refuse("table "+name.String(), openTable(ctx, c.target, name)); err != nil {
 			return fmt.Errorf("opening table %s: %w", name, err)
@@ -93,7 +92,7 @@ func (c *copier) tryCreated(ctx context.Context, tables []schema.Name, objects [
 		}
 		// A view that was left out, and a definer that is missing or lacks grants, are reported where that happens.
 		err := openView(ctx, c.target, o.Name)
-		if sqlconn.HasErrno(err, flavor.ErrnoNoSuchTable, session.ErrnoNoSuchDefiner, errnoAccessDenied, session.ErrnoInvalidView, session.ErrnoTableDenied, session.ErrnoColumnDenied, session.ErrnoRoutineDenied) {
+		if sqlconn.HasErrno(err, errno.NoSuchTable, errno.NoSuchDefiner, errno.AccessDenied, errno.InvalidView, errno.TableDenied, errno.ColumnDenied, errno.RoutineDenied) {
 			continue
 		}
 		if err := c.refuse(o.String(), err); err != nil {

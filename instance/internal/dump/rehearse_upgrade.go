@@ -16,6 +16,7 @@ import (
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/internal/rehearsal"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 )
@@ -91,9 +92,8 @@ func (r *rehearser) provideDefiners(ctx context.Context) error {
 }
 
 func (r *rehearser) tryPlugins(ctx context.Context) error {
-	const errnoFunctionExists, errnoPluginExists = 1125, 1968
 	for _, statement := range r.outline.Installs {
-		if err := r.target.Exec(ctx, statement); !sqlconn.HasErrno(err, errnoFunctionExists, errnoPluginExists) {
+		if err := r.target.Exec(ctx, statement); !sqlconn.HasErrno(err, errno.FunctionExists, errno.PluginExists) {
 			if err := r.warned.rejection(statement, err, "uninstall it, or use an image that has it"); err != nil {
 				return fmt.Errorf("%s: %w", statement, err)
 			}
@@ -177,11 +177,10 @@ func (r *rehearser) tryTable(ctx context.Context, name schema.Name, create strin
 
 // deprecates reports whether a warning is about a deprecated feature that the table's author chose.
 func deprecates(code, create string) bool {
-	const deprecated, deprecatedWithoutSuccessor = "1287", "1681"
-	if code == deprecated { // the server itself reads partition clauses as utf8mb3
+	if code == errno.Text(errno.Deprecated) { // the server itself reads partition clauses as utf8mb3
 		return !strings.Contains(create, "PARTITION BY") || strings.Contains(create, "utf8mb3")
 	}
-	return code == deprecatedWithoutSuccessor && !strings.Contains(create, "tinyint(1)") // BOOLEAN has a display width
+	return code == errno.Text(errno.DeprecatedWithoutSuccessor) && !strings.Contains(create, "tinyint(1)") // BOOLEAN has a display width
 }
 
 func (r *rehearser) tryObjects(ctx context.Context) error {
@@ -205,10 +204,10 @@ func (r *rehearser) tryObjects(ctx context.Context) error {
 
 // inconclusive are errors of CREATE that do not show what an upgrade does, which creates nothing.
 var inconclusive = []uint16{
-	flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase, session.ErrnoNoSuchDefiner, // it needs something that was not created
-	1060, 1067, 1166, 1291, // SHOW CREATE has changed a column's name, default or labels
-	1071, 1118, 1709, // the limits of keys and rows depend on the default row format
-	1005, 1822, 3734, 3780, 6125, // a foreign key that was created without checks
+	errno.NoSuchTable, errno.UnknownDatabase, errno.NoSuchDefiner, // it needs something that was not created
+	errno.DuplicateColumn, errno.InvalidDefault, errno.WrongColumnName, errno.DuplicateLabel, // SHOW CREATE has changed a column's name, default or labels
+	errno.KeyTooLong, errno.RowTooLarge, errno.IndexColumnTooLong, // the limits of keys and rows depend on the default row format
+	errno.CannotCreateTable, errno.ForeignKeyNoIndex, errno.ForeignKeyNoColumn, errno.ForeignKeyIncompatible, errno.ForeignKeyNoUniqueIndex, // a foreign key that was created without checks
 }
 
 // judge records the outcome of creating an object.

@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/instance/internal/dump/rows"
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/dump/session"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -113,7 +114,7 @@ func (s *Snapshot) connect(ctx context.Context) error {
 	}
 	for range workers {
 		reader, err := s.open(ctx)
-		if len(s.readers) > 0 && sqlconn.HasErrno(err, session.ErrnoTooManyConnections, session.ErrnoUserConnections, session.ErrnoUserLimit) {
+		if len(s.readers) > 0 && sqlconn.HasErrno(err, errno.TooManyConnections, errno.UserConnections, errno.UserLimit) {
 			s.keepReaders(s.readers[:max(len(s.readers)-1, 1)]) // leaves a connection for the locks
 			s.options.Log.Info("Reading with fewer sessions, because the server allows no more connections", "sessions", len(s.readers))
 			break

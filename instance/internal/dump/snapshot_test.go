@@ -15,8 +15,8 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/dump/rows"
 	"cnmsql.co/operator/instance/internal/dump/schema"
-	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -42,7 +42,7 @@ func startLedger(t *testing.T, source origin, writers int) *ledger {
 				err := s.Exec(context.Background(), "BEGIN", "INSERT INTO app."+order[n%2]+" VALUES ()", "INSERT INTO app."+order[1-n%2]+" VALUES ()", "COMMIT")
 				l.longestMilliseconds.Store(max(l.longestMilliseconds.Load(), time.Since(began).Milliseconds()))
 				switch {
-				case sqlconn.HasErrno(err, session.ErrnoDeadlock):
+				case sqlconn.HasErrno(err, errno.Deadlock):
 					l.deadlocks.Add(1)
 				case err != nil:
 					t.Error(err)

@@ -11,6 +11,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/dump/session"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -230,7 +231,7 @@ func (s *Snapshot) lock(ctx context.Context, locker *session.Conn, mode string) 
 		killErr := s.control.Exec(ctx, "KILL QUERY "+id)
 		return errors.Join(fmt.Errorf("%w: open transactions prevent LOCK TABLES", errBusy), killErr, <-result)
 	}
-	if sqlconn.HasErrno(err, session.ErrnoLockWaitTimeout, session.ErrnoDeadlock, session.ErrnoInterrupted, flavor.ErrnoOptionPrevents) {
+	if sqlconn.HasErrno(err, errno.LockWaitTimeout, errno.Deadlock, errno.Interrupted, errno.OptionPrevents) {
 		return fmt.Errorf("%w: locking the tables: %w", errBusy, err)
 	}
 	if err != nil {
@@ -262,7 +263,7 @@ var errPreparedXA = fmt.Errorf("%w: it has prepared XA transactions", errBusy)
 // countXA returns the counters of XA statements, or errPreparedXA unless it can rule out a prepared transaction.
 func (s *Snapshot) countXA(ctx context.Context) ([]string, error) {
 	prepared, err := s.control.Rows(ctx, "XA RECOVER")
-	denied := sqlconn.HasErrno(err, session.ErrnoPrivilegeNeeded, session.ErrnoXAFailed)
+	denied := sqlconn.HasErrno(err, errno.PrivilegeNeeded, errno.XAFailed)
 	if err != nil && !denied {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/instance/internal/processlist"
 	"cnmsql.co/operator/instance/internal/timezone"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -46,7 +47,7 @@ func (c *copier) checkEmpty(ctx context.Context) error {
 func (c *copier) relax(ctx context.Context) error {
 	for _, v := range loadSettings {
 		old, err := c.target.Value(ctx, "SELECT @@global."+v.Name+" + 0")
-		if sqlconn.HasErrno(err, flavor.ErrnoUnknownVariable) {
+		if sqlconn.HasErrno(err, errno.UnknownVariable) {
 			continue
 		}
 		if err == nil {
@@ -168,7 +169,7 @@ func (c *copier) setPosition(ctx context.Context, position gtid.Set) error {
 	case c.dialect.IsMariaDB():
 		err = c.target.Exec(ctx, flavor.SetGlobal("gtid_slave_pos", quoted))
 	default:
-		if err = c.resetBinaryLog(ctx, "RESET BINARY LOGS AND GTIDS"); sqlconn.HasErrno(err, flavor.ErrnoSyntax) {
+		if err = c.resetBinaryLog(ctx, "RESET BINARY LOGS AND GTIDS"); sqlconn.HasErrno(err, errno.Syntax) {
 			err = c.resetBinaryLog(ctx, "RESET MASTER")
 		}
 		if err == nil {

@@ -10,6 +10,7 @@ import (
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 )
@@ -47,7 +48,7 @@ func readAbilities(ctx context.Context, s *session.Conn, d session.Dialect) (abi
 		"SELECT FULL_COLLATION_NAME FROM information_schema.COLLATION_CHARACTER_SET_APPLICABILITY",
 	} {
 		rows, err := s.Rows(ctx, query)
-		if err != nil && !sqlconn.HasErrno(err, flavor.ErrnoUnknownColumn) {
+		if err != nil && !sqlconn.HasErrno(err, errno.UnknownColumn) {
 			return a, fmt.Errorf("listing the collations: %w", err)
 		}
 		for _, r := range rows {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/internal/dump/schema"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 )
@@ -26,10 +27,9 @@ var (
 
 // createTable creates the copy of a table, if necessary without the options that InnoDB ignored in the original.
 func (w *Writer) createTable(ctx context.Context, t *Table, o LoadOptions) error {
-	const errnoCannotCreate, errnoIllegalOption, errnoRowTooLarge, errnoCreateOption = 1005, 1031, 1118, 1478
 	create := t.create(o.To, o.Checks)
 	err := schema.CreateTable(ctx, w.session, o.To.Schema, create)
-	if sqlconn.HasErrno(err, errnoCannotCreate, errnoIllegalOption, errnoCreateOption) {
+	if sqlconn.HasErrno(err, errno.CannotCreateTable, errno.IllegalEngineOption, errno.IllegalCreateOption) {
 		var dropped []string
 		create = tableOptions.Replace(create, func(line []string) string {
 			return ignoredOption.Replace(line[0], func(m []string) string {
@@ -41,7 +41,7 @@ func (w *Writer) createTable(ctx context.Context, t *Table, o LoadOptions) error
 			o.Skipped(schema.Skipped{Kind: SkippedOption, Name: t.Name.String(), Reason: "innodb_strict_mode refuses" + strings.Join(dropped, "") + ", which was left out"})
 		}
 	}
-	if sqlconn.HasErrno(err, errnoRowTooLarge) {
+	if sqlconn.HasErrno(err, errno.RowTooLarge) {
 		return fmt.Errorf("%w: %w", ErrNotStrict, err)
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/dump/session"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -74,7 +75,6 @@ func (w *Writer) readTies(ctx context.Context, name schema.Name) (*Table, error)
 
 // addInOrder adds the routines, then each view after those that it uses, then the events.
 func (w *Writer) addInOrder(ctx context.Context, all *Definitions, programs []Program) error {
-	const errnoInvalidView = 1356
 	var views []StoredObject
 	var events []Program
 	byName := map[schema.Name]Program{}
@@ -88,7 +88,7 @@ func (w *Writer) addInOrder(ctx context.Context, all *Definitions, programs []Pr
 			if err != nil {
 				return fmt.Errorf("reading the definition of %s: %w", p, err)
 			}
-			if _, err := w.Rows(ctx, "SHOW COLUMNS FROM "+p.Name.String()); sqlconn.HasErrno(err, errnoInvalidView) {
+			if _, err := w.Rows(ctx, "SHOW COLUMNS FROM "+p.Name.String()); sqlconn.HasErrno(err, errno.InvalidView) {
 				all.InvalidViews = append(all.InvalidViews, p.Name)
 			}
 			views, byName[p.Name] = append(views, StoredObject{Kind: p.Kind, Database: p.Name.Schema, Name: p.Name.Name, Create: []byte(text)}), p

@@ -10,12 +10,11 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
 const (
-	// errnoBinlogInUse is how MariaDB 12.3 refuses to reset a binary log that a session reads.
-	errnoBinlogInUse = 4243
 	// resetRetry is shorter than a killed replica takes to reconnect. An account with CONNECTION ADMIN cannot be refused.
 	resetRetry = time.Millisecond
 	// resetTimeout bounds the retries of one statement.
@@ -76,7 +75,7 @@ func (r reset) withoutReaders(ctx context.Context, statement string) error {
 			return err
 		}
 		err := r.exec(ctx, statement)
-		if sqlconn.Errno(err) != errnoBinlogInUse || time.Since(began) > resetTimeout || !clock.Sleep(ctx, resetRetry) {
+		if sqlconn.Errno(err) != errno.BinlogInUse || time.Since(began) > resetTimeout || !clock.Sleep(ctx, resetRetry) {
 			return err
 		}
 	}
@@ -99,7 +98,7 @@ func (r reset) readers(ctx context.Context) (ids []uint64, err error) {
 func (r reset) killReaders(ctx context.Context) error {
 	ids, err := r.readers(ctx)
 	for _, id := range ids {
-		if err := r.exec(ctx, r.d.Sessions.Kill(id)); err != nil && sqlconn.Errno(err) != flavor.ErrnoUnknownThread {
+		if err := r.exec(ctx, r.d.Sessions.Kill(id)); err != nil && sqlconn.Errno(err) != errno.UnknownThread {
 			return fmt.Errorf("killing a reader of the binary log: %w", err)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -158,7 +159,7 @@ func (l *List) Kill(ctx context.Context, id uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, l.Timeout)
 	defer cancel()
 	_, err := l.DB.ExecContext(ctx, l.SQL.Kill(id))
-	if err == nil || sqlconn.Errno(err) == flavor.ErrnoUnknownThread {
+	if err == nil || sqlconn.Errno(err) == errno.UnknownThread {
 		return nil
 	}
 	return fmt.Errorf("killing a session: %w", err)
@@ -207,7 +208,7 @@ func (l *List) killTogether(ctx context.Context, batch []Session) error {
 	bounded, cancel := context.WithTimeout(ctx, l.Timeout)
 	defer cancel()
 	switch _, err := l.DB.ExecContext(bounded, strings.Join(statements, ";")); {
-	case sqlconn.HasErrno(err, flavor.ErrnoUnknownThread):
+	case sqlconn.HasErrno(err, errno.UnknownThread):
 		return l.killEach(ctx, batch)
 	case err != nil:
 		return fmt.Errorf("killing %d sessions: %w", len(batch), err)

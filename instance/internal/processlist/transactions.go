@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"fmt"
 
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/innodbstatus"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
@@ -29,7 +30,7 @@ func Transactions(ctx context.Context, q sqlconn.Querier) (map[uint64]Transactio
 		open = append(open, t)
 		return err
 	})
-	if sqlconn.HasErrno(err, innodbstatus.ErrnoCannotConvert) {
+	if sqlconn.HasErrno(err, errno.CannotConvert) {
 		err = sqlconn.Each(ctx, q, innodbstatus.Query, func(rows *sql.Rows) (err error) {
 			var engine, name, status string
 			if err = rows.Scan(&engine, &name, &status); err == nil {

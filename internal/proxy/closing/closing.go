@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/internal/proxy/wire"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // Reason is the label of cnmsql_proxy_sessions_closed_total.
@@ -73,17 +74,17 @@ func (e *Error) Error() string { return fmt.Sprintf("%s (%s)", e.Detail, e.Reaso
 func (e *Error) ForClient() *wire.Error {
 	number, has := numbers[e.Reason]
 	if !has {
-		number = wire.CodeAbortedConnection
+		number = errno.AbortedConnection
 	}
 	return &wire.Error{Code: number, State: "08S01", Message: "cnmsql proxy: " + e.Error()}
 }
 
 var numbers = map[Reason]wire.Code{
-	Password:           wire.CodeAccessDenied,
-	NoPrimary:          wire.CodeServerShutdown,
-	ManagerOutdated:    wire.CodeNotSupported,
-	TooManyConnections: wire.CodeTooManyConnections,
-	MalformedPacket:    wire.CodeMalformedPacket,
-	OversizedPacket:    wire.CodePacketTooLarge,
-	SlowClient:         wire.CodeReadTimeout,
+	Password:           errno.AccessDenied,
+	NoPrimary:          errno.ServerShutdown,
+	ManagerOutdated:    errno.NotSupported,
+	TooManyConnections: errno.TooManyConnections,
+	MalformedPacket:    errno.MalformedPacket,
+	OversizedPacket:    errno.PacketTooLarge,
+	SlowClient:         errno.NetReadTimeout,
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/internal/proxy/wire"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // namesLast is how long a server's list of variables is reused: about one drain. A plugin can add variables.
@@ -115,4 +116,4 @@ func (c *Catalog) try(conn *wire.Conn, names []string) error {
 	return nil
 }
 
-var notInSession = []wire.Code{wire.CodeWrongVariableScope, wire.CodeUnknownVariable, wire.CodePrivilegeNeeded}
+var notInSession = []wire.Code{errno.WrongVariableScope, errno.UnknownVariable, errno.PrivilegeNeeded}

@@ -5,6 +5,7 @@ import (
 
 	"cnmsql.co/operator/internal/proxy/closing"
 	"cnmsql.co/operator/internal/proxy/wire"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // clearWarnings uses a table, without which MariaDB keeps those of earlier statements.
@@ -62,7 +63,7 @@ func (s *State) restoreIdentity(c *wire.Conn) error {
 		_, err = c.Query("SET ROLE " + s.dialect.role(s.role.Text))
 	}
 	if err == nil && !s.schema.Null {
-		if _, err = c.Do(wire.InitDB.With(s.schema.Text)); wire.CodeOf(err) == wire.CodeSchemaDenied || wire.CodeOf(err) == wire.CodeUnknownSchema {
+		if _, err = c.Do(wire.InitDB.With(s.schema.Text)); wire.CodeOf(err) == errno.DatabaseDenied || wire.CodeOf(err) == errno.UnknownDatabase {
 			return closing.Because(closing.Setting, "the session can no longer select its schema: %v", err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"cnmsql.co/operator/internal/proxy/closing"
 	"cnmsql.co/operator/internal/proxy/wire"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 type variable struct {
@@ -87,9 +88,9 @@ func setVariable(c *wire.Conn, name string, value wire.Value, otherVersion bool)
 	switch code := wire.CodeOf(err); {
 	case code == 0:
 		return true, err
-	case code == wire.CodeGlobalVariable, code == wire.CodeWrongVariableScope, code == wire.CodeReadOnlyInSession,
-		code == wire.CodeWrongVariableType && otherVersion,
-		code == wire.CodePrivilegeNeeded && name != "sql_log_bin": // which only a session or its routine changes
+	case code == errno.GlobalVariable, code == errno.WrongVariableScope, code == errno.ReadOnlyInSession,
+		code == errno.WrongVariableType && otherVersion,
+		code == errno.PrivilegeNeeded && name != "sql_log_bin": // which only a session or its routine changes
 		return false, nil
 	}
 	return false, closing.Because(closing.Setting, "setting %s on the new primary: %v", name, err)

@@ -12,34 +12,8 @@ var (
 	ErrTooLarge  = errors.New("packet too large")
 )
 
-// Code is a MySQL error number.
-type Code uint16
-
-// The error numbers that the proxy sends or acts on.
-const (
-	CodeTooManyConnections Code = 1040
-	CodeSchemaDenied       Code = 1044
-	CodeAccessDenied       Code = 1045
-	CodeUnknownSchema      Code = 1049
-	CodeTableExists        Code = 1050
-	CodeServerShutdown     Code = 1053
-	CodeKillDenied         Code = 1095
-	CodeAbortedConnection  Code = 1152
-	CodePacketTooLarge     Code = 1153
-	CodeReadTimeout        Code = 1159
-	CodeUnknownVariable    Code = 1193
-	CodeUserConnections    Code = 1203
-	CodeUserLimit          Code = 1226
-	CodePrivilegeNeeded    Code = 1227
-	CodeGlobalVariable     Code = 1229
-	CodeWrongVariableType  Code = 1232
-	CodeNotSupported       Code = 1235
-	CodeWrongVariableScope Code = 1238
-	CodeInterrupted        Code = 1317
-	CodeReadOnlyInSession  Code = 1621
-	CodeMalformedPacket    Code = 1835
-	CodeOfflineMode        Code = 3032
-)
+// Code is a MySQL error number. Package errno names them.
+type Code = uint16
 
 // Error is an ERR packet. One that replaces the greeting has no State.
 type Error struct {

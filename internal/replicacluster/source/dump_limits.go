@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
@@ -19,7 +19,7 @@ type dumpLimits struct {
 func (s *session) dumpLimits(ctx context.Context) (l dumpLimits, err error) {
 	read := func(query string) []string {
 		names, failure := s.column(ctx, query+" ORDER BY 1")
-		if failure != nil && !denied(failure) && !sqlconn.HasErrno(failure, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn) {
+		if failure != nil && !denied(failure) && !sqlconn.HasErrno(failure, errno.NoSuchTable, errno.UnknownColumn) {
 			err = fmt.Errorf("looking for what a dump cannot copy: %w", failure)
 		}
 		return names

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -29,7 +29,7 @@ func (s *session) groupObstacle(ctx context.Context, v variables) (*protocol.Sou
 	roles, err := s.column(ctx, "SELECT MEMBER_ROLE FROM performance_schema.replication_group_members"+
 		" WHERE MEMBER_ID = @@global.server_uuid AND MEMBER_STATE <> 'OFFLINE'")
 	switch {
-	case denied(err), sqlconn.Errno(err) == flavor.ErrnoUnknownColumn:
+	case denied(err), sqlconn.Errno(err) == errno.UnknownColumn:
 		return new(problem(api.ReasonSourceNotDemoted, "the source's role in its replication group is unknown; grant SELECT on performance_schema to "+
 			"this Cluster's account, or on MySQL 5.7 make every member read-only and then force the promotion")), nil
 	case len(roles) > 0 && (roles[0] != "PRIMARY" || !v.on("group_replication_single_primary_mode")):

@@ -6,9 +6,9 @@ import (
 	"regexp"
 	"slices"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -37,7 +37,7 @@ var pluginMember = regexp.MustCompile(`"plugin": ?"([^"]+)"`)
 func (s *session) hostedFacts(ctx context.Context) (f hostedFacts, err error) {
 	read := func(query string) [][]string {
 		rows, failure := sqlconn.Rows(ctx, s.conn, query)
-		if failure != nil && !denied(failure) && !sqlconn.HasErrno(failure, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn) {
+		if failure != nil && !denied(failure) && !sqlconn.HasErrno(failure, errno.NoSuchTable, errno.UnknownColumn) {
 			err = fmt.Errorf("reading the schema mysql: %w", failure)
 		}
 		return rows

@@ -11,6 +11,7 @@ import (
 
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 func TestADoubtfulReadOnlyMustLast(t *testing.T) {
@@ -77,7 +78,7 @@ func TestARemedyThatNeedsACAAlsoNamesRequiredAndItsRisk(t *testing.T) {
 	for _, err := range []error{
 		&tls.CertificateVerificationError{Err: x509.HostnameError{Certificate: &x509.Certificate{}, Host: "shop-mysql"}},
 		&tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}},
-		&mysql.MySQLError{Number: errnoInsecureTransport},
+		&mysql.MySQLError{Number: errno.InsecureTransport},
 	} {
 		gomega.NewWithT(t).Expect(Problem(protocol.SourceAccess{}, err).Message).To(gomega.MatchRegexp("sslMode to REQUIRED.*impersonate"))
 	}

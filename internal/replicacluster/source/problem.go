@@ -15,21 +15,20 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
-)
-
-// Error numbers of the source.
-const (
-	errnoHostBlocked       = 1129
-	errnoHostNotAllowed    = 1130
-	errnoInsecureTransport = 3159
 )
 
 var (
 	// loginErrors: a wrong password or plugin, an expired password, or a locked account.
-	loginErrors = []uint16{flavor.ErrnoAccessDenied, flavor.ErrnoPluginNotLoaded, 1698, 1820, 1862, 3118, 3955, 4150, 4151}
+	loginErrors = []uint16{
+		errno.AccessDenied, errno.PluginNotLoaded, errno.AccessDeniedNoPassword, errno.MustChangePassword,
+		errno.PasswordExpired, errno.AccountLocked, errno.PasswordLock, errno.UserBlocked, errno.AccountLockedMariaDB,
+	}
 	// privilegeErrors: a privilege on a schema, a table, a column or the server is missing.
-	privilegeErrors = []uint16{1044, 1142, 1143, 1227}
+	privilegeErrors = []uint16{
+		errno.DatabaseDenied, errno.TableDenied, errno.ColumnDenied, errno.PrivilegeNeeded,
+	}
 )
 
 // Error is an error that consists of problems with their remedies. It has at least one.
@@ -73,10 +72,10 @@ func Problem(a protocol.SourceAccess, err error) protocol.SourceProblem {
 		return problem(api.ReasonSourceTLS, "TLS with the source %s failed: %v. %s", at, err, remedy)
 	}
 	switch n := sqlconn.Errno(err); {
-	case n == errnoHostNotAllowed:
+	case n == errno.HostNotAllowed:
 		return problem(api.ReasonSourceAccessDenied, "The source %s has no account for this client's address: %v. Create the account as %s.",
 			at, err, flavor.Account(a.User, "%"))
-	case n == errnoHostBlocked:
+	case n == errno.HostBlocked:
 		return problem(api.ReasonSourceAccessDenied, "The source %s blocks this client: %v. Flush its host cache.", at, err)
 	case slices.Contains(loginErrors, n):
 		return problem(api.ReasonSourceAccessDenied, "The source %s rejects the user %s: %v. Check connectionParameters.user and the password's Secret. "+
@@ -109,7 +108,7 @@ func tlsRemedy(err error) string {
 		return "Set sslRootCert to the CA that signed the source's certificate, and check that the certificate has not expired." + withoutCA
 	case errors.Is(err, mysql.ErrNoTLS):
 		return "Enable TLS on the source, or set connectionParameters.sslMode to DISABLED and remove sslRootCert. All data then travels unencrypted."
-	case sqlconn.Errno(err) == errnoInsecureTransport:
+	case sqlconn.Errno(err) == errno.InsecureTransport:
 		return "The source requires TLS: set connectionParameters.sslMode to VERIFY_IDENTITY, with sslRootCert." + withoutCA
 	// An alert of the server, or the plain error with which MySQL 5.7 cuts a handshake short.
 	case record, op != nil && op.Op == "remote error", errors.Is(err, io.ErrUnexpectedEOF):

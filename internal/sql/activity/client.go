@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // ClientArguments make the client print escaped rows at once, and continue after an error. The database marks the
@@ -29,7 +31,7 @@ type Error struct {
 func (e *Error) Error() string { return fmt.Sprintf("error %d: %s", e.Number, e.Message) }
 
 // disconnected reports whether the number is one of the client's own, or MySQL's for an idle timeout.
-func (e *Error) disconnected() bool { return e.Number/1000 == 2 || e.Number == 4031 }
+func (e *Error) disconnected() bool { return e.Number/1000 == 2 || e.Number == int(errno.IdleTimeout) }
 
 // row is a result row without its tag. A missing or NULL column is empty, or 0.
 type row []string

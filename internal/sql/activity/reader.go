@@ -11,6 +11,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/innodbstatus"
 )
 
@@ -88,7 +89,7 @@ func (r *Reader) overview() (statements []string) {
 // from InnoDB's status, and the readers from the performance schema.
 func (r *Reader) transactions(got *results, s *Sample) ([]Transaction, error) {
 	open := got.transactions()
-	n := slices.IndexFunc(got.failed, func(e *Error) bool { return e.Number == innodbstatus.ErrnoCannotConvert })
+	n := slices.IndexFunc(got.failed, func(e *Error) bool { return e.Number == int(errno.CannotConvert) })
 	if n < 0 || len(open) > 0 {
 		return open, nil
 	}

@@ -17,8 +17,6 @@ const (
 	Query = "SHOW ENGINE INNODB STATUS"
 	// Engine is the first column of that row.
 	Engine = "InnoDB"
-	// ErrnoCannotConvert is the error of INNODB_TRX.
-	ErrnoCannotConvert = 3854
 )
 
 // Transaction is an open transaction of a session.

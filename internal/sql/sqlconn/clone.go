@@ -3,12 +3,8 @@ package sqlconn
 import (
 	"regexp"
 	"strconv"
-)
 
-const (
-	// ErrnoDonorBusy is the CloneErrno of a donor that is serving another clone.
-	ErrnoDonorBusy = 3634
-	errnoDonor     = 3862
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // donorError finds the donor's error number, which the server reports only inside its own error's text.
@@ -17,7 +13,7 @@ var donorError = regexp.MustCompile(`: (\d+) : `)
 // CloneErrno is Errno for CLONE INSTANCE. If the donor failed, it returns the donor's error number.
 func CloneErrno(err error) uint16 {
 	number := Errno(err)
-	if number != errnoDonor {
+	if number != errno.CloneDonor {
 		return number
 	}
 	if match := donorError.FindStringSubmatch(err.Error()); match != nil {

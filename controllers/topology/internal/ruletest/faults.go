@@ -7,6 +7,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // Crash kills an instance's server. Its manager reports that, and releases the lease.
@@ -77,7 +78,7 @@ func (w *World) FailsToStart(n int) *World {
 // DuplicateKey stops a replica's applier with error 1062. It still receives and acknowledges.
 func (w *World) DuplicateKey(n int) *World {
 	r := w.Inst(n).Report.MySQL.Replication
-	r.SQLRunning, r.SQLErrno, r.SQLError = false, 1062, "Duplicate entry"
+	r.SQLRunning, r.SQLErrno, r.SQLError = false, int(errno.DuplicateEntry), "Duplicate entry"
 	w.Inst(n).Pod.Ready = false
 	return w
 }
@@ -97,7 +98,7 @@ func (w *World) CannotConnect(n int) *World {
 	r := w.Inst(n).Report
 	r.ReadAt, r.Server.Since = Now, Now.Add(-time.Hour)
 	r.MySQL.Replication.Connected, r.MySQL.Replication.HeartbeatAgeMillis = false, 60_000
-	r.MySQL.Replication.IOErrno, r.MySQL.Replication.IOError = 2003, "This was attempt 60/100, with a delay of 1 seconds between attempts. Message: Can't connect"
+	r.MySQL.Replication.IOErrno, r.MySQL.Replication.IOError = int(errno.HostConnect), "This was attempt 60/100, with a delay of 1 seconds between attempts. Message: Can't connect"
 	return w
 }
 

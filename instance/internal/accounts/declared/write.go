@@ -10,17 +10,21 @@ import (
 	"cnmsql.co/operator/instance/flavor/grantsql"
 	"cnmsql.co/operator/instance/internal/accounts/plan"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
 // transient are the errors for a server that shuts down, a lock wait timeout, a deadlock, a killed query or session,
 // and a commit that a replication group refused or rolled back.
-var transient = []uint16{1053, 1205, 1213, 1317, 1927, 3100, 3101}
+var transient = []uint16{
+	errno.ServerShutdown, errno.LockWaitTimeout, errno.Deadlock, errno.Interrupted, errno.ConnectionKilled,
+	errno.ReplicationHook, errno.RolledBackAtCommit,
+}
 
 // classify adds ErrBusy to every error except the server's verdict on a statement.
 func classify(err error) error {
-	errno := sqlconn.Errno(err)
-	if err == nil || errors.Is(err, ErrBusy) || errno != 0 && !slices.Contains(transient, errno) {
+	number := sqlconn.Errno(err)
+	if err == nil || errors.Is(err, ErrBusy) || number != 0 && !slices.Contains(transient, number) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", ErrBusy, err)

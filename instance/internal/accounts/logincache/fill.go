@@ -10,12 +10,12 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/accounts/plan"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
 const (
-	loginTimeout            = 5 * time.Second
-	errnoTooManyConnections = 1040
+	loginTimeout = 5 * time.Second
 
 	readAccounts = "SELECT User, Host, plugin = '" + flavor.AuthPlugin + "' AND ssl_type = '' AND max_connections = 0 " +
 		"AND NOT @@global.require_secure_transport FROM mysql.user LIMIT 1000000"
@@ -80,7 +80,7 @@ func (f *Filler) try(ctx context.Context, l Login, r route, accounts []account) 
 	}
 	err := r.logIn(ctx, l)
 	// The server caches the password before it checks offline_mode and the account's limits.
-	if n := sqlconn.Errno(err); n != 0 && n != errnoTooManyConnections {
+	if n := sqlconn.Errno(err); n != 0 && n != errno.TooManyConnections {
 		return nil
 	}
 	return err

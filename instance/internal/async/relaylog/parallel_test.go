@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // The parallel applier is optimistic: it runs dependent transactions at once, and repeats those that fail. The manager
@@ -45,8 +46,7 @@ func TestTheParallelApplierReportsOnlyRealErrors(t *testing.T) {
 	eventually(t, "the replica has received everything", func() bool { return replica.read(t).Held().Equal(primary.read(t).Executed) })
 	check(t, replica.guard.StartReplicaSQL(t.Context()))
 	eventually(t, "the applier has stopped", func() bool { return !replica.read(t).Replication.SQLRunning })
-	const duplicateKey = 1062
-	if m := replica.read(t); m.Replication.SQLErrno != duplicateKey || !m.Executed.Equal(all) || replica.rows(t) != "1" {
+	if m := replica.read(t); m.Replication.SQLErrno != int(errno.DuplicateEntry) || !m.Executed.Equal(all) || replica.rows(t) != "1" {
 		t.Errorf("executed %s of %s, with %s rows: %+v", m.Executed, all, replica.rows(t), m.Replication)
 	}
 }

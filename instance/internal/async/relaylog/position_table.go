@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // A MariaDB applier writes to mysql.gtid_slave_pos in every transaction, and a dump of the schema mysql drops and recreates
@@ -29,8 +30,6 @@ const (
 		" server_id INT UNSIGNED NOT NULL, seq_no BIGINT UNSIGNED NOT NULL, PRIMARY KEY (domain_id, sub_id)) ENGINE=InnoDB"
 	listWorkers = "SELECT ID, DB, STATE, LEFT(INFO_BINARY, 100) AS INFO FROM information_schema.PROCESSLIST WHERE USER = 'system user'"
 
-	// errnoPositionUpdate stops an applier that cannot write to the table.
-	errnoPositionUpdate = 1942
 	// repairInterval is how often the Guard looks for a new read.
 	repairInterval = 250 * time.Millisecond
 )
@@ -101,8 +100,8 @@ func (g *Guard) resumeApplier(ctx context.Context, p *positionRepair) error {
 		return err
 	}
 	// A worker may have run the dump's CREATE TABLE after an earlier transaction failed. The server reports either error.
-	errno := p.read.Replication.SQLErrno
-	worthARetry := (errno == errnoPositionUpdate || errno == errnoPriorCommit) && !p.retriedAt.Equal(p.read.Executed)
+	number := p.read.Replication.SQLErrno
+	worthARetry := (number == int(errno.PositionUpdate) || number == int(errno.PriorCommitFailed)) && !p.retriedAt.Equal(p.read.Executed)
 	if p.due = p.due || len(tables) == 0 || worthARetry; !p.due {
 		return nil
 	}

@@ -4,21 +4,18 @@ import (
 	"context"
 	"fmt"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // If a local transaction is logged just before a commit group of MariaDB's parallel applier, only the transactions up to
 // its number fail. The later ones commit, and the position looks intact although data is missing.
 
-// errnoPriorCommit is the error of a worker whose predecessor has failed.
-const errnoPriorCommit = 1964
-
 // mayHaveSkipped reports whether the applier has failed in that way, at a position that has not been checked.
 func (g *Guard) mayHaveSkipped(m *protocol.MySQL) bool {
 	r, checked := m.Replication, g.withoutData.unskipped.Load()
-	return applierFailed(m) && (r.SQLErrno == flavor.ErrnoOutOfOrder || r.SQLErrno == errnoPriorCommit) &&
+	return applierFailed(m) && (r.SQLErrno == int(errno.OutOfOrder) || r.SQLErrno == int(errno.PriorCommitFailed)) &&
 		(checked == nil || !checked.Equal(m.Executed)) && g.onlyReplicates(m)
 }
 

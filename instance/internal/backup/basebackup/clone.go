@@ -16,6 +16,7 @@ import (
 	"cnmsql.co/operator/instance/internal/copyrate"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -27,15 +28,6 @@ const (
 	// stallTimeout is how long a clone may go without copying a byte.
 	stallTimeout = time.Hour
 	progressPoll = 500 * time.Millisecond
-)
-
-// Error numbers of the server.
-const (
-	errAccessDenied  = 1045
-	errDonorVersion  = 3864
-	errDonorPlatform = 3866
-	errPluginMatch   = 3870
-	errDiskSpace     = 3873
 )
 
 // clone copies the donor into copyDir, through an empty server that is thrown away.
@@ -56,7 +48,7 @@ func (b *taker) clone(ctx context.Context) error {
 			return nil
 		}
 		number := sqlconn.CloneErrno(err)
-		if number != sqlconn.ErrnoDonorBusy {
+		if number != errno.CloneDonorBusy {
 			failures++
 		}
 		if final := b.giveUp(err, number, failures); final != nil {
@@ -75,15 +67,15 @@ func (b *taker) clone(ctx context.Context) error {
 func (b *taker) giveUp(err error, number uint16, failures int) error {
 	donor := b.job.Donor.Instance
 	switch {
-	case number == errDiskSpace:
+	case number == errno.CloneDiskSpace:
 		return protocol.Failf(protocol.CauseVolumeFull, "cloning %s: %v; raise jobTemplate.scratch.size", donor, err)
-	case number == errDonorPlatform:
+	case number == errno.ClonePlatform:
 		return protocol.Failf(protocol.CauseIncompatibleServer,
 			"cloning %s: %v; the Job must run on the donor's CPU architecture: set kubernetes.io/arch in jobTemplate.nodeSelector", donor, err)
-	case number >= errDonorVersion && number <= errPluginMatch:
+	case number >= errno.CloneVersion && number <= errno.ClonePluginMatch:
 		return protocol.Failf(protocol.CauseIncompatibleServer,
 			"cloning %s: %v; the donor must run with the Cluster's current image and spec.mysql settings", donor, err)
-	case number == 0, number == errAccessDenied, failures >= cloneAttempts:
+	case number == 0, number == errno.AccessDenied, failures >= cloneAttempts:
 		// Without a number, the connection to our own server is lost.
 		return protocol.Failf(protocol.CauseCloneFailed, "cloning %s: %v", donor, err)
 	}

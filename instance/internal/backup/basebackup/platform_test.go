@@ -6,10 +6,11 @@ import (
 	"testing"
 
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 func TestACloneAcrossArchitecturesFailsAtOnceWithTheRemedy(t *testing.T) {
-	err := (&taker{}).giveUp(errors.New("Clone Donor platform: x86_64 is different from Recipient platform: aarch64"), errDonorPlatform, 1)
+	err := (&taker{}).giveUp(errors.New("Clone Donor platform: x86_64 is different from Recipient platform: aarch64"), errno.ClonePlatform, 1)
 	if protocol.CauseOf(err) != protocol.CauseIncompatibleServer || !strings.Contains(err.Error(), "kubernetes.io/arch in jobTemplate.nodeSelector") {
 		t.Errorf("got %v", err)
 	}

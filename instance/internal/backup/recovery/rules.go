@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // rules are the settings of a replay that override those of the recovering Cluster. This file is pure.
@@ -58,11 +59,11 @@ func option(variable, value string) string {
 
 // relaxed returns the next rules to try for a refused DDL statement. Repeated calls end with false.
 func (r rules) relaxed(stop *stopped) (rules, bool) {
-	const errNoSuchGrant, partialRevokes = 1141, "partial_revokes"
+	const partialRevokes = "partial_revokes"
 	switch allowed := r.flavor.Allow(r.engines, stop.errno, stop.message); {
 	case allowed != r.engines:
 		r.engines, r.sourceEngines = allowed, r.flavor.Allow(r.sourceEngines, stop.errno, stop.message)
-	case stop.errno == errNoSuchGrant && slices.Contains(r.flavor.Recorded, partialRevokes):
+	case stop.errno == errno.NoSuchGrant && slices.Contains(r.flavor.Recorded, partialRevokes):
 		if r.settings[partialRevokes] == "ON" {
 			return r, false
 		}
@@ -91,17 +92,18 @@ type stopped struct {
 // mayLackSpace reports whether a full volume gives this error. The volume does not show it: a failed ALTER TABLE frees its
 // space at once.
 func (s *stopped) mayLackSpace() bool {
-	const errWrite, errDiskFull, errWriteFile, errEngine, errTableFull, errTemporaryFile, errDiskFullNoWait = 3, 1021, 1026, 1030, 1114, 1878, 3675
-	return slices.Contains([]uint16{errWrite, errDiskFull, errWriteFile, errEngine, errTableFull, errTemporaryFile, errDiskFullNoWait}, s.errno)
+	return slices.Contains([]uint16{
+		errno.Write, errno.DiskFull, errno.WriteFile, errno.StorageEngine, errno.TableFull, errno.TemporaryFileWrite,
+		errno.DiskFullNoWait,
+	}, s.errno)
 }
 
 // lacksRowOf returns the table for which the applier found no row to change, or one in the way, if it is among the
 // candidates. The server names the table only in the message, which is never translated.
 func (s *stopped) lacksRowOf(candidates []Table) (Table, bool) {
-	const errNoRow, errDuplicate = 1032, 1062
 	for _, t := range candidates {
 		named := strings.Contains(s.message, " event on table "+t.String()+";")
-		if named && (s.errno == errNoRow || s.errno == errDuplicate) && !strings.Contains(t.String(), ",") {
+		if named && (s.errno == errno.RowNotFound || s.errno == errno.DuplicateEntry) && !strings.Contains(t.String(), ",") {
 			return t, true
 		}
 	}

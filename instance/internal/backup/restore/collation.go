@@ -6,20 +6,19 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/dump"
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 // altered is the name of a marker table that exists while a database may have another collation than its own. Its
 // comment is the database, and its collation the one to return to.
-func (r *restorer) altered() dump.Name {
-	return dump.Name{Schema: protocol.RestoreLedger, Name: "collation_" + r.job.ID}
+func (r *restorer) altered() schema.Name {
+	return schema.Name{Schema: protocol.RestoreLedger, Name: "collation_" + r.job.ID}
 }
 
 // define is patiently for a statement that creates a stored program. The program's parameters and variables get the
 // collation of its database, which therefore has the original one for that moment.
-func (p *primary) define(ctx context.Context, what, database string, d dump.Definition, create func() error) error {
+func (p *primary) define(ctx context.Context, what, database string, d schema.Definition, create func() error) error {
 	return p.patiently(ctx, what, func() error {
 		own, err := p.Collation(ctx, database)
 		if err != nil {

@@ -22,7 +22,7 @@ func (s *preparation) findLost(ctx context.Context, m move) error {
 		}
 	}
 	var live, restored []schema.Column
-	for table, columns := range map[dump.Name]*[]schema.Column{m.final: &live, m.ready: &restored} {
+	for table, columns := range map[schema.Name]*[]schema.Column{m.final: &live, m.ready: &restored} {
 		err := s.patiently(ctx, "reading "+table.String(), func() (err error) {
 			*columns, err = s.Columns(ctx, table)
 			return err

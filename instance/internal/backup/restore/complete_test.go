@@ -13,6 +13,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -78,7 +79,7 @@ func replaceUnderInsertsIssuesNoIDTwice(t *testing.T, w *world) {
 	var group errgroup.Group
 	group.Go(func() error {
 		for i := 0; writing.Err() == nil; i++ {
-			if err := client.Exec(t.Context(), fmt.Sprintf("INSERT INTO app.t%d VALUES ()", i%count)); err != nil && !sqlconn.HasErrno(err, errnoDeadlock) {
+			if err := client.Exec(t.Context(), fmt.Sprintf("INSERT INTO app.t%d VALUES ()", i%count)); err != nil && !sqlconn.HasErrno(err, errno.Deadlock) {
 				return err
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"math/big"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 )
 
 // A counter that is in use gets a reserve of leastReserve values plus those of reserveTime, because MariaDB cannot
@@ -70,7 +70,7 @@ func (c counter) after(other counter, reserve int64) (counter, bool) {
 }
 
 // statement gives a table this counter.
-func (c counter) statement(table dump.Name) string {
+func (c counter) statement(table schema.Name) string {
 	if c.sequence {
 		return fmt.Sprintf("DO SETVAL(%s, %s, 0, %d)", table, c.next, c.round)
 	}

@@ -9,22 +9,22 @@ import (
 	"strings"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 )
 
 // usage is how clients have used the counters of the destinations since the Job started.
 type usage struct {
-	counters map[dump.Name]counter
+	counters map[schema.Name]counter
 	at       time.Time
 	// reserves has the largest reserve that a counter has needed.
-	reserves map[dump.Name]int64
+	reserves map[schema.Name]int64
 }
 
 // firstValue is where the counter of a restored table stood when it was published.
 type firstValue struct {
-	Table dump.Name `json:"table"`
-	Old   replaced  `json:"old"`
-	Next  *big.Int  `json:"next"`
+	Table schema.Name `json:"table"`
+	Old   replaced    `json:"old"`
+	Next  *big.Int    `json:"next"`
 }
 
 var integerBits = map[string]uint{"tinyint": 8, "smallint": 16, "mediumint": 24, "int": 32}
@@ -38,8 +38,8 @@ func integer(text string) *big.Int {
 }
 
 // readCounters returns the counters of those of some tables that exist and have one.
-func (p *primary) readCounters(ctx context.Context, tables []dump.Name) (map[dump.Name]counter, error) {
-	all := map[dump.Name]counter{}
+func (p *primary) readCounters(ctx context.Context, tables []schema.Name) (map[schema.Name]counter, error) {
+	all := map[schema.Name]counter{}
 	for _, name := range tables {
 		c, err := p.readCounter(ctx, name)
 		if err != nil {
@@ -53,7 +53,7 @@ func (p *primary) readCounters(ctx context.Context, tables []dump.Name) (map[dum
 }
 
 // readCounter returns the zero value for a table without a counter.
-func (p *primary) readCounter(ctx context.Context, name dump.Name) (counter, error) {
+func (p *primary) readCounter(ctx context.Context, name schema.Name) (counter, error) {
 	table, err := p.Rows(ctx, "SELECT TABLE_TYPE, AUTO_INCREMENT FROM information_schema.TABLES WHERE "+name.Condition())
 	if err != nil || len(table) == 0 {
 		return counter{}, err
@@ -80,12 +80,12 @@ func (p *primary) readCounter(ctx context.Context, name dump.Name) (counter, err
 }
 
 // watchCounters reads the counters of live tables, and notes which have moved since the last reading.
-func (p *primary) watchCounters(ctx context.Context, tables []dump.Name) error {
+func (p *primary) watchCounters(ctx context.Context, tables []schema.Name) error {
 	counters, err := p.readCounters(ctx, tables)
 	if err != nil {
 		return err
 	}
-	now := usage{counters: counters, at: time.Now(), reserves: map[dump.Name]int64{}}
+	now := usage{counters: counters, at: time.Now(), reserves: map[schema.Name]int64{}}
 	for name, c := range counters {
 		if earlier, known := p.usage.counters[name]; known {
 			now.reserves[name] = max(p.usage.reserves[name], c.reserve(earlier, now.at.Sub(p.usage.at)))
@@ -98,7 +98,7 @@ func (p *primary) watchCounters(ctx context.Context, tables []dump.Name) error {
 // raiseCounters moves the counters of the restored tables past those of the tables that they replace. An exact
 // restore only reads them.
 func (p *primary) raiseCounters(ctx context.Context, y *layout) (first []firstValue, err error) {
-	var live, ready []dump.Name
+	var live, ready []schema.Name
 	for _, m := range y.moves {
 		if m.replaces() {
 			live, ready = append(live, m.final), append(ready, m.ready)
@@ -139,9 +139,9 @@ func (p *primary) raiseCounters(ctx context.Context, y *layout) (first []firstVa
 // checkCounters finds the replaced tables that issued values beyond the first of their successors, and raises those.
 func (f *finishing) checkCounters(ctx context.Context) error {
 	for _, first := range f.plan.Counters {
-		var all map[dump.Name]counter
+		var all map[schema.Name]counter
 		err := f.patiently(ctx, "checking the counter of "+first.Table.String(), func() (err error) {
-			all, err = f.readCounters(ctx, slices.Compact([]dump.Name{first.Old.Aside, first.Old.Kept, first.Table}))
+			all, err = f.readCounters(ctx, slices.Compact([]schema.Name{first.Old.Aside, first.Old.Kept, first.Table}))
 			return err
 		})
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 )
 
@@ -52,7 +52,7 @@ func (s *preparation) findPrivileged(ctx context.Context) error {
 }
 
 // runsAs returns the user name of a program's definer, or "" if it runs as its invoker.
-func runsAs(d dump.Definition) string {
+func runsAs(d schema.Definition) string {
 	r := sqltoken.ParseMode(d.SQLMode).Reader(string(d.Text))
 	if !r.SkipPast("DEFINER", "=") {
 		return ""

@@ -10,6 +10,8 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -36,7 +38,7 @@ var errSchemaChanged = errors.New("a client changed the schema while the tables 
 
 // readFormer reads the destinations, without what the restore has put there.
 func (p *primary) readFormer(ctx context.Context, placeholders []move) (*former, error) {
-	own := func(table dump.Name) bool {
+	own := func(table schema.Name) bool {
 		return strings.HasPrefix(table.Name, incomingPrefix(p.job.ID)) || slices.ContainsFunc(placeholders, func(m move) bool { return m.final == table })
 	}
 	f, databases := &former{options: map[string]string{}, collations: map[string]string{}}, p.job.Destinations()
@@ -49,7 +51,7 @@ func (p *primary) readFormer(ctx context.Context, placeholders []move) (*former,
 		}
 		for _, name := range databases {
 			shown, err := p.Rows(ctx, "SHOW CREATE DATABASE "+flavor.Identifier(name))
-			if sqlconn.HasErrno(err, flavor.ErrnoUnknownDatabase) {
+			if sqlconn.HasErrno(err, errno.UnknownDatabase) {
 				continue
 			} else if err != nil {
 				return err

@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/internal/dump"
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/scheduler/eventstate"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -24,7 +25,7 @@ const (
 
 type programKey struct {
 	kind string
-	name dump.Name
+	name schema.Name
 }
 
 // keyOf identifies a program. Only the name of a view is case-sensitive.
@@ -45,7 +46,7 @@ func byKey(programs []dump.Program) map[programKey]dump.Program {
 
 // changedPrograms returns the live programs to remove and the recovered ones to create, each in the given order. An
 // event whose recovered status is uncertain stays if only that differs.
-func changedPrograms(live, recovered []dump.Program, uncertain []dump.Name) (remove, create []dump.Program) {
+func changedPrograms(live, recovered []dump.Program, uncertain []schema.Name) (remove, create []dump.Program) {
 	have, want := byKey(live), byKey(recovered)
 	same := func(key programKey) bool {
 		then := want[key]
@@ -68,7 +69,7 @@ func statementOn(p dump.Program, text string, modes ...string) dump.Program {
 	if strings.HasPrefix(p.Kind, "PACKAGE") {
 		modes = append(modes, "ORACLE")
 	}
-	return dump.Program{Kind: p.Kind, Name: p.Name, Definition: dump.Definition{
+	return dump.Program{Kind: p.Kind, Name: p.Name, Definition: schema.Definition{
 		Text: []byte(text), Client: "utf8mb4", Collation: "utf8mb4_bin", TimeZone: schema.UTC, SQLMode: strings.Join(modes, ","),
 	}}
 }
@@ -96,7 +97,7 @@ func (p *primary) readRoutineGrants(ctx context.Context, programs []dump.Program
 	}
 	var grants []dump.Program
 	for _, r := range rows {
-		routine, grantee := dump.Program{Kind: r[0], Name: dump.Name{Schema: r[1], Name: r[2]}}, flavor.Identifier(r[3])
+		routine, grantee := dump.Program{Kind: r[0], Name: schema.Name{Schema: r[1], Name: r[2]}}, flavor.Identifier(r[3])
 		if isRole := mariadb && r[4] == ""; !isRole {
 			grantee += "@" + flavor.Quote(r[4])
 		}
@@ -113,7 +114,7 @@ func (p *primary) readRoutineGrants(ctx context.Context, programs []dump.Program
 // enableRunningEvents gives the events among a server's programs the status that they had on its primary. Replication
 // disables every event, so that takes the primary's record. It returns the events about which the record is not
 // conclusive, which stay disabled.
-func enableRunningEvents(ctx context.Context, db *sql.DB, d *flavor.Dialect, programs []dump.Program) (uncertain []dump.Name, err error) {
+func enableRunningEvents(ctx context.Context, db *sql.DB, d *flavor.Dialect, programs []dump.Program) (uncertain []schema.Name, err error) {
 	if !slices.ContainsFunc(programs, func(p dump.Program) bool { return p.Kind == kindEvent }) {
 		return nil, nil
 	}
@@ -123,7 +124,7 @@ func enableRunningEvents(ctx context.Context, db *sql.DB, d *flavor.Dialect, pro
 	}
 	err = sqlconn.Each(ctx, db, eventstate.List, func(rows *sql.Rows) error {
 		e, err := eventstate.Scan(rows.Scan)
-		name := dump.Name{Schema: e.Name[0], Name: e.Name[1]}
+		name := schema.Name{Schema: e.Name[0], Name: e.Name[1]}
 		i := slices.IndexFunc(programs, func(p dump.Program) bool { return p.Kind == kindEvent && p.Name == name })
 		if err != nil || i < 0 {
 			return err
@@ -148,7 +149,7 @@ func enableRunningEvents(ctx context.Context, db *sql.DB, d *flavor.Dialect, pro
 func readEventRecord(ctx context.Context, db *sql.DB, d *flavor.Dialect) (record *eventstate.Record, err error) {
 	var own, text sql.NullString
 	err = db.QueryRowContext(ctx, d.Events.ReadRecord).Scan(&own, &text)
-	absent := errors.Is(err, sql.ErrNoRows) || sqlconn.HasErrno(err, flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable)
+	absent := errors.Is(err, sql.ErrNoRows) || sqlconn.HasErrno(err, errno.UnknownDatabase, errno.NoSuchTable)
 	if err != nil && !absent {
 		return nil, fmt.Errorf("reading which scheduled events are disabled: %w", err)
 	}

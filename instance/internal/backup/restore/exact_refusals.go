@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
@@ -37,7 +37,7 @@ func (p *primary) precheckExact(ctx context.Context) error {
 	}
 	var unsupported []string
 	for _, r := range rows {
-		if name := (dump.Name{Schema: r[0], Name: r[1]}); f.Tables[name] != nil {
+		if name := (schema.Name{Schema: r[0], Name: r[1]}); f.Tables[name] != nil {
 			unsupported = append(unsupported, name.String()+" "+r[2])
 		}
 	}

@@ -8,7 +8,9 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -83,7 +85,7 @@ func (f *finishing) createPrograms(ctx context.Context) error {
 				return f.Create(ctx, program.Name.Schema, program.Definition)
 			})
 			switch {
-			case err == nil, sqlconn.HasErrno(err, errnoTableExists, errnoRoutineExists, errnoEventExists):
+			case err == nil, sqlconn.HasErrno(err, errno.TableExists, errno.RoutineExists, errno.EventExists):
 			case f.refused(ctx, err):
 				waiting, reasons = append(waiting, program), append(reasons, err.Error())
 			default:
@@ -130,7 +132,7 @@ func (f *finishing) retireReplaced(ctx context.Context) error {
 			statements = append(statements, "ALTER TABLE "+at.String()+" DROP FOREIGN KEY "+flavor.Identifier(key[0]))
 		}
 		for _, name := range l.triggers.of(at) {
-			statements = append(statements, "DROP TRIGGER "+dump.Name{Schema: at.Schema, Name: name}.String())
+			statements = append(statements, "DROP TRIGGER "+schema.Name{Schema: at.Schema, Name: name}.String())
 		}
 		if at != r.Kept {
 			statements = append(statements, "RENAME TABLE "+at.String()+" TO "+r.Kept.String())
@@ -184,7 +186,7 @@ func (f *finishing) renameAttachments(ctx context.Context) error {
 func (f *finishing) renameChecks(ctx context.Context) error {
 	for _, c := range f.plan.Checks {
 		err := f.patiently(ctx, "renaming the checks of "+c.Table.String(), func() error { return f.Create(ctx, c.Table.Schema, c.Rename) })
-		if sqlconn.HasErrno(err, errnoNoSuchCheck) { // an earlier attempt did it
+		if sqlconn.HasErrno(err, errno.NoSuchCheck) { // an earlier attempt did it
 			continue
 		}
 		if err := f.tolerate(ctx, err); err != nil {
@@ -207,7 +209,7 @@ func (f *finishing) renameTriggers(ctx context.Context, todo []interimTrigger, n
 			// Under LOCK TABLES, MySQL 9 may see no triggers of a table whose foreign keys cascade. This trigger and
 			// all later ones then go to the end.
 			err := f.CreateTrigger(ctx, t.Trigger, table, t.Interim)
-			if last = sqlconn.HasErrno(err, errnoNoTriggerToFollow); !last {
+			if last = sqlconn.HasErrno(err, errno.NoTriggerToFollow); !last {
 				return err
 			}
 		}
@@ -222,7 +224,7 @@ func (f *finishing) renameTriggers(ctx context.Context, todo []interimTrigger, n
 				}
 				names = append(names, t.Trigger.Name)
 			}
-			if err := f.Exec(ctx, "DROP TRIGGER "+dump.Name{Schema: table.Schema, Name: t.Interim}.String()); err != nil {
+			if err := f.Exec(ctx, "DROP TRIGGER "+schema.Name{Schema: table.Schema, Name: t.Interim}.String()); err != nil {
 				return err
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"cnmsql.co/operator/instance/grants"
 	"cnmsql.co/operator/instance/internal/accounts/declared"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -106,7 +107,7 @@ func (s server) state(t *testing.T) string {
 		ofUser+" ORDER BY 1, 2")
 	check(t, err)
 	for _, r := range rows {
-		name := dump.Name{Schema: r[0], Name: r[1]}.String()
+		name := schema.Name{Schema: r[0], Name: r[1]}.String()
 		all = append(all, name, s.get(t, "SHOW CREATE TABLE "+name), s.get(t, "SELECT * FROM "+name+" ORDER BY 1"))
 	}
 	return strings.Join(all, "\n")

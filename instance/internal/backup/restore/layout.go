@@ -10,6 +10,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
@@ -22,12 +23,12 @@ import (
 type move struct {
 	table *dump.Table
 	// It is loaded as staged, published from ready, and ends as final. ready may equal staged.
-	staged, ready, final dump.Name
+	staged, ready, final schema.Name
 	// The replaced table is published as aside, and ends as kept. aside may equal kept. Both are zero without one.
-	aside, kept dump.Name
+	aside, kept schema.Name
 }
 
-func (m move) replaces() bool { return m.kept != dump.Name{} }
+func (m move) replaces() bool { return m.kept != schema.Name{} }
 
 // layout decides the names of a restore. It does no I/O.
 type layout struct {
@@ -35,7 +36,7 @@ type layout struct {
 	live  *live
 	moves []move
 	// bySource and byFinal index moves.
-	bySource, byFinal map[dump.Name]move
+	bySource, byFinal map[schema.Name]move
 	// given are the names that this restore has given to triggers and constraints.
 	given map[givenName]bool
 	// placeholders are the sequences whose final names are held; see holdName.
@@ -45,7 +46,7 @@ type layout struct {
 	// final, aside and kept, and are in byFinal too.
 	newer []move
 	// views has a temporary name for each live view whose name a restored table takes.
-	views  map[dump.Name]dump.Name
+	views  map[schema.Name]schema.Name
 	former *former
 }
 
@@ -58,16 +59,16 @@ func incomingPrefix(id string) string { return "_cnmsql_new_" + id + "_" }
 
 // newLayout refuses tables that cannot be published.
 func newLayout(job *protocol.RestoreJob, l *live, tables []*dump.Table) (*layout, error) {
-	y := &layout{job: job, live: l, bySource: map[dump.Name]move{}, byFinal: map[dump.Name]move{}, given: map[givenName]bool{}}
-	y.views = map[dump.Name]dump.Name{}
+	y := &layout{job: job, live: l, bySource: map[schema.Name]move{}, byFinal: map[schema.Name]move{}, given: map[givenName]bool{}}
+	y.views = map[schema.Name]schema.Name{}
 	destinations := job.Destinations()
 	var existing []string
 	for i, t := range tables {
-		m := move{table: t, final: dump.Name{Schema: cmp.Or(job.Into, t.Name.Schema), Name: t.Name.Name}}
+		m := move{table: t, final: schema.Name{Schema: cmp.Or(job.Into, t.Name.Schema), Name: t.Name.Name}}
 		n := slices.Index(destinations, m.final.Schema)
-		m.staged = dump.Name{Schema: job.StagingDatabase(n), Name: t.Name.Name}
+		m.staged = schema.Name{Schema: job.StagingDatabase(n), Name: t.Name.Name}
 		if m.ready = m.staged; len(t.Triggers) > 0 {
-			m.ready = dump.Name{Schema: m.final.Schema, Name: incomingPrefix(job.ID) + strconv.Itoa(i)}
+			m.ready = schema.Name{Schema: m.final.Schema, Name: incomingPrefix(job.ID) + strconv.Itoa(i)}
 		}
 		if other, taken := y.byFinal[m.final]; taken && other.table.Name == t.Name {
 			continue // two spellings of one name
@@ -98,7 +99,7 @@ func newLayout(job *protocol.RestoreJob, l *live, tables []*dump.Table) (*layout
 
 // withAside adds the way of the live table to a move. suffix is unique in the layout.
 func (y *layout) withAside(m move, suffix string) move {
-	m.kept = dump.Name{Schema: y.job.ReplacedDatabase(slices.Index(y.job.Destinations(), m.final.Schema)), Name: m.final.Name}
+	m.kept = schema.Name{Schema: y.job.ReplacedDatabase(slices.Index(y.job.Destinations(), m.final.Schema)), Name: m.final.Name}
 	if m.aside = m.kept; len(y.live.triggers.of(m.final)) > 0 {
 		m.aside = y.outgoing(m.final, suffix)
 	}
@@ -106,13 +107,13 @@ func (y *layout) withAside(m move, suffix string) move {
 }
 
 // outgoing returns a temporary name in the same database.
-func (y *layout) outgoing(name dump.Name, suffix string) dump.Name {
-	return dump.Name{Schema: name.Schema, Name: "_cnmsql_old_" + y.job.ID + "_" + suffix}
+func (y *layout) outgoing(name schema.Name, suffix string) schema.Name {
+	return schema.Name{Schema: name.Schema, Name: "_cnmsql_old_" + y.job.ID + "_" + suffix}
 }
 
 // refuseReferences names the foreign keys that would follow a replaced table to where it is kept. maybeReplaced reports
 // whether a table may yet turn out to be replaced too.
-func (y *layout) refuseReferences(maybeReplaced func(dump.Name) bool) error {
+func (y *layout) refuseReferences(maybeReplaced func(schema.Name) bool) error {
 	var found []string
 	remedy := "restore those tables too, drop the foreign keys first, or set into and copy the rows that you need"
 	if y.job.Exact {
@@ -179,7 +180,7 @@ func (y *layout) checkNames(m move) (names, interim map[string]string) {
 }
 
 // publish returns the statement that changes the live tables. All replaced tables leave before any new one enters.
-func (y *layout) publish(loading, published dump.Name) string {
+func (y *layout) publish(loading, published schema.Name) string {
 	var out, in []string
 	for n, m := range y.placeholders {
 		out = append(out, m.final.String()+" TO "+y.spare(n).String())

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -31,12 +31,12 @@ type entry struct {
 }
 
 // loading and published are the names of the marker table before and after the RENAME TABLE that publishes.
-func (r *restorer) loading() dump.Name {
-	return dump.Name{Schema: protocol.RestoreLedger, Name: "loading_" + r.job.ID}
+func (r *restorer) loading() schema.Name {
+	return schema.Name{Schema: protocol.RestoreLedger, Name: "loading_" + r.job.ID}
 }
 
-func (r *restorer) published() dump.Name {
-	return dump.Name{Schema: protocol.RestoreLedger, Name: "published_" + r.job.ID}
+func (r *restorer) published() schema.Name {
+	return schema.Name{Schema: protocol.RestoreLedger, Name: "published_" + r.job.ID}
 }
 
 func (r *restorer) ownRow() string { return " WHERE id = " + flavor.Quote(r.job.ID) }
@@ -109,7 +109,7 @@ func (p *primary) discard(ctx context.Context, e entry) error {
 		}
 		for _, r := range rows {
 			if mark := incomingPrefix(p.job.ID); strings.HasPrefix(r[1], mark) || r[2] == mark {
-				err = p.write(ctx, "DROP TABLE "+dump.Name{Schema: r[0], Name: r[1]}.String())
+				err = p.write(ctx, "DROP TABLE "+schema.Name{Schema: r[0], Name: r[1]}.String())
 			}
 			if err != nil {
 				return err

@@ -8,19 +8,19 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 )
 
 // live is what the destination databases of the primary hold.
 type live struct {
 	// tables has the TABLE_TYPE of each table and view.
-	tables map[dump.Name]string
+	tables map[schema.Name]string
 	// triggers, foreignKeys and checks have names that are unique in a database.
 	triggers, foreignKeys, checks attachments
 	// checksPerTable is set if the name of a check is unique only in its table.
 	checksPerTable bool
 	// numbered are the tables with a default that uses a sequence.
-	numbered []dump.Name
+	numbered []schema.Name
 	// references are the foreign keys of any database that point into a destination.
 	references []reference
 }
@@ -28,13 +28,13 @@ type live struct {
 // attachment is a trigger or a constraint.
 type attachment struct {
 	name  string
-	table dump.Name
+	table schema.Name
 }
 
 type attachments []attachment
 
 // of returns the names of those on a table.
-func (all attachments) of(table dump.Name) (names []string) {
+func (all attachments) of(table schema.Name) (names []string) {
 	for _, a := range all {
 		if a.table == table {
 			names = append(names, a.name)
@@ -44,23 +44,23 @@ func (all attachments) of(table dump.Name) (names []string) {
 }
 
 // holder returns the table that uses a name in a database. Some servers ignore the case of these names.
-func (all attachments) holder(database, name string) (dump.Name, bool) {
+func (all attachments) holder(database, name string) (schema.Name, bool) {
 	i := slices.IndexFunc(all, func(a attachment) bool { return a.table.Schema == database && strings.EqualFold(a.name, name) })
 	if i < 0 {
-		return dump.Name{}, false
+		return schema.Name{}, false
 	}
 	return all[i].table, true
 }
 
 type reference struct {
 	name          string
-	child, parent dump.Name
+	child, parent schema.Name
 }
 
 func (p *primary) readLive(ctx context.Context) (*live, error) {
-	l := &live{tables: map[dump.Name]string{}}
+	l := &live{tables: map[schema.Name]string{}}
 	in := " IN " + quotedList(p.job.Destinations())
-	name := func(r []string) dump.Name { return dump.Name{Schema: r[0], Name: r[1]} }
+	name := func(r []string) schema.Name { return schema.Name{Schema: r[0], Name: r[1]} }
 	attach := func(to *attachments) func([]string) {
 		return func(r []string) { *to = append(*to, attachment{r[2], name(r)}) }
 	}

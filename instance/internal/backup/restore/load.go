@@ -9,6 +9,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/sql/systemschema"
 	"cnmsql.co/operator/internal/text/shortlist"
@@ -22,13 +23,13 @@ func (p *primary) precheck(ctx context.Context) error {
 	}
 	tables := make([]*dump.Table, len(p.job.Tables))
 	for i, t := range p.job.Tables {
-		tables[i] = &dump.Table{Name: dump.Name{Schema: t.Database, Name: t.Name}}
+		tables[i] = &dump.Table{Name: schema.Name{Schema: t.Database, Name: t.Name}}
 	}
 	y, err := newLayout(&p.job, l, tables)
 	if err != nil {
 		return err
 	}
-	inDatabases := func(table dump.Name) bool {
+	inDatabases := func(table schema.Name) bool {
 		return slices.ContainsFunc(p.job.Databases, func(name string) bool { return cmp.Or(p.job.Into, name) == table.Schema })
 	}
 	if err := cmp.Or(p.refuseSystemTables(ctx, y), p.refuseEarlierCopy(ctx), y.refuseReferences(inDatabases)); err != nil || !p.job.Replace {
@@ -37,7 +38,7 @@ func (p *primary) precheck(ctx context.Context) error {
 	if p.job.Exact {
 		return p.precheckExact(ctx)
 	}
-	replaceable := slices.DeleteFunc(slices.Collect(maps.Keys(l.tables)), func(n dump.Name) bool { return !inDatabases(n) && !y.byFinal[n].replaces() })
+	replaceable := slices.DeleteFunc(slices.Collect(maps.Keys(l.tables)), func(n schema.Name) bool { return !inDatabases(n) && !y.byFinal[n].replaces() })
 	return p.patiently(ctx, "reading the counters", func() error { return p.watchCounters(ctx, replaceable) })
 }
 
@@ -69,7 +70,7 @@ func (p *primary) layout(ctx context.Context) (*layout, error) {
 	if err != nil {
 		return nil, err
 	}
-	return y, cmp.Or(p.refuseEarlierCopy(ctx), p.refuseSystemTables(ctx, y), y.refuseReferences(func(dump.Name) bool { return false }))
+	return y, cmp.Or(p.refuseEarlierCopy(ctx), p.refuseSystemTables(ctx, y), y.refuseReferences(func(schema.Name) bool { return false }))
 }
 
 // finalLayout is layout with the definitions that an exact restore replaces. It reads those first, so that
@@ -169,7 +170,7 @@ func (p *primary) load(ctx context.Context, y *layout, next *plan) error {
 		checks, interim := y.checkNames(m)
 		size := 0
 		o := dump.LoadOptions{
-			To: m.staged, Checks: checks, Skipped: func(s dump.Skipped) { skipped[s.String()] = true },
+			To: m.staged, Checks: checks, Skipped: func(s schema.Skipped) { skipped[s.String()] = true },
 			Committed: func(ctx context.Context, bytes int, share float64) error {
 				meter.Update(func(now *protocol.Progress) { now.Bytes = done + int64(share*float64(m.table.Bytes)) })
 				size += bytes

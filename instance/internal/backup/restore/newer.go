@@ -7,14 +7,14 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 // unrestored returns the live tables that no restored one replaces, of the databases that are restored in place.
-func (y *layout) unrestored() []dump.Name {
-	all := slices.SortedFunc(maps.Keys(y.live.tables), func(a, b dump.Name) int { return strings.Compare(a.String(), b.String()) })
-	return slices.DeleteFunc(all, func(name dump.Name) bool {
+func (y *layout) unrestored() []schema.Name {
+	all := slices.SortedFunc(maps.Keys(y.live.tables), func(a, b schema.Name) int { return strings.Compare(a.String(), b.String()) })
+	return slices.DeleteFunc(all, func(name schema.Name) bool {
 		return !y.inPlace(name.Schema) || y.live.tables[name] == kindView || y.byFinal[name].replaces()
 	})
 }

@@ -18,6 +18,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
@@ -107,17 +108,17 @@ type selected struct {
 	*dump.Extract
 	warning string
 	// leftOut are the tables that cannot be copied.
-	leftOut []dump.Name
+	leftOut []schema.Name
 	// Only an exact restore has the rest. options is that of former, and uncertainEvents may have been enabled.
 	options         map[string]string
-	uncertainEvents []dump.Name
+	uncertainEvents []schema.Name
 }
 
 // read reads the definitions, and refuses a selection that the server does not have.
 func (o *origin) read(ctx context.Context, job *protocol.RestoreJob) (*selected, error) {
 	selection := dump.Selection{Databases: job.Databases}
 	for _, t := range job.Tables {
-		selection.Tables = append(selection.Tables, dump.Name{Schema: t.Database, Name: t.Name})
+		selection.Tables = append(selection.Tables, schema.Name{Schema: t.Database, Name: t.Name})
 	}
 	x, err := dump.Select(ctx, o.db, o.dialect, selection)
 	if err != nil {
@@ -164,9 +165,9 @@ func (o *origin) read(ctx context.Context, job *protocol.RestoreJob) (*selected,
 }
 
 // refuseViews explains a name that the recovered data has, but not as a table.
-func (o *origin) refuseViews(ctx context.Context, names []dump.Name) error {
+func (o *origin) refuseViews(ctx context.Context, names []schema.Name) error {
 	for _, name := range names {
-		var found dump.Name
+		var found schema.Name
 		err := o.db.QueryRowContext(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.VIEWS WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?",
 			name.Schema, name.Name).Scan(&found.Schema, &found.Name)
 		switch {

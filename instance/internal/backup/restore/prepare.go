@@ -10,7 +10,9 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -33,8 +35,8 @@ type plan struct {
 }
 
 type replaced struct {
-	Aside dump.Name `json:"aside"`
-	Kept  dump.Name `json:"kept"`
+	Aside schema.Name `json:"aside"`
+	Kept  schema.Name `json:"kept"`
 	// Linked are the foreign keys that it keeps, by their names before the publishing.
 	Linked []string `json:"linked,omitempty"`
 	// Defaults make it use the kept sequences. They name it as Aside, and can be repeated.
@@ -42,21 +44,21 @@ type replaced struct {
 }
 
 type interimTrigger struct {
-	Table   dump.Name    `json:"table"`
+	Table   schema.Name  `json:"table"`
 	Interim string       `json:"interim"`
 	Trigger dump.Trigger `json:"trigger"`
 }
 
 type interimForeignKey struct {
-	Table   dump.Name `json:"table"`
-	Interim string    `json:"interim"`
+	Table   schema.Name `json:"table"`
+	Interim string      `json:"interim"`
 	// Clause adds it under its own name.
 	Clause string `json:"clause"`
 }
 
 type interimChecks struct {
-	Table  dump.Name       `json:"table"`
-	Rename dump.Definition `json:"rename"`
+	Table  schema.Name       `json:"table"`
+	Rename schema.Definition `json:"rename"`
 }
 
 // preparation gives the staged tables their foreign keys, defaults and triggers, and collects the plan and the warnings.
@@ -187,7 +189,7 @@ func (s *preparation) addForeignKeys(ctx context.Context, m move) error {
 }
 
 // hasOrphans reports whether a row of the child lacks its row in a live parent.
-func (s *preparation) hasOrphans(ctx context.Context, child dump.Name, key dump.ForeignKey) (found bool, err error) {
+func (s *preparation) hasOrphans(ctx context.Context, child schema.Name, key dump.ForeignKey) (found bool, err error) {
 	var set, equal []string
 	for i, column := range key.Columns {
 		set, equal = append(set, "c."+column+" IS NOT NULL"), append(equal, "p."+key.ParentColumns[i]+" = c."+column)
@@ -199,7 +201,7 @@ func (s *preparation) hasOrphans(ctx context.Context, child dump.Name, key dump.
 		found = len(rows) > 0
 		return err
 	})
-	if n := sqlconn.Errno(err); n == flavor.ErrnoNoSuchTable || n == flavor.ErrnoUnknownDatabase {
+	if n := sqlconn.Errno(err); n == errno.NoSuchTable || n == errno.UnknownDatabase {
 		return true, nil
 	}
 	return found, err
@@ -260,7 +262,7 @@ func (s *preparation) createInterim(ctx context.Context, m move, own dump.Trigge
 	// A stored body may have its own semicolon, before a comment.
 	for _, end := range []string{"; END IF", "END IF"} {
 		interim.Name, interim.Text = name, fmt.Appendf(nil, "%s\n%s\n%s", guard, own.Text, end)
-		if err = s.CreateTrigger(ctx, interim, m.ready, ""); sqlconn.Errno(err) != flavor.ErrnoSyntax {
+		if err = s.CreateTrigger(ctx, interim, m.ready, ""); sqlconn.Errno(err) != errno.Syntax {
 			break
 		}
 	}

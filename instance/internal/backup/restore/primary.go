@@ -14,27 +14,21 @@ import (
 	"cnmsql.co/operator/instance/internal/dump"
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
-// Error numbers that this package branches on, besides those in package flavor.
-const (
-	errnoTableExists       = 1050
-	errnoTableDenied       = 1142
-	errnoLockWaitTimeout   = 1205
-	errnoDeadlock          = 1213
-	errnoRoutineExists     = 1304
-	errnoEventExists       = 1537
-	errnoNoTriggerToFollow = 3011
-	errnoNoSuchCheck       = 3821
-)
-
 // needsKey are the errors for a table without a primary key, from innodb_force_primary_key, a group and sql_require_primary_key.
-var needsKey = []uint16{1173, 3098, 3750}
+var needsKey = []uint16{
+	errno.RequiresPrimaryKey, errno.RefusedByGroup, errno.TableWithoutPrimaryKey,
+}
 
 // interruptions are the errors of a shutdown, a failed commit, a read-only server, a killed statement or session, and a
 // transaction that a group rolled back.
-var interruptions = []uint16{1053, 1180, flavor.ErrnoOptionPrevents, 1317, 1836, 1927, 3100, 3101}
+var interruptions = []uint16{
+	errno.ServerShutdown, errno.DuringCommit, errno.OptionPrevents, errno.Interrupted, errno.ReadOnlyMode,
+	errno.ConnectionKilled, errno.ReplicationHook, errno.RolledBackAtCommit,
+}
 
 // errPrimaryLost ends an attempt that can continue on the next primary.
 var errPrimaryLost = errors.New("the primary was lost")
@@ -81,7 +75,7 @@ func (p *primary) classify(ctx context.Context, err error) error {
 	case errors.Is(err, dump.ErrRowsDiffer):
 		return protocol.Failf(protocol.CauseChecksumMismatch, "%v. SQL cannot reproduce a stored generated column that depends on session settings; %s",
 			err, useRecovery)
-	case number == errnoTableExists:
+	case number == errno.TableExists:
 		return protocol.Failf(protocol.CauseTableExists, "%v; it was created during the restore: set into or replace", err)
 	case errors.Is(err, schema.ErrDefinitionChanged):
 		return protocol.Failf(protocol.CauseTableUnsupported, "%v; leave the table out, or %s", err, useRecovery)
@@ -110,7 +104,7 @@ func (p *primary) takeOver(ctx context.Context) error {
 		if id, user := r[0], r[1]; id == own[0][0] || user != p.job.Cluster.User {
 			continue
 		}
-		if err := p.Exec(ctx, "KILL CONNECTION "+r[0]); err != nil && sqlconn.Errno(err) != flavor.ErrnoUnknownThread {
+		if err := p.Exec(ctx, "KILL CONNECTION "+r[0]); err != nil && sqlconn.Errno(err) != errno.UnknownThread {
 			return fmt.Errorf("ending a session of an earlier attempt: %w", err)
 		}
 	}
@@ -166,7 +160,7 @@ func (p *primary) patiently(ctx context.Context, what string, run func() error) 
 			}
 			return nil
 		}
-		if n := sqlconn.Errno(err); n != errnoLockWaitTimeout && n != errnoDeadlock {
+		if n := sqlconn.Errno(err); n != errno.LockWaitTimeout && n != errno.Deadlock {
 			return fmt.Errorf("%.200s: %w", what, err)
 		}
 		if time.Now().After(end) {

@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -19,7 +20,7 @@ func (s *preparation) addSequenceDefaults(ctx context.Context, m move) error {
 	for _, d := range m.table.Sequences {
 		label := "the default of " + m.final.String() + "." + flavor.Identifier(d.Column)
 		var used []move
-		value := d.Expression(func(name dump.Name) dump.Name {
+		value := d.Expression(func(name schema.Name) schema.Name {
 			if sequence, restored := s.bySource[name]; restored {
 				used = append(used, sequence)
 				return sequence.final
@@ -37,7 +38,7 @@ func (s *preparation) addSequenceDefaults(ctx context.Context, m move) error {
 		err := s.write(ctx, fmt.Sprintf("ALTER TABLE %s ALTER COLUMN %s SET DEFAULT %s", m.staged, flavor.Identifier(d.Column), value))
 		switch {
 		case err == nil:
-		case !sqlconn.HasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase, errnoTableDenied):
+		case !sqlconn.HasErrno(err, errno.NoSuchTable, errno.UnknownDatabase, errno.TableDenied):
 			return err
 		case m.final != m.table.Name && !m.replaces(): // No application writes to a new copy yet.
 			s.lostDefaults = append(s.lostDefaults, label)
@@ -61,8 +62,8 @@ func (s *preparation) holdName(ctx context.Context, sequence move) error {
 }
 
 // spare is the name of the nth placeholder while it is not in use.
-func (y *layout) spare(n int) dump.Name {
-	return dump.Name{Schema: y.job.StagingDatabase(0), Name: fmt.Sprint(incomingPrefix(y.job.ID), n)}
+func (y *layout) spare(n int) schema.Name {
+	return schema.Name{Schema: y.job.StagingDatabase(0), Name: fmt.Sprint(incomingPrefix(y.job.ID), n)}
 }
 
 // mustNotQueue reports whether the publishing could deadlock with an INSERT into a table whose default uses a sequence.
@@ -80,7 +81,7 @@ func (y *layout) mustNotQueue() bool {
 // also apply on the replicas.
 func (p *primary) execWhenFree(ctx context.Context, statement string) error {
 	err := p.Exec(ctx, "SET SESSION lock_wait_timeout = 0", statement)
-	for end := time.Now().Add(time.Second); sqlconn.HasErrno(err, errnoLockWaitTimeout) && time.Now().Before(end); {
+	for end := time.Now().Add(time.Second); sqlconn.HasErrno(err, errno.LockWaitTimeout) && time.Now().Before(end); {
 		err = p.Exec(ctx, statement)
 	}
 	return cmp.Or(err, p.Exec(ctx, "SET SESSION lock_wait_timeout = 1"))

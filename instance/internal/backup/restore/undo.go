@@ -9,6 +9,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/internal/sql/undoscript"
 )
 
@@ -20,21 +21,21 @@ type undo struct {
 	// removed and created are the programs that the restore changes.
 	removed, created []dump.Program
 	// triggers has the CREATE statements of the former triggers, by table.
-	triggers map[dump.Name][]dump.Definition
+	triggers map[schema.Name][]schema.Definition
 }
 
 // stagedUndo and undoTable are the names of the table with the script before and after the publishing.
-func (y *layout) stagedUndo() dump.Name {
-	return dump.Name{Schema: y.job.StagingDatabase(0), Name: incomingPrefix(y.job.ID) + "undo"}
+func (y *layout) stagedUndo() schema.Name {
+	return schema.Name{Schema: y.job.StagingDatabase(0), Name: incomingPrefix(y.job.ID) + "undo"}
 }
 
-func (y *layout) undoTable() dump.Name {
-	return dump.Name{Schema: y.job.ReplacedDatabase(0), Name: undoscript.Table}
+func (y *layout) undoTable() schema.Name {
+	return schema.Name{Schema: y.job.ReplacedDatabase(0), Name: undoscript.Table}
 }
 
 // stageUndo stores the script in a table that is published with the others.
 func (s *preparation) stageUndo(ctx context.Context, removed, created []dump.Program) error {
-	u := undo{layout: s.layout, Script: dump.NewScript(), removed: removed, created: created, triggers: map[dump.Name][]dump.Definition{}}
+	u := undo{layout: s.layout, Script: dump.NewScript(), removed: removed, created: created, triggers: map[schema.Name][]schema.Definition{}}
 	for _, m := range s.leaving() {
 		for _, t := range s.former.Tables[m.final].Triggers {
 			d, err := s.TriggerDefinition(ctx, t, m.final, "")
@@ -117,7 +118,7 @@ func (u undo) dropRestored() {
 	}
 	for _, m := range u.moves {
 		for _, t := range m.table.Triggers {
-			u.Add("DROP TRIGGER IF EXISTS " + dump.Name{Schema: m.final.Schema, Name: t.Name}.String())
+			u.Add("DROP TRIGGER IF EXISTS " + schema.Name{Schema: m.final.Schema, Name: t.Name}.String())
 		}
 	}
 }
@@ -148,14 +149,14 @@ func (u undo) swapTables() {
 }
 
 func (u undo) createFormer() {
-	define := func(database string, d dump.Definition) { u.Define(database, u.former.collations[database], d) }
+	define := func(database string, d schema.Definition) { u.Define(database, u.former.collations[database], d) }
 	for _, name := range u.job.Destinations() {
 		if options, existed := u.former.options[name]; existed {
 			u.Add(options)
 		}
 	}
 	for _, m := range u.leaving() {
-		u.Add(sequenceDefaults(u.former.Tables[m.final], func(name dump.Name) dump.Name { return name })...)
+		u.Add(sequenceDefaults(u.former.Tables[m.final], func(name schema.Name) schema.Name { return name })...)
 		linked := u.linkedKeys(m)
 		for _, key := range u.former.Tables[m.final].ForeignKeys {
 			if !slices.Contains(linked, key.Name) {
@@ -187,10 +188,10 @@ func (y *layout) linkedKeys(m move) (names []string) {
 }
 
 // asideName returns where the publishing puts a live table or sequence.
-func (y *layout) asideName(name dump.Name) dump.Name { return cmp.Or(y.byFinal[name].aside, name) }
+func (y *layout) asideName(name schema.Name) schema.Name { return cmp.Or(y.byFinal[name].aside, name) }
 
 // undoneName returns where a restored table or sequence is after the undo.
-func (u undo) undoneName(name dump.Name) dump.Name {
+func (u undo) undoneName(name schema.Name) schema.Name {
 	if _, restored := u.bySource[name]; restored {
 		name.Schema = u.undone(name.Schema)
 	}
@@ -199,7 +200,7 @@ func (u undo) undoneName(name dump.Name) dump.Name {
 
 // sequenceDefaults returns the statement, if any is needed, that makes the defaults of a table follow their sequences.
 // at returns where each of them has moved. A RENAME does not do that, and a dump with a missing sequence does not load.
-func sequenceDefaults(t *dump.Table, at func(dump.Name) dump.Name) []string {
+func sequenceDefaults(t *dump.Table, at func(schema.Name) schema.Name) []string {
 	var clauses []string
 	for _, d := range t.Sequences {
 		clauses = append(clauses, "ALTER COLUMN "+flavor.Identifier(d.Column)+" SET DEFAULT "+d.Expression(at))

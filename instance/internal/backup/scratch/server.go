@@ -19,6 +19,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/tempserver"
 	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/randompassword"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
@@ -156,11 +157,10 @@ func (s *Server) Explain(ctx context.Context, err error) error {
 
 // Exec runs statements in Session. An error does not quote the statement, which may hold a password.
 func (s *Server) Exec(ctx context.Context, statements ...string) error {
-	const syntaxError = 1064
 	for _, statement := range statements {
 		_, err := s.Session.ExecContext(ctx, statement)
-		if sqlconn.Errno(err) == syntaxError {
-			return &driver.MySQLError{Number: syntaxError, Message: "syntax error (the statement is withheld)"}
+		if sqlconn.Errno(err) == errno.Syntax {
+			return &driver.MySQLError{Number: errno.Syntax, Message: "syntax error (the statement is withheld)"}
 		}
 		if err != nil {
 			return s.Explain(ctx, err)

@@ -10,12 +10,11 @@ import (
 
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
 const (
-	// errnoStatic is the server's answer to setting a read-only variable.
-	errnoStatic = 1238
 	// statementTimeout bounds one SET GLOBAL, which usually takes a millisecond.
 	statementTimeout = 30 * time.Second
 )
@@ -123,9 +122,9 @@ func (a applier) explain(ctx context.Context, p plan, refusal uint16) obstacles 
 	list, found := p.assignments(), obstacles{}
 	for _, one := range list {
 		switch n := sqlconn.Errno(a.execute(ctx, []assignment{one, invalid})); {
-		case n == errnoStatic && !mycnf.Mentions(p.before, one.variable) && !mycnf.Mentions(p.after, one.variable):
+		case n == errno.WrongVariableScope && !mycnf.Mentions(p.before, one.variable) && !mycnf.Mentions(p.after, one.variable):
 			found[one.variable] = "follows from a changed option and is read only at startup; set it to keep its value"
-		case n == errnoStatic:
+		case n == errno.WrongVariableScope:
 			found[one.variable] = isStatic
 		case n != usual && n != 0:
 			found[one.variable] = fmt.Sprintf("was refused at run time with error %d", n)

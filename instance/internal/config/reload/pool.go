@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -21,10 +22,7 @@ const (
 	// poolTimeout bounds a resize of the buffer pool. Shrinking waits for the transactions that use the affected pages.
 	poolTimeout = 10 * time.Minute
 	poolPoll    = 250 * time.Millisecond
-	// errnoPoolInUse is MariaDB's answer to a shrink that open transactions are in the way of. It keeps the old size. Each
-	// attempt stalls queries briefly, so they are poolRetry apart.
-	errnoPoolInUse = 1221
-	poolRetry      = 5 * time.Second
+	poolRetry   = 5 * time.Second
 
 	poolPages = "Innodb_buffer_pool_pages_total"
 	// poolStage is 0 unless a resize is running or has failed. MySQL has it from 8.0.31.
@@ -116,7 +114,9 @@ func (r *Reloader) resizePool(ctx context.Context, w Wanted, size uint64) error 
 func (r *Reloader) setPool(ctx context.Context, size uint64) (begun bool, _ error) {
 	err := r.betweenSteps(ctx, func() error { return r.o.Server.Execute(ctx, flavor.SetGlobal(poolSize, strconv.FormatUint(size, 10))) })
 	switch {
-	case sqlconn.Errno(err) == errnoPoolInUse:
+	case sqlconn.Errno(err) == errno.WrongUsage:
+		// MariaDB's answer to a shrink that open transactions are in the way of. It keeps the old size. Each attempt stalls
+		// queries briefly, so they are poolRetry apart.
 		clock.Sleep(ctx, poolRetry)
 		return false, nil
 	case errors.Is(err, errUnsettled):

@@ -13,6 +13,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 func TestAPoolSizeThatTheServerWouldAdjustNeedsARestart(t *testing.T) {
@@ -68,7 +69,7 @@ func (s *poolInUse) Execute(ctx context.Context, statement string) (err error) {
 	}
 	s.locked(func() {
 		if s.inUse {
-			err = &driver.MySQLError{Number: errnoPoolInUse}
+			err = &driver.MySQLError{Number: errno.WrongUsage}
 		} else {
 			s.size = strconv.Itoa(256 << 20)
 		}

@@ -20,6 +20,7 @@ import (
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -188,7 +189,7 @@ func (i *instance) otherValues() []string {
 		}
 		probe := statement([]assignment{{variable: name, literal: "DEFAULT"}, invalid})
 		_, exists := running[name]
-		if !exists || name == syncRelayLog || len(target.Check(values{name: cmp.Or(value, "1")})) > 0 || sqlconn.Errno(i.SQL.Execute(i.t.Context(), probe)) == errnoStatic {
+		if !exists || name == syncRelayLog || len(target.Check(values{name: cmp.Or(value, "1")})) > 0 || sqlconn.Errno(i.SQL.Execute(i.t.Context(), probe)) == errno.WrongVariableScope {
 			continue
 		}
 		a := assign(name, listing.Values[name], running[name])

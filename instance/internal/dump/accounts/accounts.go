@@ -10,6 +10,7 @@ import (
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 )
@@ -196,7 +197,7 @@ func (c *Copier) Create(ctx context.Context, source []Account) ([]Account, error
 func (c *Copier) createAccount(ctx context.Context, a Account) error {
 	create, _ := cutDefaultRoles(a.create)
 	err := c.Target.Exec(ctx, create)
-	if sqlconn.HasErrno(err, flavor.ErrnoPluginNotLoaded) {
+	if sqlconn.HasErrno(err, errno.PluginNotLoaded) {
 		// The account must exist nevertheless: it may be a definer, and replicated statements may name it.
 		if !a.adminRole() {
 			c.Skip(schema.Skipped{Kind: schema.SkippedPassword, Name: a.String(), Reason: "it cannot log in until you set a password with ALTER USER ... IDENTIFIED BY: " + err.Error()})

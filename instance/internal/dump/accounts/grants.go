@@ -8,7 +8,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump/schema"
-	"cnmsql.co/operator/instance/internal/dump/session"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/showgrants"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
@@ -22,9 +22,9 @@ func isRevoke(row string) bool { return sqltoken.Mode{}.First(row).Is("REVOKE") 
 
 // NotGrantable reports whether a GRANT failed because the target lacks its privilege, role or object.
 func NotGrantable(err error) bool {
-	return sqlconn.HasErrno(err, flavor.ErrnoSyntax, session.ErrnoGrantSyntax, session.ErrnoIllegalGrant, session.ErrnoIllegalPrivilege,
-		flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn, session.ErrnoNoSuchRoutine, session.ErrnoInvalidView, session.ErrnoNoSuchDefiner,
-		session.ErrnoUnknownAuthID, session.ErrnoInvalidRole, session.ErrnoRoleNotGranted, session.ErrnoNoSuchUser, session.ErrnoProxyDenied)
+	return sqlconn.HasErrno(err, errno.Syntax, errno.GrantSyntax, errno.IllegalGrant, errno.IllegalPrivilege,
+		errno.NoSuchTable, errno.UnknownColumn, errno.NoSuchRoutine, errno.InvalidView, errno.NoSuchDefiner,
+		errno.UnknownAuthID, errno.InvalidRole, errno.RoleNotGranted, errno.NoSuchUser, errno.AccessDeniedNoPassword)
 }
 
 // grant runs an account statement.
@@ -85,7 +85,7 @@ func (c *Copier) grantEach(ctx context.Context, a Account, statement string) err
 func (c *Copier) restrict(ctx context.Context, a Account) error {
 	err := c.grantAll(ctx, slices.DeleteFunc(slices.Clone(a.grants), func(row string) bool { return !isRevoke(row) }))
 	switch {
-	case !sqlconn.HasErrno(err, session.ErrnoNoSuchGrant):
+	case !sqlconn.HasErrno(err, errno.NoSuchGrant):
 		return err
 	case a.adminRole():
 		return c.grantByDatabase(ctx, a)

@@ -10,6 +10,7 @@ import (
 	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/instance/internal/timezone"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 )
@@ -107,7 +108,7 @@ func subtractionMode(ctx context.Context, t *schema.Table, s *session.Conn) (mod
 			continue
 		}
 		global, err := s.Value(ctx, "SELECT @@global.sql_mode, SUM(CRC32("+e.Text+")) FROM "+t.String()+" USE INDEX ()")
-		needed := sqlconn.HasErrno(err, session.ErrnoOutOfRange)
+		needed := sqlconn.HasErrno(err, errno.OutOfRange)
 		if err := session.UnlessRejected(err); err != nil {
 			return "", err
 		}
@@ -143,10 +144,10 @@ func differs(ctx context.Context, t *schema.Table, s *session.Conn, expressions 
 			rows, err = s.Rows(ctx, query)
 		}
 		differs := len(rows) > 0
-		if sqlconn.HasErrno(err, session.ErrnoNoSuchIndex) {
+		if sqlconn.HasErrno(err, errno.NoSuchIndex) {
 			differs, err = ignoredIndexDiffers(ctx, t, s, e)
 		}
-		if sqlconn.HasErrno(err, session.ErrnoNotSupported, session.ErrnoCollationMix) || e.Column.Stored && sqlconn.Errno(err) != 0 {
+		if sqlconn.HasErrno(err, errno.NotSupported, errno.CollationMix) || e.Column.Stored && sqlconn.Errno(err) != 0 {
 			continue
 		}
 		if differs || err != nil {

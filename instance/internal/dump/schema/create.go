@@ -10,6 +10,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump/session"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 )
@@ -18,7 +19,7 @@ import (
 var ErrDefinitionChanged = errors.New("the server would change its definition")
 
 // changedDefinition are the warnings for that: no default of a TEXT column, a shorter key, or another type.
-var changedDefinition = []string{"1101", "1071", "1246"}
+var changedDefinition = []string{errno.Text(errno.BlobDefault), errno.Text(errno.KeyTooLong), errno.Text(errno.TypeConverted)}
 
 // TablespaceOption matches the tablespace of a table or a partition, and captures its name.
 var TablespaceOption = sqltoken.MustCompile(`(?m)^(?:\) /\*!50100|[ (]\(?(?:SUB)?PARTITION .*?) TABLESPACE (?:= )?(` + sqltoken.AnyName + `)`)
@@ -26,7 +27,7 @@ var TablespaceOption = sqltoken.MustCompile(`(?m)^(?:\) /\*!50100|[ (]\(?(?:SUB)
 // CreateTable creates a table or a sequence in a database, and its general tablespace if that is missing.
 func CreateTable(ctx context.Context, s *session.Conn, database, create string) error {
 	err := s.Exec(ctx, "USE "+flavor.Identifier(database), create)
-	if sqlconn.HasErrno(err, session.ErrnoNoSuchTablespace) {
+	if sqlconn.HasErrno(err, errno.NoSuchTablespace) {
 		if m := TablespaceOption.Find(create); m != nil {
 			err = s.Exec(ctx, "CREATE TABLESPACE "+m[1], create)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump/session"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 	"cnmsql.co/operator/internal/sql/systemschema"
@@ -170,14 +171,13 @@ func PrepareOnly(ctx context.Context, s *session.Conn, query string) error {
 }
 
 func resolutionOf(err error) Resolution {
-	const errnoDatabaseDenied, errnoUnknownTable, errnoNotLoaded, errnoArgumentCount, errnoNameCollision = 1044, 1109, 1128, 1582, 1630
 	switch sqlconn.Errno(err) {
-	case 0, flavor.ErrnoUnknownColumn:
+	case 0, errno.UnknownColumn:
 		return Resolved
-	case session.ErrnoNoSuchRoutine, session.ErrnoRoutineDenied, errnoDatabaseDenied, errnoNameCollision, errnoNotLoaded,
-		flavor.ErrnoUnknownVariable, flavor.ErrnoNoSuchTable, errnoUnknownTable:
+	case errno.NoSuchRoutine, errno.RoutineDenied, errno.DatabaseDenied, errno.FunctionNameCollision, errno.FunctionNotDefined,
+		errno.UnknownVariable, errno.NoSuchTable, errno.UnknownTable:
 		return Unresolved
-	case errnoArgumentCount:
+	case errno.ArgumentCount:
 		return OtherArguments
 	default:
 		return undecided

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/internal/dump/session"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 )
@@ -42,10 +43,9 @@ func (o *Object) upgrade57() {
 
 // labels57 stores the number of each label in a temporary table. The labels are empty if the account may not create one.
 func (t *Table) labels57(ctx context.Context, s *session.Conn, c Column, count int) ([]string, error) {
-	const errnoDatabaseDenied = 1044
 	name, labels := Name{t.Schema, "cnmsql_labels"}.String(), make([]string, count)
 	err := s.Exec(ctx, "CREATE TEMPORARY TABLE "+name+" SELECT "+c.Quoted()+" AS label FROM "+t.String()+" LIMIT 0")
-	if sqlconn.HasErrno(err, errnoDatabaseDenied) {
+	if sqlconn.HasErrno(err, errno.DatabaseDenied) {
 		return labels, nil
 	}
 	if err != nil {

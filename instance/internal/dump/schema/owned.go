@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/systemschema"
 )
@@ -29,7 +29,7 @@ var OperatorSchemas = systemschema.Operator().With(protocol.RestoreLedger)
 func ReadOwned(ctx context.Context, s *session.Conn) (*Owned, error) {
 	o, ledger := &Owned{tables: map[Name]bool{}, shared: map[string]bool{}}, Name{protocol.RestoreLedger, "ledger"}
 	rows, err := s.Rows(ctx, "SELECT id, uid, checkpoint FROM "+ledger.String())
-	if err != nil && !sqlconn.HasErrno(err, flavor.ErrnoUnknownDatabase, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownColumn) {
+	if err != nil && !sqlconn.HasErrno(err, errno.UnknownDatabase, errno.NoSuchTable, errno.UnknownColumn) {
 		return nil, fmt.Errorf("reading %s: %w", ledger, err)
 	}
 	o.tables[ledger] = err == nil

@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/dump/session"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 	"cnmsql.co/operator/internal/sql/systemschema"
@@ -235,8 +236,8 @@ var ErrSchemaChanged = errors.New("the schema changed while it was read; pause s
 
 // AsSchemaChange adds ErrSchemaChanged to the error of reading an object that was dropped or rebuilt since it was listed.
 func AsSchemaChange(err error) error {
-	if sqlconn.HasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase, flavor.ErrnoUnknownColumn, flavor.ErrnoUnknownEvent,
-		session.ErrnoDefinitionChanged, session.ErrnoNoSuchRoutine, session.ErrnoNoSuchTrigger) {
+	if sqlconn.HasErrno(err, errno.NoSuchTable, errno.UnknownDatabase, errno.UnknownColumn, errno.UnknownEvent,
+		errno.DefinitionChanged, errno.NoSuchRoutine, errno.NoSuchTrigger) {
 		return fmt.Errorf("%w (%w)", ErrSchemaChanged, err)
 	}
 	return err

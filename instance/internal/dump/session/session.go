@@ -7,41 +7,8 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
-)
-
-// Error numbers that this package branches on, besides those in package flavor.
-const (
-	ErrnoTooManyConnections = 1040
-	ErrnoNoSuchUser         = 1133
-	ErrnoNoSuchGrant        = 1141
-	ErrnoTableDenied        = 1142
-	ErrnoColumnDenied       = 1143
-	ErrnoIllegalGrant       = 1144
-	ErrnoGrantSyntax        = 1149
-	ErrnoNoSuchIndex        = 1176
-	ErrnoUserConnections    = 1203
-	ErrnoLockWaitTimeout    = 1205
-	ErrnoDeadlock           = 1213
-	ErrnoUserLimit          = 1226
-	ErrnoPrivilegeNeeded    = 1227
-	ErrnoNotSupported       = 1235
-	ErrnoCollationMix       = 1267
-	ErrnoNoSuchRoutine      = 1305
-	ErrnoInterrupted        = 1317
-	ErrnoInvalidView        = 1356
-	ErrnoNoSuchTrigger      = 1360
-	ErrnoRoutineDenied      = 1370
-	ErrnoXAFailed           = 1401
-	ErrnoDefinitionChanged  = 1412
-	ErrnoNoSuchDefiner      = 1449
-	ErrnoOutOfRange         = 1690
-	ErrnoProxyDenied        = 1698
-	ErrnoInvalidRole        = 1959
-	ErrnoNoSuchTablespace   = 3510
-	ErrnoUnknownAuthID      = 3523
-	ErrnoRoleNotGranted     = 3530
-	ErrnoIllegalPrivilege   = 3619
 )
 
 // Conn is one connection. It never returns to its pool, because its variables and locks would go with it.
@@ -67,7 +34,7 @@ func Open(ctx context.Context, db *sql.DB, variables []string) (*Conn, error) {
 	}
 	for _, v := range variables {
 		// A server without the variable also lacks the behavior that it controls.
-		if err := s.Exec(ctx, "SET SESSION "+v); err != nil && !sqlconn.HasErrno(err, flavor.ErrnoUnknownVariable) {
+		if err := s.Exec(ctx, "SET SESSION "+v); err != nil && !sqlconn.HasErrno(err, errno.UnknownVariable) {
 			s.Close()
 			return nil, fmt.Errorf("setting %s: %w", v, err)
 		}
@@ -130,9 +97,8 @@ func (s *Conn) Each(ctx context.Context, query string, visit func([]sql.RawBytes
 
 // Rejected reports whether an error is the server's verdict on a statement, which another attempt would not change.
 func Rejected(err error) bool {
-	const errnoDiskFull, errnoStorageEngine, errnoNoMemory, errnoShutdown, errnoTableFull, errnoKilled = 1021, 1030, 1041, 1053, 1114, 1927
-	return sqlconn.Errno(err) != 0 && !sqlconn.HasErrno(err, errnoDiskFull, errnoStorageEngine, errnoNoMemory, errnoShutdown, errnoTableFull,
-		errnoKilled, ErrnoLockWaitTimeout, ErrnoDeadlock, ErrnoInterrupted)
+	return sqlconn.Errno(err) != 0 && !sqlconn.HasErrno(err, errno.DiskFull, errno.StorageEngine, errno.OutOfResources, errno.ServerShutdown, errno.TableFull,
+		errno.ConnectionKilled, errno.LockWaitTimeout, errno.Deadlock, errno.Interrupted)
 }
 
 // IsMySQL57 reports whether the server is MySQL 5.7.

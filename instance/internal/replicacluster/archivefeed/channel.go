@@ -12,11 +12,12 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/recovery"
 	"cnmsql.co/operator/instance/internal/replicacluster/follower"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
 // noSuchChannel are the error numbers of MySQL and MariaDB for a channel that does not exist.
-var noSuchChannel = []uint16{3074, 1617}
+var noSuchChannel = []uint16{errno.NoSuchChannel, errno.NoSourceInfo}
 
 // channel is flavor.RecoveryChannel on the local server. It exists while one relay log file is applied, and has no receiver.
 type channel struct {

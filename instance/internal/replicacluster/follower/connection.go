@@ -22,6 +22,7 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
 	"cnmsql.co/operator/internal/replicacluster/source"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -246,13 +247,10 @@ func (c *Connection) recreate(ctx context.Context, a protocol.SourceAccess, dela
 	return c.runFiltered(ctx, c.sql.start(a, gtid.Set{}))
 }
 
-// errnoTooLong is the error that quotes a string that is too long, which may be the password.
-const errnoTooLong = 1470
-
 func (c *Connection) run(ctx context.Context, list ...string) error {
 	for _, statement := range list {
 		err := c.o.Server.Execute(ctx, statement)
-		if sqlconn.Errno(err) == errnoTooLong {
+		if sqlconn.Errno(err) == errno.StringTooLong { // it quotes the string, which may be the password
 			return &ProblemError{*problem(api.ReasonSourceSecretInvalid, "The source's host, user or password is too long for replication. Use a shorter one.")}
 		}
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -23,14 +24,23 @@ const (
 // lastingErrors recur at every attempt, unlike a timeout, a full disk or a damaged relay log.
 var lastingErrors = []uint16{
 	// Syntax, a privilege or an authentication plugin that only the source has.
-	flavor.ErrnoSyntax, 1144, 1149, 1221, 3619, 3929, flavor.ErrnoPluginNotLoaded,
+	errno.Syntax, errno.IllegalGrant, errno.GrantSyntax, errno.WrongUsage, errno.IllegalPrivilege,
+	errno.PrivilegeNotRegistered, errno.PluginNotLoaded,
 	// An account, a role or a grant is missing, exists or is in use.
-	1133, 1141, 1147, 1268, 1269, 1396, 1403, 1410, 1449, 1959, 1961, 1962, 3523, 3530, 3628, 3707, 3836, 3879, 4006,
+	errno.NoSuchUser, errno.NoSuchGrant, errno.NoSuchTableGrant, errno.DropUser, errno.RevokeGrants,
+	errno.AccountOperation, errno.NoSuchRoutineGrant, errno.GrantCreatesUser, errno.NoSuchDefiner, errno.InvalidRole,
+	errno.CannotGrantRole, errno.CannotRevokeRole, errno.UnknownAuthID, errno.RoleNotGranted, errno.MandatoryRole,
+	errno.RestartFailed, errno.GrantAs, errno.PartiallyRevoked, errno.AccountIsDefiner,
 	// This server's rules for passwords and factors.
-	1372, 1699, 1819, 1827, 3638, 3878, 3894, 3895, 4057, 4058, 4060,
+	errno.PasswordHashLength, errno.SetPasswordPlugin, errno.InvalidPassword, errno.PasswordFormat,
+	errno.PasswordHistory, errno.SecondPasswordEmpty, errno.RetainOnPluginChange, errno.RetainWithEmptyPassword,
+	errno.NoSuchFactor, errno.AuthenticationPolicy, errno.FactorRegistration,
 	// A table, a column, a row or a program is missing, exists or differs.
-	1017, 1032, 1050, 1051, flavor.ErrnoUnknownColumn, 1060, 1061, 1062, 1091, 1136, flavor.ErrnoNoSuchTable, 1286, 1304, 1305,
-	1359, 1360, 1418, 1537, 1539, 1677, 3723, 4092, 13146,
+	errno.FileNotFound, errno.RowNotFound, errno.TableExists, errno.BadTable, errno.UnknownColumn,
+	errno.DuplicateColumn, errno.DuplicateIndex, errno.DuplicateEntry, errno.CannotDropColumnOrKey, errno.ColumnCount,
+	errno.NoSuchTable, errno.UnknownEngine, errno.RoutineExists, errno.NoSuchRoutine,
+	errno.TriggerExists, errno.NoSuchTrigger, errno.UnsafeRoutine, errno.EventExists, errno.UnknownEvent,
+	errno.ColumnConversion, errno.ReservedTablespace, errno.UnknownView, errno.ApplierConversion,
 }
 
 // Start implements Feed. It first skips the transaction at which the applier has stopped, if that changes only accounts
@@ -123,7 +133,7 @@ func (t *failedTransaction) describe() string {
 		return describeIgnored(t.Objects)
 	}
 	cause := fmt.Sprintf("error %d", t.errno)
-	if t.errno == flavor.ErrnoPluginNotLoaded {
+	if t.errno == errno.PluginNotLoaded {
 		cause = "this server lacks its authentication plugin"
 	}
 	return fmt.Sprintf("Not applied (%s), so check the account after the promotion: %.300s", cause, t.Statement)

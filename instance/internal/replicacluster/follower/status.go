@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/text/redact"
 )
 
@@ -90,14 +91,22 @@ func (s statements) parse(row map[string]string) (*status, error) {
 // The receiver's error numbers, by cause.
 var (
 	// The last two are MySQL's errors for an authentication plugin that fails or is missing.
-	loginErrors = []uint16{flavor.ErrnoAccessDenied, 1130, flavor.ErrnoPluginNotLoaded, 1698, 1862, 3118, 4151, 2059, 2061}
+	loginErrors = []uint16{
+		errno.AccessDenied, errno.HostNotAllowed, errno.PluginNotLoaded, errno.AccessDeniedNoPassword,
+		errno.PasswordExpired, errno.AccountLocked, errno.AccountLockedMariaDB, errno.AuthPluginMissing,
+		errno.AuthPluginFailed,
+	}
 	// The source refuses the binary log, or the registration as a replica.
-	privilegeErrors = []uint16{1227, 1597, 13120}
-	tlsErrors       = []uint16{2026, 3159}
+	privilegeErrors = []uint16{errno.PrivilegeNeeded, errno.SourceCommand, errno.ReceiverCommand}
+	tlsErrors       = []uint16{errno.TLSConnect, errno.InsecureTransport}
 	// Too many connections, a shutdown, network errors, a killed connection, and offline_mode.
-	networkErrors = []uint16{1040, 1053, 1158, 1159, 1160, 1161, 1203, 1927, 2002, 2003, 2005, 2006, 2013, 3032}
+	networkErrors = []uint16{
+		errno.TooManyConnections, errno.ServerShutdown, errno.NetRead, errno.NetReadTimeout, errno.NetWrite,
+		errno.NetWriteTimeout, errno.UserConnections, errno.ConnectionKilled, errno.SocketConnect, errno.HostConnect,
+		errno.UnknownHost, errno.ServerGone, errno.ServerLost, errno.OfflineMode,
+	}
 	// The source cannot send the requested binary log. Only the message has the cause.
-	readingErrors = []uint16{flavor.ErrnoSourceReading, 13114}
+	readingErrors = []uint16{errno.SourceReading, errno.ReceiverReading}
 )
 
 // problemOf classifies the channel's errors, and adds the remedy. It returns nil if there are none.

@@ -19,6 +19,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/restore"
 	"cnmsql.co/operator/instance/internal/backup/transfer"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/internal/testing/samedata/generate"
 	"cnmsql.co/operator/instance/protocol"
@@ -68,7 +69,7 @@ func (w *world) seed(t *testing.T, c generate.Case) (copied, error) {
 	result := w.resetScratch(t, c)
 	_, err := dump.Copy(t.Context(), dump.Options{
 		Source: w.hosted, Target: w.scratch.admin, Dialect: mysqltest.Dialect(t), Workers: 2,
-		Skipped: func(s dump.Skipped) { result.warnings = append(result.warnings, s.String()) },
+		Skipped: func(s schema.Skipped) { result.warnings = append(result.warnings, s.String()) },
 	})
 	return result, refusedIf(errors.Is(err, dump.ErrUnsupported) || w.crossesSeries(t) && errors.Is(err, dump.ErrIncompatible), err)
 }

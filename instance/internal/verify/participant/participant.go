@@ -24,6 +24,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/backup/pause"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/verify/survey"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
@@ -179,7 +180,7 @@ func (s *session) next(ctx context.Context, limit time.Duration) (c instances.Co
 func (s *session) openReaders(ctx context.Context) (err error) {
 	s.readers.Close()
 	o := dump.SnapshotOptions{Dialect: s.Server.Dialect(), Workers: 1, Paused: s.group || !s.primary, Log: s.Log}
-	s.readers, err = dump.OpenReaders(ctx, s.db, o, survey.Tables[dump.Name](s.survey))
+	s.readers, err = dump.OpenReaders(ctx, s.db, o, survey.Tables[schema.Name](s.survey))
 	return err
 }
 

@@ -12,12 +12,11 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/verify/comparison"
 	"cnmsql.co/operator/internal/verify/inventory"
 )
-
-const errnoTableDenied = 1142
 
 // account is a user or a role, with what was granted to it directly.
 type account struct {
@@ -59,7 +58,7 @@ func (c *catalog) readAccounts(ctx context.Context) error {
 				t.visit(a, r)
 			}
 		})
-		if sqlconn.HasErrno(err, errnoTableDenied) {
+		if sqlconn.HasErrno(err, errno.TableDenied) {
 			c.hidden[comparison.KindAccount] = "SELECT on mysql.*"
 			return nil
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/showgrants"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/verify/comparison"
@@ -93,7 +94,7 @@ func (c *catalog) readServer(ctx context.Context) error {
 
 func (c *catalog) list(ctx context.Context, l listing) error {
 	present, err := sqlconn.Rows(ctx, c.conn, "SHOW COLUMNS FROM information_schema."+l.view)
-	if l.optional && sqlconn.HasErrno(err, errnoUnknownTable) {
+	if l.optional && sqlconn.HasErrno(err, errno.UnknownTable) {
 		return nil
 	}
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/verify/inventory"
 )
@@ -46,7 +47,7 @@ func (r *reader) sumIndexes(ctx context.Context, t *table) error {
 		default:
 			i.Doubt = "its entries are not compared, because it does not begin with its expression"
 		}
-		if refused(err) && !sqlconn.HasErrno(err, errnoInterrupted) {
+		if refused(err) && !sqlconn.HasErrno(err, errno.Interrupted) {
 			i.Rows, i.Doubt = nil, "its entries cannot be read: "+err.Error()
 		} else if err != nil {
 			return err

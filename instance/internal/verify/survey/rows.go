@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -105,9 +106,9 @@ func (r *reader) readTable(ctx context.Context, t *table) error {
 			return errors.Join(err, lost)
 		}
 		switch {
-		case sqlconn.HasErrno(err, errnoInterrupted):
+		case sqlconn.HasErrno(err, errno.Interrupted):
 			continue
-		case sqlconn.HasErrno(err, errnoDefinitionChanged):
+		case sqlconn.HasErrno(err, errno.DefinitionChanged):
 			t.Unread = changedMeanwhile
 		case err != nil:
 			t.Unread = "it cannot be read: " + err.Error()
@@ -121,7 +122,7 @@ func (r *reader) readTable(ctx context.Context, t *table) error {
 // unlock releases the metadata lock. Its success also proves that the transaction has lasted.
 func (r *reader) unlock(ctx context.Context) (err error) {
 	for range 2 { // a late KILL QUERY can hit the first
-		if _, err = r.conn.ExecContext(ctx, "ROLLBACK TO SAVEPOINT unlocked"); !sqlconn.HasErrno(err, errnoInterrupted) {
+		if _, err = r.conn.ExecContext(ctx, "ROLLBACK TO SAVEPOINT unlocked"); !sqlconn.HasErrno(err, errno.Interrupted) {
 			break
 		}
 	}
@@ -156,7 +157,7 @@ func (r *reader) interruptIfBlocking(ctx context.Context, t *table) error {
 	r.checking.Lock()
 	defer r.checking.Unlock()
 	_, err := r.control.ExecContext(ctx, "SELECT 1 FROM "+t.Name+" LIMIT 0")
-	if sqlconn.HasErrno(err, errnoLockWaitTimeout) {
+	if sqlconn.HasErrno(err, errno.LockWaitTimeout) {
 		r.throttle.lifted.Store(true)
 		_, err = r.control.ExecContext(ctx, "KILL QUERY "+r.id)
 	}

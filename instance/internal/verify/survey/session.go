@@ -7,14 +7,8 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
-)
-
-const (
-	errnoLockWaitTimeout   = 1205
-	errnoInterrupted       = 1317
-	errnoDefinitionChanged = 1412
-	errnoUnknownTable      = 1109
 )
 
 // lockWait is in seconds.
@@ -32,7 +26,7 @@ var settings = []string{
 
 func configure(ctx context.Context, conn *sql.Conn, more ...string) error {
 	for _, setting := range append(more, settings...) {
-		if _, err := conn.ExecContext(ctx, "SET "+setting); err != nil && !sqlconn.HasErrno(err, flavor.ErrnoUnknownVariable) {
+		if _, err := conn.ExecContext(ctx, "SET "+setting); err != nil && !sqlconn.HasErrno(err, errno.UnknownVariable) {
 			return fmt.Errorf("setting %s: %w", setting, err)
 		}
 	}

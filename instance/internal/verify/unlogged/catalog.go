@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/processlist"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
 	"cnmsql.co/operator/internal/sql/systemschema"
@@ -158,7 +159,7 @@ func (s Server) list(ctx context.Context, part Part, after gtid.Set) (l listing,
 }
 
 // skippedErrnos are the warnings by which a server says that it left out a locked table.
-var skippedErrnos = []string{"1205", "1213", "1684"}
+var skippedErrnos = []string{errno.Text(errno.LockWaitTimeout), errno.Text(errno.Deadlock), errno.Text(errno.TableSkipped)}
 
 func (l *listing) read(ctx context.Context, conn *sql.Conn, part Part) error {
 	l.catalog = Catalog{}

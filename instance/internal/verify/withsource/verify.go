@@ -19,6 +19,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/replicacluster/follower"
 	"cnmsql.co/operator/instance/internal/verify/survey"
 	"cnmsql.co/operator/instance/mysql"
@@ -141,7 +142,7 @@ type side struct {
 }
 
 func (s *side) open(ctx context.Context, o dump.SnapshotOptions) (err error) {
-	s.Readers, err = dump.OpenReaders(ctx, s.db, o, survey.Tables[dump.Name](s.survey))
+	s.Readers, err = dump.OpenReaders(ctx, s.db, o, survey.Tables[schema.Name](s.survey))
 	return err
 }
 

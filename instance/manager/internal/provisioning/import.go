@@ -10,6 +10,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/importer"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
@@ -53,10 +54,10 @@ func (s *Subsystem) importServer(ctx context.Context, r provision.SeedRequest, t
 	if err != nil {
 		return provision.Loaded{}, fmt.Errorf("reading the scheduled events: %w", err)
 	}
-	var skipped []dump.Skipped
+	var skipped []schema.Skipped
 	copied, err := dump.CopyOnce(ctx, dump.Options{
 		Source: from, Target: target, Dialect: s.Dialect.OrDefault(), Progress: progress, Log: s.Log.WithName("dump"),
-		Skipped: func(item dump.Skipped) { skipped = append(skipped, item) },
+		Skipped: func(item schema.Skipped) { skipped = append(skipped, item) },
 	}, r.Want.AllowWrites)
 	if errors.Is(err, dump.ErrWritten) {
 		err = &source.Error{Problems: []protocol.SourceProblem{{Reason: api.ReasonSourceWritable, Message: fmt.Sprintf(

@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/instance/internal/control/kube"
 	"cnmsql.co/operator/instance/internal/customqueries"
 	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/internal/mariadb/program"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
@@ -91,19 +92,19 @@ func cannotCopy(address string, cause error) error {
 }
 
 func (s *Subsystem) dumpSource(ctx context.Context, from, to *sql.DB, progress func(percent int32)) (string, error) {
-	var skipped []dump.Skipped
+	var skipped []schema.Skipped
 	_, err := dump.Copy(ctx, dump.Options{
 		Source: from, Target: to, Dialect: s.Dialect.OrDefault(), Progress: progress, Log: s.Log.WithName("dump"),
-		Skipped: func(item dump.Skipped) { skipped = append(skipped, item) },
+		Skipped: func(item schema.Skipped) { skipped = append(skipped, item) },
 	})
 	return describeSkipped(skipped, s.Instance), err
 }
 
 // describeSkipped returns the warning for what a dump left out, with a line for each reason. Passwords come first, because
 // they lock applications out. Grants come last, because each may have its own reason.
-func describeSkipped(skipped []dump.Skipped, instance string) string {
-	rank := map[dump.SkippedKind]int{dump.SkippedPassword: -1, dump.SkippedGrant: 1}
-	slices.SortStableFunc(skipped, func(a, b dump.Skipped) int { return rank[a.Kind] - rank[b.Kind] })
+func describeSkipped(skipped []schema.Skipped, instance string) string {
+	rank := map[schema.SkippedKind]int{schema.SkippedPassword: -1, schema.SkippedGrant: 1}
+	slices.SortStableFunc(skipped, func(a, b schema.Skipped) int { return rank[a.Kind] - rank[b.Kind] })
 	var lines []string
 	names := map[string][]string{}
 	for _, s := range skipped {

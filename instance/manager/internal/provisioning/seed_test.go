@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/dump"
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/provision"
 )
 
@@ -32,11 +32,11 @@ func TestAReplicaClusterNeverStartsEmpty(t *testing.T) {
 }
 
 func TestTheWarningOfADumpNamesPasswordsFirstAndIsBounded(t *testing.T) {
-	provider := dump.Skipped{Kind: dump.SkippedAccount, Name: "rdsadmin"}
-	if got := describeSkipped([]dump.Skipped{provider}, "c-1"); !strings.Contains(got, "rdsadmin") {
+	provider := schema.Skipped{Kind: schema.SkippedAccount, Name: "rdsadmin"}
+	if got := describeSkipped([]schema.Skipped{provider}, "c-1"); !strings.Contains(got, "rdsadmin") {
 		t.Errorf("a provider's account is missing from %q", got)
 	}
-	skipped := append(slices.Repeat([]dump.Skipped{{Kind: dump.SkippedGrant, Name: "grant-1"}}, 100), dump.Skipped{Kind: dump.SkippedPassword, Name: "shop"})
+	skipped := append(slices.Repeat([]schema.Skipped{{Kind: schema.SkippedGrant, Name: "grant-1"}}, 100), schema.Skipped{Kind: schema.SkippedPassword, Name: "shop"})
 	if got := describeSkipped(skipped, "c-1"); !strings.Contains(got, "shop") || strings.Count(got, "grant-1") != maxSkipped {
 		t.Error(got)
 	}

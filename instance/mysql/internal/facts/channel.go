@@ -6,6 +6,7 @@ import (
 
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/text/redact"
 )
 
@@ -59,15 +60,10 @@ func channelState(columns flavor.ReplicaColumns, show map[string]string) (*proto
 }
 
 // retriedByReceiver reports whether an error is that of a failed or lost connection, which a receiver retries forever.
-func retriedByReceiver(errno int) bool {
-	const (
-		firstClientError, lastClientError   = 2000, 2999
-		firstNetworkError, lastNetworkError = 1158, 1161
-		tooManyConnections, shuttingDown    = 1040, 1053
-	)
-	client := errno >= firstClientError && errno <= lastClientError
-	network := errno >= firstNetworkError && errno <= lastNetworkError
-	return client || network || errno == tooManyConnections || errno == shuttingDown || errno == flavor.ErrnoAccessDenied
+func retriedByReceiver(number int) bool {
+	client := number >= int(errno.FirstClient) && number <= int(errno.LastClient)
+	network := number >= int(errno.NetRead) && number <= int(errno.NetWriteTimeout)
+	return client || network || number == int(errno.TooManyConnections) || number == int(errno.ServerShutdown) || number == int(errno.AccessDenied)
 }
 
 // Runs parses whether a replication thread is running. A receiver that is still connecting counts as running.

@@ -13,6 +13,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/binlogindex"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
@@ -97,7 +98,7 @@ func (f *Reader) positionChannel(show map[string]string, now time.Time) (*protoc
 func receiverCause(p *flavor.PositionSQL, r *protocol.Replication) protocol.ReceiverCause {
 	says := func(phrase string) bool { return strings.Contains(r.IOError, phrase) }
 	switch {
-	case r.IOErrno != flavor.ErrnoSourceReading:
+	case r.IOErrno != int(errno.SourceReading):
 		return ""
 	case slices.ContainsFunc(p.Purged, says):
 		return protocol.ReceiverPurged

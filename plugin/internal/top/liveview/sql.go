@@ -6,10 +6,9 @@ import (
 	"io"
 
 	"cnmsql.co/operator/internal/sql/activity"
+	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/plugin/internal/top/dashboard"
 )
-
-const errTooManyConnections = 1040
 
 // sqlSource keeps one client running, and starts another after a failure.
 type sqlSource struct {
@@ -74,7 +73,7 @@ func problemOf(err error) *dashboard.Problem {
 	if _, is := errors.AsType[ForbiddenError](err); is {
 		return &dashboard.Problem{Reason: dashboard.Forbidden, Message: err.Error()}
 	}
-	if failure, is := errors.AsType[*activity.Error](err); is && failure.Number == errTooManyConnections {
+	if failure, is := errors.AsType[*activity.Error](err); is && failure.Number == int(errno.TooManyConnections) {
 		return &dashboard.Problem{Reason: dashboard.TooManyConnections, Message: "no free connection, even for root: stop clients or raise max_connections"}
 	}
 	return &dashboard.Problem{Reason: dashboard.Unavailable, Message: err.Error()}
