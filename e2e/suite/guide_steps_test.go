@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -59,7 +60,10 @@ func guidePages() []guidePage {
 		{"on-call.md", []pageStep{
 			{starts: "kubectl cnmsql status", before: crashShopPrimary},
 			{starts: "kubectl cnmsql status", before: fillShopVolumes},
-			{starts: "kubectl cnmsql mysql", after: expectOrders("shop", "tea", "coffee", "cocoa", "milk")},
+			{starts: "kubectl cnmsql mysql", after: func(t *testing.T, r *pageRun) {
+				expectOrders("shop", "tea", "coffee", "cocoa", "milk")(t, r)
+				NewWithT(t).Expect(shopServers(t, r)).To(Equal(r.values["servers"]), "growing the volumes must restart nothing")
+			}},
 		}},
 	}
 }
@@ -101,6 +105,7 @@ func crashShopPrimary(t *testing.T, r *pageRun) {
 // fillShopVolumes fills all volumes, as growing data would, so a failover cannot help.
 func fillShopVolumes(t *testing.T, r *pageRun) {
 	key := r.key("shop")
+	r.values["servers"] = shopServers(t, r)
 	for _, name := range status(t, r.e, key).Status.InstanceNames {
 		volume, err := r.e.DataVolume(t.Context(), r.key(name))
 		must(t, err)
@@ -108,4 +113,12 @@ func fillShopVolumes(t *testing.T, r *pageRun) {
 	}
 	NewWithT(t).Eventually(func() *api.Cluster { return status(t, r.e, key) }, "2m", "500ms").
 		Should(HaveField("Status.Conditions", ContainElement(HaveField("Reason", "VolumeNotWritable"))))
+}
+
+// shopServers returns a text that changes with the primary, and with any instance's Pod or mysqld process.
+func shopServers(t *testing.T, r *pageRun) string {
+	key := r.key("shop")
+	s := status(t, r.e, key).Status
+	return fmt.Sprintf("primary %s of generation %d, Pods %v, servers %v",
+		s.CurrentPrimary, s.CurrentPrimaryGeneration, podUIDs(t, r.e, key), rolloutServerPIDs(t, r.e, key))
 }

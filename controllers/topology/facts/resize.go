@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"cnmsql.co/operator/api/schedule"
@@ -12,6 +13,11 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
 )
+
+// growsOnline reports whether a PVC is being expanded under its running Pod, with no error from the storage driver.
+func growsOnline(storage *api.StorageConfiguration, claim *corev1.PersistentVolumeClaim) bool {
+	return !storage.ResizesOffline() && claims.Resizing(claim) && !claims.Infeasible(claim) && !claims.Failing(claim)
+}
 
 // offlineResize records that an instance's Pod must be deleted, or not be recreated yet, for the expansion of a volume.
 func (f *Facts) offlineResize(i *snapshot.Instance) {

@@ -51,3 +51,34 @@ func TestRestoredPVCIsNotRecreatedBeforeItIsBound(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnOnlineExpansionWithoutAnErrorIsGrowing(t *testing.T) {
+	for _, tc := range []struct {
+		name      string
+		offline   bool
+		capacity  string
+		condition corev1.PersistentVolumeClaimConditionType
+		state     corev1.ClaimResourceStatus
+		want      bool
+	}{
+		{name: "requested", capacity: "512Mi", want: true},
+		{name: "the file system is left", capacity: "512Mi", condition: corev1.PersistentVolumeClaimFileSystemResizePending, want: true},
+		{name: "finished", capacity: "1Ti"},
+		{name: "offline", capacity: "512Mi", offline: true},
+		{name: "the driver failed", capacity: "512Mi", condition: corev1.PersistentVolumeClaimControllerResizeError},
+		{name: "the node failed", capacity: "512Mi", condition: corev1.PersistentVolumeClaimNodeResizeError},
+		{name: "infeasible", capacity: "512Mi", state: corev1.PersistentVolumeClaimControllerResizeInfeasible},
+	} {
+		c := aCluster()
+		c.Spec.Storage.ResizeInUseVolumes = new(!tc.offline)
+		claim := objects.PVCs(c, "c1-1")[0]
+		claim.Status = corev1.PersistentVolumeClaimStatus{
+			Phase: corev1.ClaimBound, Capacity: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse(tc.capacity)},
+			Conditions:                []corev1.PersistentVolumeClaimCondition{{Type: tc.condition, Status: corev1.ConditionTrue}},
+			AllocatedResourceStatuses: map[corev1.ResourceName]corev1.ClaimResourceStatus{corev1.ResourceStorage: tc.state},
+		}
+		if got := snapshotAt(start, c, claim, aPod("c1-1")).Instances[0].Volumes[0].Growing; got != tc.want {
+			t.Errorf("%s: growing is %t, want %t", tc.name, got, tc.want)
+		}
+	}
+}

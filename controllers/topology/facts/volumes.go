@@ -79,6 +79,7 @@ func (s *storageClasses) volumeFacts(c *api.Cluster, claim *corev1.PersistentVol
 		Former: former(c, claim), Misfit: misfit(c, claim),
 	}
 	what, field := asked(c, claim)
+	v.Growing = growsOnline(what, claim)
 	if has := claim.Spec.Resources.Requests[corev1.ResourceStorage]; has.Cmp(what.Size) < 0 && claim.Status.Capacity.Storage().Cmp(what.Size) < 0 {
 		v.Small = fmt.Sprintf("requests %s but %s.size is %s", has.String(), field, what.Size.String())
 	}

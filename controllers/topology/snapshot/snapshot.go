@@ -165,6 +165,8 @@ type Volume struct {
 	Small string `json:"small,omitempty"`
 	// OtherClass describes how its class differs from one that the spec names; empty when it does not.
 	OtherClass string `json:"otherClass,omitempty"`
+	// Growing is set while it is being expanded online, and the storage driver has reported no error.
+	Growing bool `json:"growing,omitempty"`
 	// Expanding is set while it should stay unused, because it is being expanded offline.
 	Expanding bool `json:"expanding,omitempty"`
 	// StopsPod is set if the instance's present Pod must stop for that expansion.

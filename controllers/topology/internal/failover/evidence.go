@@ -12,7 +12,8 @@ import (
 )
 
 // Evidence assesses the primary. One whose storage has failed for too long counts as failed, since its commits hang and
-// it cannot hand over. That applies only if a replica could take over, because it still serves reads.
+// it cannot hand over. That applies only if a replica could take over, because it still serves reads. An expansion of
+// its full volume gets a limited time to finish first.
 func Evidence(p *plan.Plan, i *snapshot.Instance) health.Verdict {
 	_, v := health.Primary(p.View, i)
 	if v.State != health.StorageFailed || v.Again > 0 || onlyOne(p) {
@@ -24,6 +25,9 @@ func Evidence(p *plan.Plan, i *snapshot.Instance) health.Verdict {
 	// A trial election. The real one is held on a fresh snapshot.
 	if e := election.Elect(p.Stored()); e.Winner == "" {
 		return health.Verdict{State: health.StorageFailed, Why: v.Why + ", and no replica can take over: " + e.Verdict}
+	}
+	if why, left := expansionWait(p, i); left > 0 {
+		return health.Verdict{State: health.StorageFailed, Why: v.Why + ", and " + why, Again: left}
 	}
 	return health.Verdict{State: health.Failed, Why: v.Why}
 }
@@ -61,6 +65,7 @@ func TrackServerStarts(p *plan.Plan) {
 		return
 	case i.Report.Server.State == protocol.ServerRunning:
 		run = i.Pod.UID + " " + i.Report.Boot + " " + i.Report.Server.Since.UTC().Format(time.RFC3339Nano)
+		run += expansionStage(p.Status.PrimaryOpening, run, i)
 	}
 	if health.Busy(p.View) {
 		run += " busy" // that time does not count towards the shorter timeouts

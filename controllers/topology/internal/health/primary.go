@@ -59,7 +59,7 @@ type Sign struct {
 // then signs of life, then unreachability.
 var PrimarySigns = []Sign{
 	{"the API server", "Its Pod is gone or has terminated.", "no `pod`, or `pod.ended`", "It has failed.", false, podGone},
-	{"its manager", "It is writable, or the read-only primary of a replica cluster, and not fenced.", "`report.mysql.readOnly` is false, or `report.role.readOnlyPrimary`; not in `status.fencedInstances`", "It is healthy. If a volume is full, read-only, failing or hung, or mysqld has not resumed after a full volume, it cannot write. It has failed once that lasts 15 s plus `failoverDelay` and a replica can take over.", true, reportsWritable},
+	{"its manager", "It is writable, or the read-only primary of a replica cluster, and not fenced.", "`report.mysql.readOnly` is false, or `report.role.readOnlyPrimary`; not in `status.fencedInstances`", "It is healthy. If a volume is full, read-only, failing or hung, or mysqld has not resumed after a full volume, it cannot write. It has failed once that lasts 15 s plus `failoverDelay` and a replica can take over. An online expansion of the full volume gets 3 minutes first.", true, reportsWritable},
 	{"its manager", "Its data is gone, or has not been checked yet.", "`missingVolumes`, or `report.provision`", "It has failed.", true, reportsNoData},
 	{"its manager", "It is fenced.", "`status.fencedInstances`", "Its server is about to stop. It has failed once the shutdown starts, or after 15 s plus `failoverDelay`.", true, reportsFenced},
 	{"its manager", "Its server is down, starting or stopping.", "`report.server.state`", "It has failed.", true, reportsDown},

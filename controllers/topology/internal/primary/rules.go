@@ -187,7 +187,7 @@ var Rules = []Rule{
 	// hang on a full volume, and the server cannot hand over.
 	{
 		Code: "PrimaryStorageFailed", Name: "the primary cannot write to its volume", apply: failover.PrimaryStorageFailed,
-		Does:   "Reports it, and fails over after 15 s plus failoverDelay if a replica can take over.",
+		Does:   "Fails over after 15 s plus failoverDelay if a replica can take over. An expansion gets 3 minutes.",
 		Phases: []api.Phase{api.PhaseDegraded},
 	},
 	// The primary is not touched. The request is withdrawn if the primary fails, or one of the rules above replaces it.
