@@ -89,7 +89,9 @@ type BackupOptions struct {
 	// Online has no effect: a backup never stops the server. false gives a warning. Default: true.
 	// +optional
 	Online *bool `json:"online,omitempty"`
-	// ReclaimPolicy Delete removes the backup from the store when its Backup is deleted. Default: Retain.
+	// ReclaimPolicy Delete removes the backup from the store when its Backup is deleted. The data stays if it is the
+	// Cluster's last usable backup, or while the recovery window, a differential backup or long-term retention needs it.
+	// Default: Retain.
 	// +optional
 	ReclaimPolicy ReclaimPolicy `json:"reclaimPolicy,omitempty"`
 	// JobTemplate overrides the Cluster's spec.backup.jobTemplate, field by field.

@@ -1206,8 +1206,10 @@ spec:
                   false gives a warning. Default: true.'
                 type: boolean
               reclaimPolicy:
-                description: 'ReclaimPolicy Delete removes the backup from the store
-                  when its Backup is deleted. Default: Retain.'
+                description: |-
+                  ReclaimPolicy Delete removes the backup from the store when its Backup is deleted. The data stays if it is the
+                  Cluster's last usable backup, or while the recovery window, a differential backup or long-term retention needs it.
+                  Default: Retain.
                 enum:
                 - Retain
                 - Delete
