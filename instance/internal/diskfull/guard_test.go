@@ -3,7 +3,9 @@ package diskfull
 import (
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -35,11 +37,36 @@ func TestLimitsOfAVolume(t *testing.T) {
 	}
 }
 
-func TestTheReserveIsReleasedOnlyWhenClientsCannotUseIt(t *testing.T) {
-	g, root := NewWithT(t), t.TempDir()
-	if err := syscall.Mount("tmpfs", root, "tmpfs", 0, "size=20m"); err != nil {
-		t.Skipf("cannot mount a small file system: %v", err)
+// namespaceVariable is set in the process that rerunInMountNamespace starts.
+const namespaceVariable = "CNMSQL_TEST_MOUNT_NAMESPACE"
+
+// rerunInMountNamespace runs the test in a new process that may mount a tmpfs. Without root, that takes a user namespace.
+func rerunInMountNamespace(t *testing.T) {
+	t.Helper()
+	c := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.v", "-test.run=^"+t.Name()+"$") //nolint:gosec // this very program
+	c.Env = append(os.Environ(), namespaceVariable+"=1")
+	c.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
+	if os.Getuid() != 0 {
+		c.SysProcAttr.Cloneflags = syscall.CLONE_NEWUSER
+		c.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}
+		c.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}}
 	}
+	out, err := c.CombinedOutput()
+	if c.ProcessState == nil {
+		t.Skipf("a small file system needs root or unprivileged user namespaces: %v", err)
+	}
+	if err != nil || !strings.Contains(string(out), "--- PASS: "+t.Name()) {
+		t.Errorf("the test did not pass in its mount namespace: %v\n%s", err, out)
+	}
+}
+
+func TestTheReserveIsReleasedOnlyWhenClientsCannotUseIt(t *testing.T) {
+	if os.Getenv(namespaceVariable) == "" {
+		rerunInMountNamespace(t)
+		return
+	}
+	g, root := NewWithT(t), t.TempDir()
+	g.Expect(syscall.Mount("tmpfs", root, "tmpfs", 0, "size=20m")).To(Succeed())
 	t.Cleanup(func() { _ = syscall.Unmount(root, syscall.MNT_DETACH) })
 	v := &Volume{Root: root, Requested: func() uint64 { return 0 }}
 	guard, rows := &Guard{Volumes: []*Volume{v}, Lock: &Lock{}}, filepath.Join(root, "rows")
