@@ -57,15 +57,19 @@ func decide(s snapshot) decision {
 	if c.Status.PendingTransition() != nil || !serving(primary) || primary.Role.Name != api.RolePrimary {
 		return wait(api.ReasonNoPrimary, "Cluster %s has no running primary, or is changing it", name)
 	}
-	target := s.backup.Spec.Target
-	if c.Spec.Backup != nil {
-		target = cmp.Or(target, c.Spec.Backup.Target)
-	}
-	donor := s.donor(target)
+	donor := s.donor(s.target())
 	if s.joining(donor) {
 		return wait(api.ReasonBackupInstanceJoining, "an instance is joining Cluster %s; the backup starts afterwards", name)
 	}
 	return decision{donor: donor}
+}
+
+// target returns the Backup's target, else the Cluster's.
+func (s snapshot) target() api.BackupTarget {
+	if b := s.cluster.Spec.Backup; b != nil {
+		return cmp.Or(s.backup.Spec.Target, b.Target)
+	}
+	return s.backup.Spec.Target
 }
 
 // recovering reports whether the Cluster's data is not complete yet: its first promotion follows the replay.

@@ -2,7 +2,9 @@ package backup
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -90,6 +92,21 @@ func lacksObjects(replica string, primary *protocol.Report) bool {
 // hadUnloggedClient reports whether an instance warns of a client that set sql_log_bin, so that its rows may differ from the others'.
 func hadUnloggedClient(r *protocol.Report) bool {
 	return r != nil && r.Schemas != nil && (r.Schemas.Unlogged || r.Schemas.EverUnlogged)
+}
+
+// unloggedNote returns the end of a message that names the replicas that no backup copies because of an unlogged client,
+// and the remedy. It is empty if there are none, or if the backup was to copy the primary anyway.
+func (s snapshot) unloggedNote() string {
+	c := s.cluster
+	marked := slices.DeleteFunc(slices.Clone(c.Status.InstanceNames), func(name string) bool {
+		r := s.reports[name]
+		return name == c.Status.CurrentPrimary || r == nil || r.Schemas == nil || !r.Schemas.EverUnlogged
+	})
+	if len(marked) == 0 || s.target() == api.BackupTargetPrimary {
+		return ""
+	}
+	return fmt.Sprintf(". Backups skip %s until re-cloned, because a client has set sql_log_bin there and the rows may differ. "+
+		"If the primary has the right data, run: kubectl cnmsql reinit %s %s", strings.Join(marked, ", "), c.Name, marked[0])
 }
 
 // runsLaterVersion reports whether the primary's server could not open a backup of the replica.

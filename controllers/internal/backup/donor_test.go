@@ -99,3 +99,28 @@ func TestABackupHasThePrimarysRowsAfterAnUnloggedClient(t *testing.T) {
 		}
 	}
 }
+
+func TestABackupNamesTheReplicasThatAnUnloggedClientExcludes(t *testing.T) {
+	const why = " until re-cloned, because a client has set sql_log_bin there and the rows may differ. " +
+		"If the primary has the right data, run: kubectl cnmsql reinit c1 "
+	for _, tc := range []struct {
+		name   string
+		marked []string
+		target api.BackupTarget
+		want   string
+	}{
+		{"none", nil, "", "copying instance c1-3"},
+		{"one", []string{"c1-3"}, "", "copying instance c1-2. Backups skip c1-3" + why + "c1-3"},
+		{"all", []string{"c1-2", "c1-3"}, "", "copying instance c1-1. Backups skip c1-2, c1-3" + why + "c1-2"},
+		{"the target is the primary", []string{"c1-3"}, api.BackupTargetPrimary, "copying instance c1-1"},
+	} {
+		s := snapshot{backup: &api.Backup{}, cluster: healthyCluster(), reports: healthyReports()}
+		s.backup.Spec.Target = tc.target
+		for _, name := range tc.marked {
+			s.reports[name].Schemas = &protocol.Schemas{EverUnlogged: true}
+		}
+		if got := s.starting(decide(s).donor).Message; got != tc.want {
+			t.Errorf("%s: the message is %q, want %q", tc.name, got, tc.want)
+		}
+	}
+}

@@ -131,10 +131,17 @@ func (r *reconciler) begin(ctx context.Context, s snapshot, donor string) (decis
 		return queued(), err
 	}
 	r.started[clusterKey(b)] = b.Name // before the write, which may succeed although it returns an error
-	if usesSnapshot(b) {
-		return decision{donor: donor}, r.commit(ctx, b, next, cutting(donor))
+	return decision{donor: donor}, r.commit(ctx, b, next, s.starting(donor))
+}
+
+// starting returns the first condition of a running Backup, whose message is also its event.
+func (s snapshot) starting(donor string) metav1.Condition {
+	condition := incomplete(api.ReasonBackupStarting, "copying instance "+donor)
+	if usesSnapshot(s.backup) {
+		condition = cutting(donor)
 	}
-	return decision{donor: donor}, r.commit(ctx, b, next, incomplete(api.ReasonBackupStarting, "copying instance "+donor))
+	condition.Message += s.unloggedNote()
+	return condition
 }
 
 // busy reports whether a Backup of the Cluster is running, even if the cache is behind. The caller holds r.turn.
