@@ -32,31 +32,31 @@ var readerSubstitutions = []pageSubstitution{
 func guidePages() []guidePage {
 	const installed = "the suite installs the operator, which other tests share"
 	return []guidePage{
-		{"install.md", []pageStep{{starts: "make up", notRun: installed}, {starts: "make up REGISTRY", notRun: installed}}},
-		{"create.md", []pageStep{{starts: "kubectl label namespace", after: expectDeletionsRefused}}},
-		{"connect.md", []pageStep{
+		{file: "install.md", steps: []pageStep{{starts: "make up", notRun: installed}, {starts: "make up REGISTRY", notRun: installed}}},
+		{file: "create.md", steps: []pageStep{{starts: "kubectl label namespace", after: expectDeletionsRefused}}},
+		{file: "connect.md", steps: []pageStep{
 			{starts: "kubectl rollout status", after: awaitWebReaches("shop-1")},
 			{starts: "kubectl cnmsql promote", after: awaitWebReaches("shop-2")},
 			{starts: "kubectl logs", prints: "shop-1\nshop-2\n"},
 		}},
-		{"databases.md", nil},
-		{"backup.md", nil},
-		{"restore.md", []pageStep{
+		{file: "databases.md", steps: []pageStep{{starts: "kubectl cnmsql password rotate", prints: "which is 15m0s"}}},
+		{file: "backup.md"},
+		{file: "restore.md", steps: []pageStep{
 			{starts: "kubectl cnmsql mysql shop", before: func(t *testing.T, r *pageRun) { r.values["time"] = targetNow(t).TargetTime }},
 			{starts: "kubectl cnmsql backup find", before: awaitShopArchived, after: noteFoundGTID},
 			{starts: "kubectl cnmsql restore", after: expectOrders("shop", "tea", "coffee", "cocoa")},
 			{starts: "kubectl cnmsql recover", after: expectOrders("shop-recovered", "tea", "coffee")},
 		}},
-		{"change.md", []pageStep{
+		{file: "change.md", anyPrimary: true, steps: []pageStep{
 			{starts: "kubectl cnmsql mysql", prints: "25"},
 			{starts: "kubectl cnmsql mysql", prints: "9.7.", after: expectOrders("shop", "tea", "coffee", "cocoa")},
 			{starts: "make up", notRun: "TestOperatorUpgrade upgrades the operator"},
 		}},
-		{"monitor.md", []pageStep{
+		{file: "monitor.md", anyPrimary: true, steps: []pageStep{
 			{starts: "kubectl apply -k config/monitoring", notRun: "the lab has no Prometheus operator"},
 			{starts: "kubectl cnmsql status", before: func(t *testing.T, r *pageRun) { becomesTrue(t, r.e, r.key("shop"), api.ConditionRecoverable) }},
 		}},
-		{"on-call.md", []pageStep{
+		{file: "on-call.md", anyPrimary: true, steps: []pageStep{
 			{starts: "kubectl cnmsql status", before: crashShopPrimary},
 			{starts: "kubectl cnmsql status", before: fillShopVolumes},
 			{starts: "kubectl cnmsql mysql", after: expectOrders("shop", "tea", "coffee", "cocoa", "milk")},

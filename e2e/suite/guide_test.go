@@ -18,12 +18,15 @@ import (
 type guidePage struct {
 	file  string
 	steps []pageStep
+	// anyPrimary is set from the first page on which the operator chooses the primary. Any replica may be its choice.
+	anyPrimary bool
 }
 
 // guideStep is a command or manifest of the guide, with what is expected of it.
 type guideStep struct {
 	pageExample
 	pageStep
+	anyPrimary bool
 }
 
 // A new user follows the guide from its first page to its last, on one Cluster, and sees the outputs that it shows.
@@ -77,7 +80,7 @@ func (p guidePage) read(t *testing.T) (steps []guideStep) {
 		if len(pending) > 0 && strings.HasPrefix(example.code, pending[0].starts) {
 			step, pending = pending[0], pending[1:]
 		}
-		steps = append(steps, guideStep{example, step})
+		steps = append(steps, guideStep{example, step, p.anyPrimary})
 	}
 	if len(pending) > 0 {
 		t.Fatalf("%s no longer has %q", p.file, pending[0].starts)
@@ -91,7 +94,7 @@ var readOnlyCommand = regexp.MustCompile(`^kubectl (get|logs|cnmsql (status|expl
 // compareOutput does not stop the page, so one run reports all wrong outputs.
 func (s guideStep) compareOutput(t *testing.T, r *pageRun) {
 	t.Helper()
-	if s.output == "" || outputMatches(s.output, r.output) {
+	if s.output == "" || s.shows(r.output) {
 		return
 	}
 	report := func(string, ...int) {
@@ -103,53 +106,6 @@ func (s guideStep) compareOutput(t *testing.T, r *pageRun) {
 	}
 	NewGomega(report).Eventually(func() bool {
 		err := r.run(t, r.substitute(s.code))
-		return (err != nil) == s.fails && outputMatches(s.output, r.output)
+		return (err != nil) == s.fails && s.shows(r.output)
 	}, 20*time.Second, time.Second).Should(BeTrue())
-}
-
-// varyingWord is a word with a digit, such as an instance, a time or a GTID, or a size with its unit.
-var varyingWord = regexp.MustCompile(`[\w.:+-]*\d[\w.:+-]*( ([KMGT]i)?B\b)?`)
-
-// outputMatches compares a whole output with the one shown, apart from white space and varying words. "…" in the one
-// shown stands for any text.
-func outputMatches(shown, got string) bool {
-	normalize := func(text string) string {
-		return varyingWord.ReplaceAllString(strings.Join(strings.Fields(text), " "), "0")
-	}
-	parts := strings.Split(shown, "…")
-	for n, part := range parts {
-		parts[n] = regexp.QuoteMeta(normalize(part))
-	}
-	pattern := regexp.MustCompile("^" + strings.Join(parts, ".*") + "$")
-	return pattern.MatchString(normalize(got)) || pattern.MatchString(normalize(warningsFirst(got)))
-}
-
-var warningLine = regexp.MustCompile(`(?m)^Warning: .*\n`)
-
-// warningsFirst returns an output in the order of a terminal. A page's run collects standard error last.
-func warningsFirst(output string) string {
-	return strings.Join(warningLine.FindAllString(output, -1), "") + warningLine.ReplaceAllString(output, "")
-}
-
-func TestAGuideOutputMayElideAWarningButNotOmitIt(t *testing.T) {
-	const got = "upgrade requested\nWarning: the next apply undoes this\n"
-	g := NewWithT(t)
-	g.Expect(outputMatches("…\nupgrade requested", got)).To(BeTrue())
-	g.Expect(outputMatches("upgrade requested", got)).To(BeFalse())
-}
-
-func TestGuideOutputsVaryOnlyInNumbersAndElisions(t *testing.T) {
-	const got = "shop-2  is ready after 1m3s\nsize: 1.5 MiB\ndone\n"
-	for shown, want := range map[string]bool{
-		"shop-1 is ready after 4s\nsize: 900 KiB\ndone": true,
-		"shop-1 is ready …\ndone":                       true,
-		"…\ndone":                                       true,
-		"shop-1 is not ready …":                         false,
-		"shop-1 is ready after 4s\ndone":                false,
-		"shop-1 is ready after 4s":                      false,
-		"done":                                          false,
-		"… done … ready …":                              false,
-	} {
-		NewWithT(t).Expect(outputMatches(shown, got)).To(Equal(want), shown)
-	}
 }
