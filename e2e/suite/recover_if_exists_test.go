@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 	"time"
 
@@ -84,14 +83,13 @@ func (o *gitOps) run(t *testing.T, verb, spec string) {
 	NewWithT(t).Expect(err).NotTo(HaveOccurred(), out)
 }
 
-// start returns the time from applying the manifests to Ready.
-func (o *gitOps) start(t *testing.T, spec string) time.Duration {
+// start applies the manifests, and waits until the Cluster is Ready.
+func (o *gitOps) start(t *testing.T, spec string) {
 	t.Helper()
 	begun := time.Now()
 	o.run(t, "apply", spec)
 	ready(t, o.e, o.key)
 	t.Logf("ready after %.1f s: %s", time.Since(begun).Seconds(), conditionMessage(status(t, o.e, o.key), api.ConditionRecovered))
-	return time.Since(begun)
 }
 
 // write fills a new table after the first backup, so that only the binary log archive has it.
@@ -178,26 +176,54 @@ func TestRecoverIfExistsWaitsForARunningCluster(t *testing.T) {
 	second.hasRowsAndAccounts(t)
 }
 
-// Both ways recover the same archive in turn. It logs the ratio of the best times, because other load only adds to them.
+// recoveryResult is what a recovery reports, and what its server then holds.
+type recoveryResult struct {
+	Status api.RecoveryStatus
+	// Rows are the words of all rows of the first table, and Accounts the names of the accounts.
+	Rows, Accounts []string
+}
+
+// recoverAndLose recovers the archive with further lines of the Cluster's spec. It then removes every trace of that
+// Cluster, so that the next recovery finds the same store.
+func (o *gitOps) recoverAndLose(t *testing.T, spec string) recoveryResult {
+	t.Helper()
+	o.start(t, spec)
+	c := status(t, o.e, o.key)
+	NewWithT(t).Expect(c.Status.Recovery).NotTo(BeNil(), "the Cluster was initialized, not recovered")
+	// An explicit recovery that names no owner has no application Secret, so root reads the data.
+	read := func(query string) []string {
+		words, err := asRoot(t, o.e, o.key, c.Status.CurrentPrimary, query)
+		must(t, err)
+		return words
+	}
+	result := recoveryResult{
+		Status: *c.Status.Recovery,
+		Rows:   read("SELECT * FROM app.day0 ORDER BY id"), Accounts: read("SELECT DISTINCT User FROM mysql.user ORDER BY User"),
+	}
+	if c.RecoversIfExists() {
+		o.hasRowsAndAccounts(t)
+	}
+	o.loseNamespace(t)
+	must(t, o.bucket.Remove(t.Context(), fmt.Sprintf("shop/%s/", c.UID)))
+	return result
+}
+
+// Both ways recover the same archive in turn. They must choose the same backup, end at the same transaction, and give
+// the same rows and accounts.
 func TestRecoverIfExistsMatchesAnExplicitRecovery(t *testing.T) {
-	extended(featureBackup).require(t)
-	o, ctx := newGitOps(t, "git-speed"), t.Context()
+	extended(featureBackup).parallel(t)
+	o, g := newGitOps(t, "git-explicit"), NewWithT(t)
 	o.start(t, recoverIfExists)
 	o.write(t)
+	o.hasRowsAndAccounts(t)
+	lost := status(t, o.e, o.key).UID
 	store, err := json.Marshal(o.bucket.Store().ObjectStore)
 	must(t, err)
-	explicit := fmt.Sprintf("bootstrap: {recovery: {source: shop}}\n  externalClusters: [{name: shop, objectStore: %s}]", store)
 	o.loseNamespace(t)
-	times := map[string][]time.Duration{}
-	for _, spec := range []string{explicit, recoverIfExists, recoverIfExists, explicit, explicit, recoverIfExists} {
-		times[spec] = append(times[spec], o.start(t, spec))
-		if spec == recoverIfExists { // this explicit recovery names no owner, so it has no application Secret
-			o.hasRowsAndAccounts(t)
-		}
-		archive := fmt.Sprintf("shop/%s/", status(t, o.e, o.key).UID)
-		o.loseNamespace(t)
-		must(t, o.bucket.Remove(ctx, archive))
-	}
-	ratio := slices.Min(times[recoverIfExists]).Seconds() / slices.Min(times[explicit]).Seconds()
-	t.Logf("recoverIfExists %v, explicit %v: %.2f times", times[recoverIfExists], times[explicit], ratio)
+
+	explicit := o.recoverAndLose(t, fmt.Sprintf("bootstrap: {recovery: {source: shop}}\n  externalClusters: [{name: shop, objectStore: %s}]", store))
+	g.Expect(explicit.Status).To(And(HaveField("ArchiveID", string(lost)), HaveField("Automatic", false), HaveField("EndGTID", Not(BeEmpty()))))
+	want := explicit
+	want.Status.Automatic = true
+	g.Expect(o.recoverAndLose(t, recoverIfExists)).To(Equal(want))
 }
