@@ -55,7 +55,7 @@ test-demo: bin/kubectl ## Run the demo and check that no acknowledged write is l
 
 # Without -v, the log of a failed test is printed under its name, not among those of the tests that ran beside it.
 test-e2e: build image bin/kubectl ## Run one end-to-end test for each feature
-	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_FLAVOR=$(FLAVOR) CNMSQL_MARIADB_VERSION=$(MARIADB_VERSION) CNMSQL_MYSQL_VERSION=$(MYSQL_VERSION) CNMSQL_SATURATION=$(SATURATION) CNMSQL_PROFILE=$(PROFILE) \
+	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_FLAVOR=$(FLAVOR) CNMSQL_MARIADB_VERSION=$(MARIADB_VERSION) CNMSQL_MYSQL_VERSION=$(MYSQL_VERSION) CNMSQL_SATURATION=$(SATURATION) \
 	  CNMSQL_LAB="$(CURDIR)"/$(LAB) CNMSQL_OPERATOR_ARCHIVE="$(CURDIR)"/bin/operator.tar CNMSQL_BIN="$(CURDIR)"/bin \
 	  $(TELL) "running the end-to-end tests" ../.ci/with-lab $(GO_TEST) -count=1 -timeout 3h $(if $(CNMSQL_TEST_ALL)$(E2E),-v) ./suite $(E2E)
 

@@ -11,10 +11,10 @@ import (
 )
 
 // Each case stages one fault, and then changes only the setting. They share an asynchronous Cluster of two, and each
-// continues where the last one ended.
+// continues where the last one ended. It lacks the profile, whose semi-sync would leave no loss to limit.
 func TestFailoverSettingsChangeTheOutcome(t *testing.T) {
 	extended(featureFailover).parallel(t)
-	r := startWithWriter(t, "failover-settings", framework.MariaDB(framework.NewestMariaDB), func(s *api.ClusterSpec) {
+	r := startWithWriter(t, "failover-settings", tested, func(s *api.ClusterSpec) {
 		s.Instances = 2
 	})
 	for _, k := range []struct {
@@ -77,11 +77,12 @@ func (r *sweepRun) staysBlocked(t *testing.T, reason, primary string) {
 }
 
 func reassertIsRateLimited(t *testing.T, r *sweepRun) {
-	must(t, r.e.ControlSQL(t.Context(), r.key("demo-1"), "demo", "SET GLOBAL read_only = ON"))
+	makeReadOnly := "SET " + r.flavor.ReadOnly + " = ON"
+	must(t, r.e.ControlSQL(t.Context(), r.key("demo-1"), "demo", makeReadOnly))
 	r.alertSees(t, "demo-1", "cnmsql_primary_reasserts_total", "1")
 	r.writesOn(t, "demo-1")
 
-	must(t, r.e.ControlSQL(t.Context(), r.key("demo-1"), "demo", "SET GLOBAL read_only = ON"))
+	must(t, r.e.ControlSQL(t.Context(), r.key("demo-1"), "demo", makeReadOnly))
 	NewWithT(t).Consistently(func() []string { return r.typesSQL(t, "demo-1", "SELECT "+r.flavor.ReadOnly) }, "4s", "1s").Should(ConsistOf("1"))
 	r.sets(t, `{"failoverPolicy":{"minTimeBetweenFailovers":"1s"}}`)
 	r.alertSees(t, "demo-1", "cnmsql_primary_reasserts_total", "2")

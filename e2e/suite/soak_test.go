@@ -80,7 +80,7 @@ func TestSoak(t *testing.T) {
 // startSoak shortens every retention, so that the Cluster reaches its steady state within one cycle.
 func startSoak(t *testing.T, e *framework.Environment, flavor api.Flavor, cycle time.Duration) *soakRun {
 	t.Helper()
-	r := &soakRun{sweepRun: sweep{flavor: flavor, instances: 3, profile: true}.create(t, e, "soak-"+string(flavor), func(s *api.ClusterSpec) {
+	r := &soakRun{sweepRun: sweep{flavor: flavor, instances: 3}.create(t, e, "soak-"+string(flavor), func(s *api.ClusterSpec) {
 		s.Backup.JobTemplate = &api.JobTemplate{TTL: &metav1.Duration{Duration: time.Minute}}
 		s.Backup.ContinuousArchiving = &api.ContinuousArchiving{
 			Enabled: true, MaxBinlogSizeMB: 1, BinlogExpireSeconds: new(int32(cycle.Seconds() / 4)),

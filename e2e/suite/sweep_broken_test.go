@@ -29,7 +29,7 @@ func TestSweepBrokenOffCopies(t *testing.T) {
 func TestSweepBrokenOffChanges(t *testing.T) {
 	extended(featureOperations).require(t)
 	sweep{
-		name: "broken-changes", flavor: api.FlavorMariaDB, instances: 2,
+		name: "broken-changes", flavor: api.FlavorMariaDB, instances: 2, initial: withoutGracePeriod,
 		final: func(s *api.ClusterSpec) { s.Env = []corev1.EnvVar{{Name: "KILLED", Value: string(workerDies)}} },
 		mistakes: slices.Concat(
 			brokenOff("rotation", holdRotation, workerDies, peerDies, operatorDies),

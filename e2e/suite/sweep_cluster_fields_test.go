@@ -143,9 +143,9 @@ var (
 		name: "more instances than topology domains", fields: "affinity.topologyKey affinity.podAntiAffinityType", says: []string{"spec.affinity", "anti-affinity"},
 		wrong: `affinity: {topologyKey: kubernetes.io/os, podAntiAffinityType: required}`, right: `affinity: {topologyKey: kubernetes.io/hostname, podAntiAffinityType: preferred}`,
 	}
-	hugeRequest = wrongSpec{name: "more CPUs than a node has", fields: "resources", wrong: `resources: {requests: {cpu: "900"}}`, right: `resources: null`}
+	hugeRequest = wrongSpec{name: "more CPUs than a node has", fields: "resources", wrong: `resources: {requests: {cpu: "900"}}`, right: `resources: {requests: null}`}
 	tinyMemory  = wrongSpec{
-		name: "too little memory", fields: "resources", wrong: `resources: {limits: {memory: 40Mi}}`, right: `resources: null`,
+		name: "too little memory", fields: "resources", wrong: `resources: {limits: {memory: 40Mi}}`, right: `resources: {limits: {memory: 1Gi}}`,
 	}
 	unmountableVolume = wrongSpec{
 		name: "no driver for a volume", fields: "volumes", right: `volumes: null, volumeMounts: null`,

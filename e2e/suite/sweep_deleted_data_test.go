@@ -21,7 +21,7 @@ const (
 func TestSweepDeletedWithOneInstance(t *testing.T) {
 	extended(featureOperations).parallel(t)
 	sweep{
-		name: "only-pvc", flavor: api.FlavorMySQL, instances: 1, final: withTeam,
+		name: "only-pvc", flavor: api.FlavorMySQL, instances: 1, initial: withoutGracePeriod, final: withTeam,
 		prepare: func(t *testing.T, r *sweepRun, s *api.ClusterSpec) {
 			r.types(t, createTeamConfigMap)
 			s.EnvFrom = []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "team"}}}}
@@ -160,6 +160,7 @@ func deleteAndReapplyCluster(cascade string) mistake {
 	return mistake{
 		name: "delete the Cluster with --cascade=" + cascade,
 		commit: func(t *testing.T, r *sweepRun) {
+			r.awaitFirstBackup(t)
 			r.types(t, "echo mysql/demo"+holdDeletion, "kubectl delete mysql demo --wait=false --cascade="+cascade)
 			r.reports(t, "example.com/hold")
 			must(t, r.await(t, "the garbage collector", sweepWithin, func(c *api.Cluster) bool { return len(c.Finalizers) == 1 }))

@@ -13,7 +13,6 @@ func TestSweepRunbooksOfFailovers(t *testing.T) {
 	extended(featureFailover).parallel(t)
 	sweep{
 		name: "runbooks-failovers", flavor: api.FlavorMariaDB, instances: 3,
-		initial: func(s *api.ClusterSpec) { s.MySQL.SemiSync.DataDurability = api.DurabilityRequired },
 		mistakes: []mistake{
 			runbookSemiSyncStalled(), runbookSemiSyncTimedOut(), runbookWritableReplica(), runbookFailedOver(), runbookFailsAgain(),
 			runbookBlockedFailover("promote during the cooldown", api.ReasonFailoverBraked, startCooldown, promoteDuringCooldown),

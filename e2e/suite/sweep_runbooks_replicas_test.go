@@ -5,8 +5,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
@@ -17,6 +19,10 @@ func TestSweepRunbooksOfReplicas(t *testing.T) {
 	extended(featureOperations).parallel(t)
 	sweep{
 		name: "runbooks-replicas", flavor: api.FlavorMariaDB, instances: 3,
+		// The profile would re-clone a diverged replica after a minute, and so race with the remedy.
+		initial: func(s *api.ClusterSpec) {
+			s.FailoverPolicy = &api.FailoverPolicy{AutoReinit: []api.AutoReinitRule{{Cause: api.ReinitDiverged, After: &metav1.Duration{Duration: time.Hour}}}}
+		},
 		mistakes: []mistake{
 			runbookFirstQuestions(), runbookStoppedApplier(), runbookCrashedContainer(),
 			runbookForgottenFence(), runbookPasswordWaitsForAFence(), runbookBypassedReadOnly(), runbookDamagedRelayLog(),

@@ -19,12 +19,23 @@ import (
 func TestSweepRunbooksOfWrites(t *testing.T) {
 	extended(featureOperations).parallel(t)
 	sweep{
-		name: "runbooks-writes", flavor: api.FlavorMySQL, instances: 2,
+		name: "runbooks-writes", flavor: api.FlavorMySQL, instances: 2, initial: withoutGracePeriod,
 		mistakes: []mistake{
 			runbookRefusedClient(), runbookTooManyConnections(), runbookGlobalLock(), runbookPrimaryMadeReadOnly(), runbookForeignHeartbeat(),
 			runbookLockedApplier(), runbookSemiSyncStalled(), runbookDumpOfAllDatabases(), runbookLockedAccount(),
 		},
 	}.run(t)
+}
+
+func TestSweepRunbooksWithoutTheProfile(t *testing.T) {
+	extended(featureOperations).parallel(t)
+	for _, flavor := range []api.Flavor{api.FlavorMySQL, api.FlavorMariaDB} {
+		t.Run(string(flavor), sweep{
+			name: "runbooks-plain-" + string(flavor), flavor: flavor, instances: 2,
+			noProfile: "the remedy disables semi-sync, which the profile refuses",
+			mistakes:  []mistake{runbookSemiSyncStalled()},
+		}.run)
+	}
 }
 
 func TestSweepRunbooksOfOneInstance(t *testing.T) {

@@ -40,6 +40,7 @@ func (o *dataOrigin) start(t *testing.T, reader *sweepRun) {
 		options := api.AccountOptions{PasswordSecret: r.createLoginSecret(t, "copier"), Superuser: true, RequireTLS: api.RequireSSL}
 		s.Managed = &api.ManagedConfiguration{Roles: &[]api.ManagedRole{{Name: "copier", AccountOptions: options}}}
 	}}
+	s.noProfile = "the origin is deleted after its backup, and its store must hold no other"
 	o.sweepRun = s.create(t, reader.e, reader.page.namespace+"-origin")
 	o.settles(t)
 }

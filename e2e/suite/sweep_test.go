@@ -2,12 +2,12 @@ package suite
 
 import (
 	"context"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -19,8 +19,6 @@ const (
 	sweepWithin = readyWithin
 	// reportedWithin is how long the status may take to name a mistake.
 	reportedWithin = time.Minute
-	// profileVariable gives every sweep the production profile. make e2e sets it from PROFILE.
-	profileVariable = "CNMSQL_PROFILE"
 )
 
 // sweep is a series of mistakes on one Cluster. Once a mistake is corrected, the Cluster must equal a twin that never met
@@ -31,7 +29,8 @@ type sweep struct {
 	flavor    api.Flavor
 	instances int32
 	group     bool
-	profile   bool
+	// noProfile is the reason why the Cluster lacks the production profile, which it has by default.
+	noProfile string
 	// prepare creates what the spec refers to, in both namespaces. It may change the spec.
 	prepare func(*testing.T, *sweepRun, *api.ClusterSpec)
 	// initial changes the spec of both Clusters, and final only that of the twin. With final, the two are compared
@@ -90,6 +89,7 @@ func (s sweep) run(t *testing.T) {
 		}
 	}
 	r.settles(t)
+	r.awaitFirstBackup(t)
 	r.db, r.writer = startWriter(t, e, r.cluster, "ledger")
 	for _, m := range s.mistakes[len(wrong):] {
 		passed := t.Run(m.name, func(t *testing.T) {
@@ -139,7 +139,7 @@ func (s sweep) create(t *testing.T, e *framework.Environment, namespace string, 
 	if s.group {
 		c = framework.AsGroup(c)
 	}
-	if s.profile || os.Getenv(profileVariable) != "" {
+	if s.noProfile == "" {
 		c = withProfile(c)
 	}
 	c.Spec.MinReadySeconds, c.Spec.SmartShutdownTimeout = new(int32(1)), new(int32(2))
@@ -174,6 +174,18 @@ func (r *sweepRun) settles(t *testing.T) {
 		return framework.Ready(c) && !c.Status.Rollout.Open()
 	}))
 }
+
+// awaitFirstBackup waits until a Cluster that archives is recoverable. A mistake could otherwise fail its first backup,
+// whose Job the twin lacks.
+func (r *sweepRun) awaitFirstBackup(t *testing.T) {
+	t.Helper()
+	if status(t, r.e, r.cluster).WithProfile().Archiving().Enabled {
+		becomesTrue(t, r.e, r.cluster, api.ConditionRecoverable)
+	}
+}
+
+// withoutGracePeriod is for sweeps that wait for the end of a rotation, which the profile delays by 15 minutes.
+func withoutGracePeriod(s *api.ClusterSpec) { s.PasswordGracePeriod = &metav1.Duration{} }
 
 // reports checks that status.phaseReason has all the words. The case continues if not, to show what harm follows.
 func (r *sweepRun) reports(t *testing.T, words ...string) {

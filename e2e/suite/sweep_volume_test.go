@@ -34,6 +34,7 @@ func TestSweepFullVolumeMariaDB(t *testing.T) {
 		dropOnFullVolume("restart, then drop a table", restartOnFullVolume),
 		purgeFullVolume(),
 	)
+	s.noProfile = "with archiving the manager purges the binary logs itself, so they never fill their volume"
 	s.initial = func(s *api.ClusterSpec) {
 		s.BinlogStorage = new(growthStorage(framework.CSIExt4StorageClass, "400Mi", ""))
 		s.MySQL.Parameters["binlog_expire_logs_seconds"] = "0"
