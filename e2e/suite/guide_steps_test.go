@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	. "github.com/onsi/gomega"
+	"k8s.io/apimachinery/pkg/types"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
@@ -31,6 +32,7 @@ var readerSubstitutions = []pageSubstitution{
 
 func guidePages() []guidePage {
 	const installed = "the suite installs the operator, which other tests share"
+	var unchanged map[string]podLife
 	return []guidePage{
 		{file: "install.md", steps: []pageStep{{starts: "make up", notRun: installed}, {starts: "make up REGISTRY", notRun: installed}}},
 		{file: "create.md", steps: []pageStep{{starts: "kubectl label namespace", after: expectDeletionsRefused}}},
@@ -48,7 +50,10 @@ func guidePages() []guidePage {
 			{starts: "kubectl cnmsql recover", after: expectOrders("shop-recovered", "tea", "coffee")},
 		}},
 		{file: "change.md", anyPrimary: true, steps: []pageStep{
-			{starts: "kubectl cnmsql mysql", prints: "25"},
+			{starts: "kubectl patch mysql", before: func(t *testing.T, r *pageRun) { unchanged = shopPods(t, r) }},
+			{starts: "kubectl cnmsql mysql", prints: "25", after: func(t *testing.T, r *pageRun) {
+				NewWithT(t).Expect(shopPods(t, r)).To(And(HaveLen(3), Equal(unchanged)), "a dynamic setting restarts nothing")
+			}},
 			{starts: "kubectl cnmsql mysql", prints: "9.7.", after: expectOrders("shop", "tea", "coffee", "cocoa")},
 			{starts: "make up", notRun: "TestOperatorUpgrade upgrades the operator"},
 		}},
@@ -62,6 +67,27 @@ func guidePages() []guidePage {
 			{starts: "kubectl cnmsql mysql", after: expectOrders("shop", "tea", "coffee", "cocoa", "milk")},
 		}},
 	}
+}
+
+// podLife changes when a Pod is recreated, or one of its containers restarts.
+type podLife struct {
+	UID      types.UID
+	Restarts int32
+}
+
+// shopPods returns the life of each instance's Pod.
+func shopPods(t *testing.T, r *pageRun) map[string]podLife {
+	t.Helper()
+	key, lives := r.key("shop"), map[string]podLife{}
+	for _, name := range status(t, r.e, key).Status.InstanceNames {
+		p := pod(t, r.e, key, name)
+		life := podLife{UID: p.UID}
+		for _, container := range p.Status.ContainerStatuses {
+			life.Restarts += container.RestartCount
+		}
+		lives[p.Name] = life
+	}
+	return lives
 }
 
 func expectDeletionsRefused(t *testing.T, r *pageRun) {

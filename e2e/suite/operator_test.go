@@ -114,7 +114,7 @@ func TestAHibernatedClusterWakesWithItsPrimaryAndEverythingWritten(t *testing.T)
 	g.Expect(events(t, e, key)).To(And(ContainSubstring(api.EventHibernating), ContainSubstring(api.EventWaking)))
 }
 
-// While the operator is down, only changes of a spec are blocked.
+// While the operator is down, only changes of a spec are blocked. An application connects and writes.
 func TestOperatorOutageBlocksOnlySpecChanges(t *testing.T) {
 	quick(featureOperator).require(t)
 	e, key := shared(t)
@@ -130,6 +130,8 @@ func TestOperatorOutageBlocksOnlySpecChanges(t *testing.T) {
 	}
 	NewWithT(t).Eventually(func() error { return patch(`{"spec":{"logLevel":"debug"}}`) }, "30s", "200ms").
 		Should(MatchError(ContainSubstring("validation.clusters.mysql.cnmsql.co")))
+	_, w := startWriter(t, e, key, tableName(t))
+	must(t, w.AwaitAcknowledged(t.Context(), time.Now(), time.Minute))
 	must(t, patch(`{"metadata":{"labels":{"team":"shop"}}}`))
 	must(t, patch(`{"metadata":{"annotations":{"`+api.AnnotationFencing+`":"`+replica(t, e, key)+`"}}}`))
 	for _, args := range [][]string{

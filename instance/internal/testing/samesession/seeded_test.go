@@ -329,6 +329,7 @@ func TestSessions(t *testing.T) {
 		{"wait_timeout", appliesWaitTimeout},
 		{"the server closes an idle session", closesWithItsServer},
 		{"a failover from a frozen server", leavesAFrozenServer},
+		{"the reply to an INSERT is lost", neverRepeatsAnInsert},
 		{"an empty login cache", logsInWithAnEmptyCache},
 		{"REQUIRE X509", presentsACertificate},
 		{"an account without a Secret", closesAnAccountWithoutASecret},
