@@ -129,7 +129,7 @@ linters:
       linters: [forbidigo]
       text: only the programs
     # Support for tests.
-    - path: (mysqltest|fakeapi|apitest|agenttest)/
+    - path: (mysqltest|fakeapi|apitest|agenttest|labtest)/
       linters: [errcheck, forbidigo, noctx, thelper]
     # A program for the terminal, which mostly closes what it has read.
     - path: e2e/lab/

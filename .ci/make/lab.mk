@@ -54,10 +54,11 @@ test-demo: bin/kubectl ## Run the demo and check that no acknowledged write is l
 	@.ci/with-lab $(MAKE) demo || { tail -n 60 dist/demo.log; exit 1; }
 
 # Without -v, the log of a failed test is printed under its name, not among those of the tests that ran beside it.
+# The sweeps have no test of the quick tier. -p 1 keeps the two packages from using the lab at once.
 test-e2e: build image bin/kubectl ## Run one end-to-end test for each feature
 	@cd e2e && CNMSQL_FEATURE=$(FEATURE) CNMSQL_FLAVOR=$(FLAVOR) CNMSQL_MARIADB_VERSION=$(MARIADB_VERSION) CNMSQL_MYSQL_VERSION=$(MYSQL_VERSION) CNMSQL_SATURATION=$(SATURATION) \
 	  CNMSQL_LAB="$(CURDIR)"/$(LAB) CNMSQL_OPERATOR_ARCHIVE="$(CURDIR)"/bin/operator.tar CNMSQL_BIN="$(CURDIR)"/bin \
-	  $(TELL) "running the end-to-end tests" ../.ci/with-lab $(GO_TEST) -count=1 -timeout 3h $(if $(CNMSQL_TEST_ALL)$(E2E),-v) ./suite $(E2E)
+	  $(TELL) "running the end-to-end tests" ../.ci/with-lab $(GO_TEST) -count=1 -timeout 3h $(if $(CNMSQL_TEST_ALL)$(E2E),-v -p 1 ./suite ./sweeps,./suite) $(E2E)
 
 # Without CNMSQL_OPERATOR_ARCHIVE, the suite installs the operator and the plugin with make up.
 test-up: bin/kubectl ## Run make up and the guide's laptop variant, on a lab of one node

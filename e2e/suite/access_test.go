@@ -59,8 +59,6 @@ func (a *accountsLab) forbids(err error, field string) {
 	a.g.Expect(refusal.Status().Details).To(HaveValue(HaveField("Causes", ContainElement(HaveField("Field", field)))), "%v", err)
 }
 
-func jsonMerge(text string) client.Patch { return client.RawPatch(client.Merge.Type(), []byte(text)) }
-
 func authorsBorrowNoRights(a *accountsLab, c *api.Cluster) {
 	ctx, group := a.Context(), []string{api.GroupVersion.Group}
 	mine, private := a.secret("mine"), a.secret("private")

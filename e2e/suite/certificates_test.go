@@ -92,18 +92,6 @@ func shown(t *testing.T, e *framework.Environment, key client.ObjectKey, instanc
 	return leaf.Issuer.CommonName, leaf.SerialNumber.String()
 }
 
-// secretOf creates a Secret that is deleted when the test ends.
-func secretOf(t *testing.T, e *framework.Environment, key client.ObjectKey, data map[string][]byte) {
-	t.Helper()
-	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}, Data: data}
-	must(t, e.Client.Create(t.Context(), s))
-	t.Cleanup(func() {
-		if err := client.IgnoreNotFound(e.Client.Delete(context.Background(), s)); err != nil {
-			t.Error(err)
-		}
-	})
-}
-
 func certificatesReady(t *testing.T, e *framework.Environment, key client.ObjectKey) (reason, message string) {
 	t.Helper()
 	c := meta.FindStatusCondition(status(t, e, key).Status.Conditions, api.ConditionCertificatesReady)

@@ -13,13 +13,6 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// asRoot runs a query on an instance as a user would, and returns the words of the result.
-func asRoot(t *testing.T, e *framework.Environment, key client.ObjectKey, instance, statement string) ([]string, error) {
-	t.Helper()
-	out, err := e.Kubectl(t.Context(), "cnmsql", "mysql", key.Name, instance, "-n", key.Namespace, "--", "--skip-column-names", "--execute", statement)
-	return strings.Fields(out), err
-}
-
 // The plugin's read-only commands, on an idle Cluster. The commands that change something are tested where they are
 // used.
 func pluginInspectsCluster(t *testing.T, e *framework.Environment, key client.ObjectKey) {

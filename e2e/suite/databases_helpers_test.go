@@ -2,15 +2,12 @@ package suite
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"testing"
 
-	"github.com/go-sql-driver/mysql"
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -22,7 +19,6 @@ const (
 	// accountsMarker is part of every password that these tests choose, so that logs can be searched for it.
 	accountsMarker   = "Zebra7Quartz"
 	accountsPassword = accountsMarker + `-'one"\ü`
-	accountsWithin   = "2m"
 )
 
 // The server's error numbers.
@@ -99,18 +95,7 @@ func (a *accountsLab) reload(o client.Object) error {
 // await waits until the condition Applied has a reason for the present spec.
 func (a *accountsLab) await(o client.Object, reason string) {
 	a.Helper()
-	a.g.Eventually(func(g Gomega) {
-		g.Expect(a.reload(o)).To(Succeed())
-		var conditions []metav1.Condition
-		switch o := o.(type) {
-		case *api.Database:
-			conditions = o.Status.Conditions
-		case *api.DatabaseUser:
-			conditions = o.Status.Conditions
-		}
-		g.Expect(meta.FindStatusCondition(conditions, api.ConditionApplied)).To(HaveValue(And(
-			HaveField("Reason", reason), HaveField("ObservedGeneration", o.GetGeneration()))), "%s: %+v", o.GetName(), conditions)
-	}, accountsWithin, "100ms").Should(Succeed())
+	awaitApplied(a.T, a.e, o, reason)
 }
 
 func (a *accountsLab) remove(o client.Object) {
@@ -124,25 +109,12 @@ func (a *accountsLab) asRoot(statements string) {
 	must(a.T, a.e.SQL(a.Context(), named(a.key, status(a.T, a.e, a.key).Status.CurrentPrimary), a.key.Name, statements))
 }
 
-// try runs a statement on a new connection through -rw. It returns the server's error number, or 0. err is any other
-// failure, such as a timeout on a busy machine.
 func (a *accountsLab) try(user, password, statement string) (number int, err error) {
-	db, err := a.db.Login(user, password, "").Service("rw")
-	if err != nil {
-		return 0, err
-	}
-	defer db.Close()
-	_, err = db.ExecContext(a.Context(), statement)
-	if refusal, ok := errors.AsType[*mysql.MySQLError](err); ok {
-		return int(refusal.Number), nil
-	}
-	return 0, err
+	return tryAs(a.Context(), a.db.Login(user, password, ""), statement)
 }
 
 // expect checks the first answer that the server gives to a statement.
 func (a *accountsLab) expect(user, password, statement string, want int) {
 	a.Helper()
-	var got int
-	a.g.Eventually(func() (err error) { got, err = a.try(user, password, statement); return err }, accountsWithin, "200ms").Should(Succeed())
-	a.g.Expect(got).To(Equal(want), "the error number of %s as %s", statement, user)
+	expectAnswer(a.T, a.db, user, password, statement, want)
 }

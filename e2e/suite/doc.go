@@ -1,6 +1,8 @@
 // Package suite tests each promise to the user on a real cluster, the lab, with one file per promise. `make e2e` runs
 // it. Without a lab every test is skipped, so that `go test ./...` needs no setup.
 //
+// The sweeps of a user's mistakes are in package sweeps. What both use is in package labtest; see labtest_test.go.
+//
 // Every test has a tier: a feature, and whether make ci runs it. See tiers_test.go.
 //
 // The tests run on the flavor that FLAVOR selects. See flavor_test.go.

@@ -13,22 +13,6 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// pod reads an instance's Pod.
-func pod(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) *corev1.Pod {
-	t.Helper()
-	p := &corev1.Pod{}
-	must(t, e.Client.Get(t.Context(), named(key, name), p))
-	return p
-}
-
-// plugin runs kubectl cnmsql.
-func plugin(t *testing.T, e *framework.Environment, key client.ObjectKey, args ...string) string {
-	t.Helper()
-	out, err := e.Plugin(t.Context(), key.Namespace, args...)
-	must(t, err)
-	return out
-}
-
 // halted checks that a fenced instance's container runs and is not Ready, that its mysqld has exited, and that nothing
 // listens there.
 func halted(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) bool {

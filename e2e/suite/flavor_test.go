@@ -2,7 +2,6 @@ package suite
 
 import (
 	"context"
-	"sync"
 	"testing"
 	"time"
 
@@ -11,9 +10,6 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
 )
-
-// tested is the flavor of every Cluster outside the feature mariadb. TestMain sets it.
-var tested framework.Flavor
 
 // behavior is what single tests do or expect differently on each flavor.
 type behavior struct {
@@ -61,21 +57,4 @@ func expected() behavior {
 			holdApplier: blockApplier,
 		},
 	}[tested.Name]
-}
-
-// onlyMySQL skips a test whose subject does not exist on other flavors.
-func onlyMySQL(t *testing.T, reason string) {
-	t.Helper()
-	if tested.Name != api.FlavorMySQL {
-		t.Skipf("not on %s: %s", tested.Name, reason)
-	}
-}
-
-// loaded has a func() error for each image.
-var loaded sync.Map
-
-// loadServer imports a flavor's image into the lab, once.
-func loadServer(e *framework.Environment, f framework.Flavor) error {
-	load, _ := loaded.LoadOrStore(f.Image, sync.OnceValue(func() error { return e.LoadServer(context.Background(), f) }))
-	return load.(func() error)()
 }

@@ -1,7 +1,6 @@
 package suite
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -22,21 +21,6 @@ func newGroup(t *testing.T, name string, instances int32) *api.Cluster {
 	return c
 }
 
-// groupIsWhole waits until the Cluster is Ready and all its instances are ONLINE members.
-func groupIsWhole(t *testing.T, e *framework.Environment, key client.ObjectKey) {
-	t.Helper()
-	must(t, e.AwaitWholeGroup(t.Context(), key, readyWithin))
-}
-
-// groupStatus is status.groupReplication; empty if there is none.
-func groupStatus(t *testing.T, e *framework.Environment, key client.ObjectKey) api.GroupReplicationStatus {
-	t.Helper()
-	if g := status(t, e, key).Status.GroupReplication; g != nil {
-		return *g
-	}
-	return api.GroupReplicationStatus{}
-}
-
 // groupIncarnation changes with every bootstrap of the group.
 func groupIncarnation(t *testing.T, e *framework.Environment, key client.ObjectKey) string {
 	t.Helper()
@@ -55,16 +39,6 @@ func groupSurvives(t *testing.T, e *framework.Environment, key client.ObjectKey,
 	groupRoutes(t, e, key)
 }
 
-// groupMembers polls for the names in the last agreed view.
-func groupMembers(t *testing.T, e *framework.Environment, key client.ObjectKey) func() []string {
-	return func() (names []string) {
-		for _, m := range groupStatus(t, e, key).Members {
-			names = append(names, m.Instance)
-		}
-		return names
-	}
-}
-
 // groupRoutes waits until -rw routes to the primary and -ro to the secondaries.
 func groupRoutes(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
@@ -73,34 +47,6 @@ func groupRoutes(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 		NewWithT(t).Eventually(func() []string { return endpoints(t, e, named(key, c.ServiceName(role))) }, "60s", "200ms").
 			Should(ConsistOf(want), "Service %s", role)
 	}
-}
-
-// groupContainer is an instance's container on its node.
-func groupContainer(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) framework.Container {
-	t.Helper()
-	return framework.Container{Node: pod(t, e, key, name).Spec.NodeName, Namespace: key.Namespace, Name: "mysql", Pod: name}
-}
-
-// groupIsolate partitions instances from everything but their own nodes, until reconnect or the end of the test.
-func groupIsolate(t *testing.T, e *framework.Environment, key client.ObjectKey, names ...string) (reconnect func()) {
-	t.Helper()
-	var isolated []framework.Container
-	for _, name := range names {
-		isolated = append(isolated, groupContainer(t, e, key, name))
-	}
-	reconnect = func() {
-		for _, c := range isolated {
-			// The container may be restarting.
-			must(t, framework.Await(context.WithoutCancel(t.Context()), "the end of the partition of "+c.Pod, time.Minute,
-				func(ctx context.Context) (bool, string, error) { return true, "", e.Lab.Reconnect(ctx, c) }))
-		}
-		isolated = nil
-	}
-	t.Cleanup(reconnect)
-	for _, c := range isolated {
-		must(t, e.Lab.Isolate(t.Context(), c))
-	}
-	return reconnect
 }
 
 // groupStep is a subtest on a Cluster that is healthy before and after.

@@ -11,7 +11,6 @@ import (
 
 	. "github.com/onsi/gomega"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -109,14 +108,6 @@ func growthOfAFullVolumeOffline(t *testing.T, e *framework.Environment) {
 		growthAwait(t, e, key, "800Mi")
 	})
 	NewWithT(t).Expect(events(t, e, key)).NotTo(ContainSubstring(api.ReasonResizeFailed))
-}
-
-func growthStorage(class, size, maxSize string) api.StorageConfiguration {
-	s := api.StorageConfiguration{StorageClass: &class, Size: resource.MustParse(size)}
-	if maxSize != "" {
-		s.MaxSize = new(resource.MustParse(maxSize))
-	}
-	return s
 }
 
 func growthCluster(t *testing.T, e *framework.Environment, c *api.Cluster) client.ObjectKey {

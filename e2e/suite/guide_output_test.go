@@ -56,7 +56,7 @@ func (s guideStep) shows(got string) bool {
 	}
 	return slices.ContainsFunc(orders, func(to string) bool {
 		swap := strings.NewReplacer("shop-1", "shop-"+to[:1], "shop-2", "shop-"+to[1:2], "shop-3", "shop-"+to[2:])
-		return outputMatches(swap.Replace(s.output), got)
+		return outputMatches(swap.Replace(s.Output), got)
 	})
 }
 
@@ -120,7 +120,7 @@ func TestAGuideOutputVariesInTimesIDsAddressesAndSizesButNotInCounts(t *testing.
 
 func TestInstancesSwapNamesOnlyAfterTheOperatorHasChosenAPrimary(t *testing.T) {
 	g := NewWithT(t)
-	s := guideStep{pageExample: pageExample{output: "shop-1 would be promoted if shop-2 fails: shop-1 elected"}}
+	s := guideStep{pageExample: pageExample{Output: "shop-1 would be promoted if shop-2 fails: shop-1 elected"}}
 	const swapped = "shop-3 would be promoted if shop-1 fails: shop-3 elected"
 	g.Expect(s.shows(swapped)).To(BeFalse())
 	s.anyPrimary = true

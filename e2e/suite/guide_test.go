@@ -47,7 +47,7 @@ func (r *pageRun) followGuide(t *testing.T, pages []guidePage) {
 	for _, page := range pages {
 		t.Run(page.file, func(t *testing.T) {
 			for _, s := range page.read(t) {
-				r.step(t, s.pageStep, s.code)
+				r.step(t, s.pageStep, s.Code)
 				s.compareOutput(t, r)
 			}
 		})
@@ -59,9 +59,9 @@ func TestGuideHasTheCommandsOfItsSteps(t *testing.T) {
 	var code []string
 	for _, page := range append(guidePages(), laptopPage()) {
 		for _, s := range page.read(t) {
-			code = append(code, s.code)
-			if s.notRun != "" && s.output != "" {
-				t.Errorf("%s shows an output that nothing checks, for %s", page.file, s.code)
+			code = append(code, s.Code)
+			if s.notRun != "" && s.Output != "" {
+				t.Errorf("%s shows an output that nothing checks, for %s", page.file, s.Code)
 			}
 		}
 	}
@@ -76,8 +76,8 @@ func (p guidePage) read(t *testing.T) (steps []guideStep) {
 	must(t, err)
 	pending := p.steps
 	for _, example := range pageExamples(string(text)) {
-		step := pageStep{starts: example.code}
-		if len(pending) > 0 && strings.HasPrefix(example.code, pending[0].starts) {
+		step := pageStep{starts: example.Code}
+		if len(pending) > 0 && strings.HasPrefix(example.Code, pending[0].starts) {
 			step, pending = pending[0], pending[1:]
 		}
 		steps = append(steps, guideStep{example, step, p.anyPrimary})
@@ -94,18 +94,18 @@ var readOnlyCommand = regexp.MustCompile(`^kubectl (get|logs|cnmsql (status|expl
 // compareOutput does not stop the page, so one run reports all wrong outputs.
 func (s guideStep) compareOutput(t *testing.T, r *pageRun) {
 	t.Helper()
-	if s.output == "" || s.shows(r.output) {
+	if s.Output == "" || s.shows(r.output) {
 		return
 	}
 	report := func(string, ...int) {
-		t.Errorf("%s: the page shows\n%s\nbut the output is\n%s", s.code, s.output, r.output)
+		t.Errorf("%s: the page shows\n%s\nbut the output is\n%s", s.Code, s.Output, r.output)
 	}
-	if !readOnlyCommand.MatchString(s.code) {
+	if !readOnlyCommand.MatchString(s.Code) {
 		report("")
 		return
 	}
 	NewGomega(report).Eventually(func() bool {
-		err := r.run(t, r.substitute(s.code))
+		err := r.run(t, r.substitute(s.Code))
 		return (err != nil) == s.fails && s.shows(r.output)
 	}, 20*time.Second, time.Second).Should(BeTrue())
 }

@@ -1,19 +1,16 @@
 package suite
 
 import (
-	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	. "github.com/onsi/gomega"
-	"github.com/onsi/gomega/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
+	"cnmsql.co/operator/e2e/internal/labtest"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/sql/activity"
 	"cnmsql.co/operator/plugin/view"
@@ -44,43 +41,6 @@ func TestIncidents(t *testing.T) {
 	}
 }
 
-// incidentSession runs statements as the application, in a session that lasts until the test ends. It returns its ID.
-func incidentSession(t *testing.T, e *framework.Environment, key client.ObjectKey, name string, statements ...string) (id int64) {
-	t.Helper()
-	app, err := e.Database(t.Context(), key)
-	must(t, err)
-	app.Patience = time.Minute
-	db, err := app.Open(name)
-	must(t, err)
-	t.Cleanup(func() { _ = db.Close() })
-	NewWithT(t).Eventually(func() error { return db.PingContext(t.Context()) }, "30s", "200ms").Should(Succeed())
-	conn, err := db.Conn(t.Context())
-	must(t, err)
-	t.Cleanup(func() { _ = conn.Close() })
-	must(t, conn.QueryRowContext(t.Context(), "SELECT CONNECTION_ID()").Scan(&id))
-	for _, statement := range statements {
-		_, err := conn.ExecContext(t.Context(), statement)
-		must(t, err)
-	}
-	return id
-}
-
-func incidentJSON[T any](t *testing.T, e *framework.Environment, key client.ObjectKey, args ...string) (out T) {
-	t.Helper()
-	must(t, json.Unmarshal([]byte(plugin(t, e, key, append(args, "-o", "json")...)), &out))
-	return out
-}
-
-// statusShows waits until an instance in the plugin's status matches.
-func statusShows(t *testing.T, e *framework.Environment, key client.ObjectKey, name string, want ...types.GomegaMatcher) {
-	t.Helper()
-	NewWithT(t).Eventually(func() view.Instance {
-		all := incidentJSON[view.Status](t, e, key, "status", key.Name).Instances
-		return all[slices.IndexFunc(all, func(i view.Instance) bool { return i.Name == name })]
-	}, "60s", "1s").Should(And(want...))
-	t.Log(plugin(t, e, key, "status", key.Name))
-}
-
 func incidentLock(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	name := replica(t, e, key)
 	asked(t, e, key, name, "SELECT note FROM orders")
@@ -104,11 +64,11 @@ func incidentLongTransaction(t *testing.T, e *framework.Environment, key client.
 	primary := status(t, e, key).Status.CurrentPrimary
 	id := incidentSession(t, e, key, primary, "BEGIN", "UPDATE orders SET note = 'forgotten'")
 	NewWithT(t).Eventually(func() []activity.Session {
-		return incidentJSON[report](t, e, key, "top", key.Name, primary).Instances[0].Sessions
+		return labtest.PluginJSON[report](t, e, key, "top", key.Name, primary).Instances[0].Sessions
 	}, "60s", "1s").Should(ContainElement(And(
 		HaveField("ID", id), HaveField("Idle", true), HaveField("Statement", ContainSubstring("forgotten")), HaveField("Transaction", Not(BeNil())),
 		HaveField("Transaction.RowsModified", int64(1)), HaveField("Transaction.Seconds", BeNumerically(">=", 3)))))
-	NewWithT(t).Expect(incidentJSON[report](t, e, key, "top", key.Name).Instances).To(HaveEach(And(
+	NewWithT(t).Expect(labtest.PluginJSON[report](t, e, key, "top", key.Name).Instances).To(HaveEach(And(
 		HaveField("SessionsRead", true), HaveField("CommitsPerSecond", Not(BeNil())))))
 	t.Log(plugin(t, e, key, "top", key.Name))
 }
@@ -163,6 +123,6 @@ func incidentErrantWrite(t *testing.T, e *framework.Environment, key client.Obje
 	out := plugin(t, e, key, "errant", key.Name)
 	t.Log(out)
 	g.Expect(out).To(And(ContainSubstring("INSERT INTO app.orders SET @1=2, @2='stray'"), Not(ContainSubstring("'first'"))))
-	g.Expect(incidentJSON[view.Overview](t, e, key, "status", "-A").Clusters).To(ContainElement(And(
+	g.Expect(labtest.PluginJSON[view.Overview](t, e, key, "status", "-A").Clusters).To(ContainElement(And(
 		HaveField("Cluster", key.Name), HaveField("Attention", Not(BeEmpty())))))
 }

@@ -8,12 +8,9 @@ import (
 	"time"
 
 	. "github.com/onsi/gomega"
-	"github.com/onsi/gomega/types"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -33,29 +30,6 @@ type wrong struct {
 	condition, event string
 	words            []string
 	fix              func(t *testing.T, e *framework.Environment, key client.ObjectKey)
-}
-
-func patch(content string) func(*testing.T, *framework.Environment, client.ObjectKey) {
-	return func(t *testing.T, e *framework.Environment, key client.ObjectKey) {
-		t.Helper()
-		must(t, tryPatch(t, e, key, content))
-	}
-}
-
-// tryPatch is patch, but returns the refusal. It also works in a test's cleanup.
-func tryPatch(t *testing.T, e *framework.Environment, key client.ObjectKey, content string) (refused error) {
-	t.Helper()
-	c := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
-	// On a saturated host, the request or its call of a webhook can time out. A merge patch is safe to repeat.
-	NewWithT(t).Eventually(func() error {
-		refused = e.Client.Patch(context.WithoutCancel(t.Context()), c, client.RawPatch(client.Merge.Type(), []byte(content)))
-		if apierrors.IsInternalError(refused) || apierrors.IsTimeout(refused) {
-			t.Logf("repeating the patch: %v", refused)
-			return refused
-		}
-		return nil
-	}, readyWithin, "500ms").Should(Succeed())
-	return refused
 }
 
 // everythingWrong lists mistakes that keep the first instance from being created or running, in the order in which they
@@ -244,20 +218,4 @@ func missingProvisionerIsReported(t *testing.T) {
 	if lease.Annotations[api.AnnotationLeaseKept] == "" {
 		t.Errorf("the lease is renewed: %+v", lease)
 	}
-}
-
-// conditionMessage returns the message of a condition that is not True.
-func conditionMessage(c *api.Cluster, kind string) string {
-	condition := meta.FindStatusCondition(c.Status.Conditions, kind)
-	if condition == nil || condition.Status == metav1.ConditionTrue {
-		return ""
-	}
-	return condition.Reason + ": " + condition.Message
-}
-
-func contain(words []string) (list []types.GomegaMatcher) {
-	for _, w := range words {
-		list = append(list, ContainSubstring(w))
-	}
-	return list
 }

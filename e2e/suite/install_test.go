@@ -32,11 +32,6 @@ func twoLimited(t *testing.T) []limited {
 	}
 }
 
-var enforced = map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}
-
-// uninstalled is when an operator and its permissions were last removed.
-var uninstalled time.Time
-
 // The operator is uninstalled, replaced by two namespace-scoped ones, and then reinstalled for all namespaces.
 // Meanwhile the other Clusters keep running and lose nothing.
 func TestOperatorIsReinstalledPerNamespace(t *testing.T) {
@@ -57,7 +52,7 @@ func TestOperatorIsReinstalledPerNamespace(t *testing.T) {
 	run(t, shell, "make build-installer")
 	whileWriting(t, e, key, func() {
 		before := podIDs(t, e, key)
-		uninstalled = time.Now()
+		noteUninstalled()
 		follow(t, shell, "make undeploy")
 		left := newCluster("left-alone", 1)
 		for _, l := range both {

@@ -3,8 +3,6 @@ package suite
 import (
 	"context"
 	"fmt"
-	"io"
-	"net/http"
 	"sync"
 	"testing"
 
@@ -74,17 +72,4 @@ func laggingReplicaIsNotRouted(t *testing.T, e *framework.Environment, key clien
 func probe(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) string {
 	t.Helper()
 	return ask(t, e, key, name, api.PortProbes, "/readyz")
-}
-
-// ask returns an instance's HTTP response.
-func ask(t *testing.T, e *framework.Environment, key client.ObjectKey, name string, port int, path string) string {
-	t.Helper()
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprintf("http://%s:%d%s", pod(t, e, key, name).Status.PodIP, port, path), http.NoBody)
-	must(t, err)
-	response, err := (&http.Client{Transport: &http.Transport{DialContext: e.Dial, DisableKeepAlives: true}}).Do(request)
-	must(t, err)
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	must(t, err)
-	return string(body)
 }

@@ -1,8 +1,6 @@
 package suite
 
 import (
-	"context"
-	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -17,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"cnmsql.co/operator/e2e/framework"
+	"cnmsql.co/operator/e2e/internal/labtest"
 )
 
 // manualPage is a page whose code blocks are run in order. The blocks come from the page itself.
@@ -119,79 +118,13 @@ func (p manualPage) blocks(t *testing.T) []string {
 	return blocks
 }
 
-// codeBlocks returns the code of a Markdown page: each command of an indented or sh block, each command after "$ " in a
-// console block, and any other fenced block whole.
-func codeBlocks(page string) (blocks []string) {
-	for _, example := range pageExamples(page) {
-		blocks = append(blocks, example.code)
-	}
-	return blocks
-}
-
-// pageExample is a command or manifest, with the output that a console block shows for it.
-type pageExample struct{ code, output string }
-
-func pageExamples(page string) []pageExample {
-	var blocks []pageExample
-	lines := strings.Split(page, "\n")
-	for n := 0; n < len(lines); n++ {
-		indent, language, fenced := strings.Cut(lines[n], "```")
-		var body []string
-		switch {
-		case fenced && strings.TrimSpace(indent) == "":
-			for n++; n < len(lines) && lines[n] != indent+"```"; n++ {
-				body = append(body, strings.TrimPrefix(lines[n], indent))
-			}
-		case strings.HasPrefix(lines[n], "    "):
-			language = "sh"
-			for ; n < len(lines) && strings.HasPrefix(lines[n], "    "); n++ {
-				body = append(body, lines[n][4:])
-			}
-			n--
-		default:
-			continue
-		}
-		blocks = append(blocks, splitBlock(language, body)...)
-	}
-	return blocks
-}
-
-func splitBlock(language string, lines []string) (parts []pageExample) {
-	if language != "sh" && language != "console" {
-		return []pageExample{{code: strings.Join(lines, "\n")}}
-	}
-	for _, line := range lines {
-		command, prompted := strings.CutPrefix(line, "$ ")
-		switch last := len(parts) - 1; {
-		case last >= 0 && strings.HasSuffix(parts[last].code, `\`):
-			parts[last].code += "\n" + line
-		case line != "" && (prompted || language == "sh"):
-			parts = append(parts, pageExample{code: command})
-		case last >= 0 && line != "":
-			parts[last].output += line + "\n"
-		}
-	}
-	return parts
-}
-
-func TestCodeBlocksFindsEveryKindOfBlock(t *testing.T) {
-	page := strings.Join([]string{
-		"Text with `code`.", "", "    one", `    two \`, "      more", "",
-		"1. Item", "", "   ```yaml", "   # a.yaml", "   a:", "       b: c", "   ```", "",
-		"```sh", "three", "", "four", "```", "```console", "$ five", "    output", "```", "```sql", "six;", "seven;", "```",
-	}, "\n")
-	NewWithT(t).Expect(codeBlocks(page)).To(Equal([]string{
-		"one", "two \\\n  more", "# a.yaml\na:\n    b: c", "three", "four", "five", "six;\nseven;",
-	}))
-}
-
 // pageRun is a reader with an empty directory and an empty namespace.
 type pageRun struct {
-	e      *framework.Environment
-	page   manualPage
-	shell  *framework.Shell
-	bucket *framework.Bucket
-	dir    string
+	e        *framework.Environment
+	page     manualPage
+	terminal *labtest.Terminal
+	bucket   *framework.Bucket
+	dir      string
 	// values fill the substitutions.
 	values map[string]string
 	// servers are the reader's servers outside the operator, by name.
@@ -202,13 +135,11 @@ type pageRun struct {
 
 func newPageRun(t *testing.T, e *framework.Environment, p manualPage) *pageRun {
 	t.Helper()
-	r := &pageRun{e: e, page: p, dir: t.TempDir(), servers: map[string]*framework.PlainServer{}, values: map[string]string{"image": tested.Image}}
-	must(t, e.FreshNamespace(t.Context(), p.namespace, enforced))
-	t.Cleanup(func() { must(t, e.DeleteNamespace(context.Background(), p.namespace)) })
-	var err error
-	r.shell, err = e.Shell(t.Context(), p.namespace, t.TempDir())
-	must(t, err)
-	return r
+	terminal := labtest.NewTerminal(t, e, p.namespace)
+	return &pageRun{
+		e: e, page: p, terminal: terminal, dir: terminal.Dir,
+		servers: map[string]*framework.PlainServer{}, values: map[string]string{"image": tested.Image},
+	}
 }
 
 // provideKeygen puts age-keygen in the reader's PATH.
@@ -287,31 +218,21 @@ func (r *pageRun) substitute(block string) string {
 	return block
 }
 
-// run runs a command in the reader's directory. The pages' own timeouts are hours, so timeout(1) kills it earlier,
-// together with its children.
-func (r *pageRun) run(t *testing.T, command string) error {
+// run runs a command in the reader's directory, and keeps its output.
+func (r *pageRun) run(t *testing.T, command string) (err error) {
 	t.Helper()
-	must(t, os.WriteFile(filepath.Join(r.dir, "step.sh"), []byte(command+"\n"), 0o600))
-	line := fmt.Sprintf(`cd %q && PATH=$PWD/bin:$PATH timeout %.0f bash -e -o pipefail step.sh`, r.dir, readyWithin.Seconds())
-	out, errs, err := r.shell.Piped(t.Context(), line, "")
-	r.output = out + errs
+	r.output, err = r.terminal.Run(t, command)
 	return err
 }
 
 // query runs SQL as root on a Cluster's primary, and returns the words of the result.
 func (r *pageRun) query(t *testing.T, cluster, sql string) []string {
 	t.Helper()
-	out, err := r.e.Kubectl(t.Context(), "cnmsql", "mysql", cluster, "-n", r.page.namespace, "--", "--skip-column-names", "--execute", sql)
-	must(t, err)
-	return strings.Fields(out)
+	return r.terminal.Query(t, cluster, sql)
 }
 
 // kubectlAtEnd undoes a change outside the page's namespace.
 func (r *pageRun) kubectlAtEnd(t *testing.T, args ...string) {
 	t.Helper()
-	t.Cleanup(func() {
-		if _, err := r.e.Kubectl(context.Background(), args...); err != nil {
-			t.Error(err)
-		}
-	})
+	r.terminal.KubectlAtEnd(t, args...)
 }

@@ -24,18 +24,6 @@ func newMariaDB(t *testing.T, e *framework.Environment, series, name string, ins
 	return f.SmallCluster(client.ObjectKey{Namespace: namespace, Name: name}, instances)
 }
 
-// createReady creates a Cluster for the rest of the test and waits until it is Ready.
-func createReady(t *testing.T, e *framework.Environment, c *api.Cluster) client.ObjectKey {
-	t.Helper()
-	key := create(t, e, c)
-	explainFailure(t, e, key)
-	ready(t, e, key)
-	if !status(t, e, key).Status.ReadOnly() {
-		must(t, e.AwaitWriteService(t.Context(), key))
-	}
-	return key
-}
-
 // The main path. whileWriting checks the ledger on every instance, and both sides of semi-sync.
 func mariadbSwitchesOverAndFailsOver(t *testing.T) {
 	e, g := environment(t), NewWithT(t)

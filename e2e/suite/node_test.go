@@ -51,15 +51,6 @@ func withoutHelpers(t *testing.T, e *framework.Environment, key client.ObjectKey
 	return nil
 }
 
-// needNodes ends a test that the lab has too few nodes for. make starts three by default.
-func needNodes(t *testing.T, e *framework.Environment, n int) {
-	t.Helper()
-	nodes := labNodes(t, e)
-	if len(nodes) < n {
-		t.Fatalf("the lab has %d node(s); this needs %d (make lab-up NODES=%d)", len(nodes), n, n)
-	}
-}
-
 // The primary's node is drained for maintenance. The primary switches over, and then the disruption budget allows the
 // eviction.
 func TestADrainedNodeLosesNothing(t *testing.T) {

@@ -8,19 +8,11 @@ import (
 
 	. "github.com/onsi/gomega"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
 )
-
-// killOperator kills the leader's and the standby's Pod without a grace period.
-func killOperator(t *testing.T, e *framework.Environment) {
-	t.Helper()
-	_, err := e.Kubectl(t.Context(), "-n", framework.OperatorNamespace, "delete", "pod", "-l", "app.kubernetes.io/component=operator", "--grace-period=0", "--force")
-	must(t, err)
-}
 
 // The next operator continues the work of a killed one. It becomes the leader when the old lease expires, and the
 // status is stale until then.
@@ -193,11 +185,4 @@ func TestSpecsCanChangeDuringOperatorRollout(t *testing.T) {
 			}
 		})
 	}
-}
-
-// changeDry changes a spec in a dry run.
-func changeDry(ctx context.Context, e *framework.Environment, key client.ObjectKey) error {
-	c := &api.Cluster{}
-	c.Namespace, c.Name = key.Namespace, key.Name
-	return e.Client.Patch(ctx, c, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"description":"`+time.Now().String()+`"}}`)), client.DryRunAll)
 }

@@ -2,7 +2,6 @@ package suite
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"maps"
 	"net/url"
@@ -59,9 +58,7 @@ func TestPasswordsFollowTheirSecrets(t *testing.T) {
 
 func (p *passwordsCluster) secret(t *testing.T, name string) *corev1.Secret {
 	t.Helper()
-	s := &corev1.Secret{}
-	must(t, p.e.Client.Get(t.Context(), named(p.key, name), s))
-	return s
+	return readSecret(t, p.e, named(p.key, name))
 }
 
 func (p *passwordsCluster) password(t *testing.T, account string) string {
@@ -71,35 +68,20 @@ func (p *passwordsCluster) password(t *testing.T, account string) string {
 
 // generate returns a password with characters that need escaping.
 func (p *passwordsCluster) generate() string {
-	mark := rand.Text()[:16]
+	password, mark := newPassword()
 	p.marks = append(p.marks, mark)
-	return mark + `#'"\; %@/:?é`
+	return password
 }
 
 func (p *passwordsCluster) write(t *testing.T, account, password string) {
 	t.Helper()
-	before := p.secret(t, p.key.Name+"-"+account)
-	changed := before.DeepCopy()
-	changed.Data[api.SecretKeyPassword] = []byte(password)
-	must(t, p.e.Client.Patch(t.Context(), changed, client.MergeFrom(before)))
+	writePassword(t, p.e, p.key, account, password)
 }
 
 // await waits until the accounts are in a state for the present version of their Secrets.
 func (p *passwordsCluster) await(t *testing.T, state api.RotationState, accounts ...string) {
 	t.Helper()
-	began, last := time.Now(), ""
-	NewWithT(t).Eventually(func(g Gomega) {
-		s := status(t, p.e, p.key).Status
-		all := s.Passwords
-		if c := meta.FindStatusCondition(s.Conditions, api.ConditionPasswordsApplied); c != nil && c.Message != last {
-			last = c.Message
-			t.Logf("after %s: %s", time.Since(began).Round(time.Millisecond), last)
-		}
-		for _, account := range accounts {
-			g.Expect(all).To(ContainElement(And(HaveField("Account", account), HaveField("State", state),
-				HaveField("SecretResourceVersion", p.secret(t, p.key.Name+"-"+account).ResourceVersion))))
-		}
-	}, readyWithin, "200ms").Should(Succeed())
+	awaitRotation(t, p.e, p.key, state, accounts...)
 }
 
 func (p *passwordsCluster) grace(t *testing.T, period string) {

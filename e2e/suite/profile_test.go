@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	. "github.com/onsi/gomega"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -14,13 +12,6 @@ import (
 
 // beforeProfiles is the last release whose instance managers ignore spec.profile.
 const beforeProfiles = "868a20a2a281d600851418cf95c308614d865be8"
-
-// withProfile gives a small Cluster the production profile. Its instances may still share a node.
-func withProfile(c *api.Cluster) *api.Cluster {
-	c.Spec.Profile, c.Spec.Affinity.PodAntiAffinityType = api.ProfileProduction, "preferred"
-	c.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("1Gi")}
-	return c
-}
 
 // The lab has fewer than five nodes, so the anti-affinity is relaxed.
 func TestTheProfileIsAddedToAnOlderClusterAndScales(t *testing.T) {

@@ -23,19 +23,6 @@ func claimUID(t *testing.T, e *framework.Environment, key client.ObjectKey, name
 	return claim.UID
 }
 
-// asked queries an instance for one value, retrying until it responds.
-func asked(t *testing.T, e *framework.Environment, key client.ObjectKey, name, query string, args ...any) string {
-	t.Helper()
-	db, err := e.Database(t.Context(), key)
-	must(t, err)
-	direct, err := db.Open(name)
-	must(t, err)
-	defer func() { must(t, direct.Close()) }()
-	value := ""
-	NewWithT(t).Eventually(func() error { return direct.QueryRowContext(t.Context(), query, args...).Scan(&value) }, "20s", "100ms").Should(Succeed(), query)
-	return value
-}
-
 // A replica with errant transactions is out of service and untouched until the user re-clones it. It is then a copy of
 // the primary with its old name, number and server_id, and no write is missing.
 func divergedReplicaIsRecloned(t *testing.T, e *framework.Environment, key client.ObjectKey) {

@@ -36,15 +36,3 @@ func aReplicaClusterTakesOver(t *testing.T, e *framework.Environment, source cli
 	app.expectTurns(t, source.Name+"-rw", "standby-rw")
 	app.expectNothingLost(t, status(t, e, source).Status.CurrentPrimary, "standby-1")
 }
-
-// pair names another Cluster as the source, and declares the account that the other uses.
-func pair(c *api.Cluster, other string, follows bool) {
-	password := &api.SecretKeySelector{Name: "regions", Key: "password"}
-	role := api.ManagedRole{Name: "regions", AccountOptions: api.AccountOptions{PasswordSecret: password, Superuser: true}}
-	c.Spec.Managed = &api.ManagedConfiguration{Roles: &[]api.ManagedRole{role}}
-	c.Spec.Replica = &api.ReplicaConfiguration{Source: other, Enabled: &follows}
-	c.Spec.ExternalClusters = []api.ExternalCluster{{
-		Name: other, ConnectionParameters: &api.ConnectionParameters{Host: other + "-rw", User: "regions"},
-		Password: password, SSLRootCert: &api.SecretKeySelector{Name: other + "-trust", Key: "servers.crt"},
-	}}
-}

@@ -5,7 +5,6 @@ import (
 
 	. "github.com/onsi/gomega"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -78,30 +77,6 @@ func restartSwitchesOverFirst(t *testing.T, e *framework.Environment, key client
 			t.Errorf("%s has max_connections %s", name, got)
 		}
 	}
-}
-
-// podUIDs returns the UIDs of all instances' Pods.
-func podUIDs(t *testing.T, e *framework.Environment, key client.ObjectKey) map[string]types.UID {
-	t.Helper()
-	out := map[string]types.UID{}
-	for _, name := range status(t, e, key).Status.InstanceNames {
-		out[name] = pod(t, e, key, name).UID
-	}
-	return out
-}
-
-// recreatedPods returns the instances whose Pods were recreated.
-func recreatedPods(t *testing.T, e *framework.Environment, key client.ObjectKey, before map[string]types.UID) []string {
-	t.Helper()
-	pods, err := e.Pods(t.Context(), key)
-	must(t, err)
-	var out []string
-	for i := range pods {
-		if pods[i].UID != before[pods[i].Name] {
-			out = append(out, pods[i].Name)
-		}
-	}
-	return out
 }
 
 // restartReason returns the progress of a requested restart, or "" if none was requested.

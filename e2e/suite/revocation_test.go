@@ -3,7 +3,6 @@ package suite
 import (
 	"context"
 	"slices"
-	"sync"
 	"testing"
 
 	. "github.com/onsi/gomega"
@@ -44,44 +43,6 @@ func TestFencingByAcknowledgements(t *testing.T) {
 }
 
 func revokes(t *api.PrimaryTransition) bool { return t.Revocation != nil }
-
-// makePrimary switches over to an instance, and waits until every replica acknowledges.
-func makePrimary(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) {
-	t.Helper()
-	if status(t, e, key).Status.CurrentPrimary != name {
-		plugin(t, e, key, "promote", key.Name, name, "--wait")
-	}
-	must(t, e.AwaitUnharmed(t.Context(), key, readyWithin, nil))
-	must(t, e.AwaitAckers(t.Context(), key, readyWithin))
-	NewWithT(t).Eventually(func() *api.PrimaryTransition { return status(t, e, key).Status.PrimaryTransition }, "60s", "200ms").Should(BeNil())
-}
-
-// expendablePrimary moves the primary to a node without the operator's leader and DNS, and returns its Pod.
-func expendablePrimary(t *testing.T, e *framework.Environment, key client.ObjectKey) *corev1.Pod {
-	t.Helper()
-	p, err := e.Expendable(t.Context(), key)
-	must(t, err)
-	if p == nil {
-		t.Fatal("each instance shares its node with another, the operator's leader or DNS")
-	}
-	makePrimary(t, e, key, p.Name)
-	return p
-}
-
-// restoreOnce returns a function that runs heal or start on a node once, at the latest when the test ends.
-func restoreOnce(t *testing.T, e *framework.Environment, verb, node string) func() {
-	t.Helper()
-	restore := sync.OnceValue(func() error { return e.Lab.Node(context.WithoutCancel(t.Context()), verb, node) })
-	t.Cleanup(func() { must(t, restore()) })
-	return func() { must(t, restore()) }
-}
-
-// awaitSuccessor waits for a primary other than old.
-func awaitSuccessor(t *testing.T, e *framework.Environment, key client.ObjectKey, old string) {
-	t.Helper()
-	_, err := e.AwaitPrimary(t.Context(), key, old, readyWithin)
-	must(t, err)
-}
 
 func partitionedPrimaryIsRevokedAndRewound(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g, ctx := NewWithT(t), t.Context()

@@ -170,27 +170,6 @@ func rolloutByRestart(t *testing.T, e *framework.Environment, key client.ObjectK
 	rolloutIsOnAllPods(t, e, key)
 }
 
-// rolloutReaches waits for a state of the present spec's rollout, and logs the way there. An unexpected halt fails at once.
-func rolloutReaches(t *testing.T, e *framework.Environment, key client.ObjectKey, want api.RolloutState) (reached *api.RolloutStatus) {
-	t.Helper()
-	last := ""
-	NewWithT(t).Eventually(func() api.RolloutState {
-		c := status(t, e, key)
-		if reached = c.Status.Rollout; reached == nil || reached.ObservedGeneration != c.Generation {
-			return ""
-		}
-		if now := fmt.Sprintf("%s: %s [%s]", reached.State, reached.Message, c.Status.Phase); now != last {
-			t.Log(now)
-			last = now
-		}
-		if reached.State == api.RolloutHalted && want != api.RolloutHalted {
-			StopTrying(reached.Message).Now()
-		}
-		return reached.State
-	}, 2*readyWithin, "200ms").Should(Equal(want))
-	return reached
-}
-
 func rolloutIsOnAllPods(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	t.Helper()
 	becomesTrue(t, e, key, api.ConditionUpToDate)

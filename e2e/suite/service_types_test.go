@@ -1,11 +1,7 @@
 package suite
 
 import (
-	"crypto/tls"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
 	"regexp"
 	"strings"
 	"testing"
@@ -79,25 +75,6 @@ func (s edge) cloud(call int) *corev1.Service {
 // clouded reports whether a Service has everything that ten calls of cloud wrote.
 func clouded(s *corev1.Service) bool {
 	return s.Annotations["cloud.example.com/checked"] == "9" && len(s.Status.LoadBalancer.Ingress) == 1 && s.Status.LoadBalancer.Ingress[0].IP == "192.0.2.10"
-}
-
-// operatorMetrics returns the metrics of the leading operator.
-func operatorMetrics(t *testing.T, e *framework.Environment) (string, error) {
-	leader, err := e.OperatorLeader(t.Context())
-	if err != nil {
-		return "", err
-	}
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+net.JoinHostPort(leader.Status.PodIP, "8443")+"/metrics", http.NoBody)
-	must(t, err)
-	// The server's identity does not matter here.
-	transport := &http.Transport{DialContext: e.Dial, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true} // #nosec G402
-	response, err := (&http.Client{Transport: transport}).Do(request)
-	if err != nil {
-		return "", err
-	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	return string(body), err
 }
 
 // reconciled counts the Service reconciles of all Clusters.

@@ -10,14 +10,6 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// endpoints returns the Pods that a Service routes to.
-func endpoints(t *testing.T, e *framework.Environment, service client.ObjectKey) []string {
-	t.Helper()
-	names, err := e.Endpoints(t.Context(), service)
-	must(t, err)
-	return names
-}
-
 func TestServicesRouteByRole(t *testing.T) {
 	quick(featureCluster).require(t)
 	e, key := shared(t)

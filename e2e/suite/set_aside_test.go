@@ -1,59 +1,13 @@
 package suite
 
 import (
-	"cmp"
-	"flag"
-	"fmt"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
-	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"cnmsql.co/operator/e2e/framework"
 )
-
-// atOnce is how many tests with their own Clusters run at a time. They mostly wait and start servers, and two cores
-// handle the default without delays.
-var atOnce = 3
-
-// TestMain lets go test start all parallel tests at once. They limit their concurrency themselves. Afterwards it
-// checks the logs of the whole run.
-func TestMain(m *testing.M) {
-	flag.Parse()
-	var err error
-	if tested, err = framework.ParseFlavor(os.Getenv("CNMSQL_FLAVOR"), os.Getenv("CNMSQL_MARIADB_VERSION"), os.Getenv("CNMSQL_MYSQL_VERSION")); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(2)
-	}
-	if atOnce, err = strconv.Atoi(cmp.Or(os.Getenv("CNMSQL_AT_ONCE"), strconv.Itoa(atOnce))); err != nil || atOnce < 1 {
-		fmt.Fprintln(os.Stderr, "CNMSQL_AT_ONCE must be a positive number")
-		os.Exit(2)
-	}
-	parallelTests = make(chan struct{}, atOnce)
-	if err := flag.Set("test.parallel", "100"); err != nil {
-		panic(err)
-	}
-	began := time.Now()
-	code := m.Run()
-	if e := used.Load(); e != nil {
-		if err := checkNothingWasForbidden(e); err != nil {
-			fmt.Printf("--- FAIL: the shipped Roles are enough\n%v\n", err)
-			code = 1
-		}
-		if err := e.Lab.DataRaces(); err != nil {
-			fmt.Printf("--- FAIL: the programs have no data race\n%v\n", err)
-			code = 1
-		}
-		if err := e.Lab.Panics(began); err != nil {
-			fmt.Printf("--- FAIL: no program panics\n%v\n", err)
-			code = 1
-		}
-	}
-	os.Exit(code)
-}
 
 // Tests that affect only their own Cluster mostly wait, so they run in parallel. Tests that affect the operator, the
 // nodes or the API server do not belong here.

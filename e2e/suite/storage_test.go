@@ -209,9 +209,7 @@ func storageAcrossDeletion(t *testing.T, e *framework.Environment, key client.Ob
 // storageDelete deletes a Cluster and waits until it is gone, with its Pods unless they are orphaned.
 func storageDelete(t *testing.T, e *framework.Environment, c *api.Cluster, policy metav1.DeletionPropagation) {
 	key := client.ObjectKeyFromObject(c)
-	before, _ := discarded.Load(key.Name)
-	times, _ := before.([]time.Time)
-	discarded.Store(key.Name, append(times, time.Now()))
+	noteDiscarded(key.Name, time.Now())
 	must(t, e.Client.Delete(t.Context(), c.DeepCopy(), client.PropagationPolicy(policy)))
 	NewWithT(t).Eventually(func() bool {
 		gone := apierrors.IsNotFound(e.Client.Get(t.Context(), key, &api.Cluster{}))
@@ -233,13 +231,6 @@ func storageExpandableClass(t *testing.T, e *framework.Environment) string {
 	}
 	t.Fatal("there is no default storage class")
 	return ""
-}
-
-func storageClaim(t *testing.T, e *framework.Environment, key client.ObjectKey, name string) *corev1.PersistentVolumeClaim {
-	t.Helper()
-	claim := &corev1.PersistentVolumeClaim{}
-	must(t, e.Client.Get(t.Context(), named(key, name), claim))
-	return claim
 }
 
 func storagePatchStatus(t *testing.T, e *framework.Environment, key client.ObjectKey, name, status string) {

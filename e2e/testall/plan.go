@@ -31,9 +31,10 @@ const releaseTest = "TestReleaseInstallsFromARegistry"
 
 var (
 	features = []string{"cluster", "failover", "maintenance", "security", "operator", "backup", "mariadb", "operations", "group", "replica"}
-	// untiered are the e2e suite's unit tests. They would also let a step pass that ran nothing else.
+	// untiered are the unit tests of e2e/suite and e2e/sweeps. They would also let a step pass that ran nothing else.
 	untiered = []string{
-		"TestManualPagesHaveAStepForEachBlock", "TestCodeBlocksFindsEveryKindOfBlock", "TestEverySpecFieldHasACaseOrAReason",
+		"TestManualPagesHaveAStepForEachBlock", "TestEverySpecFieldHasACaseOrAReason", "TestWithoutLineDropsNestedLines",
+		"TestGuideHasTheCommandsOfItsSteps", `TestAGuideOutput\w+`, "TestInstancesSwapNamesOnlyAfterTheOperatorHasChosenAPrimary",
 		"TestEveryRunbookIsAccountedFor", "TestQuotedRemediesAreOnThePage", "TestOneLeakForEachFaultIsGrowthButASpikeIsNot",
 	}
 	// bothFlavors ignore FLAVOR.

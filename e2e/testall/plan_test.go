@@ -21,8 +21,9 @@ func read(t *testing.T, pattern string) (text string) {
 }
 
 func TestThePlanAgreesWithTheMakefileAndTheSuite(t *testing.T) {
-	makefile, suite := read(t, "../../Makefile")+read(t, "../../.ci/make/*.mk"), read(t, "../suite/*_test.go")
-	if !strings.Contains(makefile, "\nFEATURES := "+strings.Join(features, " ")+"\n") || strings.Count(suite, ` feature = "`) != len(features) {
+	makefile := read(t, "../../Makefile") + read(t, "../../.ci/make/*.mk")
+	suite := read(t, "../suite/*_test.go") + read(t, "../sweeps/*_test.go") + read(t, "../internal/labtest/tier.go")
+	if !strings.Contains(makefile, "\nFEATURES := "+strings.Join(features, " ")+"\n") || strings.Count(suite, ` Feature = "`) != len(features) {
 		t.Error("the Makefile, the suite and the plan must have the same features")
 	}
 	targets := []string{"test-lab"} // only combines others
@@ -49,6 +50,15 @@ func TestThePlanAgreesWithTheMakefileAndTheSuite(t *testing.T) {
 		if !slices.Contains(targets, target) {
 			t.Errorf("no step runs %s", target)
 		}
+	}
+}
+
+func TestTheLabRunsOnePackageAtATimeAndTheSweepsOnlyInTheExtendedTier(t *testing.T) {
+	if !strings.Contains(read(t, "../../.ci/make/lab.mk"), "-p 1 ./suite ./sweeps,./suite)") {
+		t.Error("test-e2e must run both packages with -p 1, and only the suite in the quick tier")
+	}
+	if quick := regexp.MustCompile(`\bquick\(|\bQuick:`).FindString(read(t, "../sweeps/*_test.go")); quick != "" {
+		t.Errorf("e2e/sweeps has %q, but the quick tier does not run that package: move the test to e2e/suite", quick)
 	}
 }
 
