@@ -12,7 +12,8 @@ import (
 // link relays connections to a server, and can lose one reply.
 type link struct {
 	address string
-	// losesReply closes the connection on which the server next sends something, and drops those bytes.
+	// losesReply drops what the server next sends on the first connection, and closes that. The proxy opens others for
+	// its own queries.
 	losesReply atomic.Bool
 }
 
@@ -23,19 +24,19 @@ func startLink(t *testing.T, to *server) *link {
 	t.Cleanup(func() { listener.Close() })
 	l := &link{address: listener.Addr().String()}
 	go func() {
-		for {
+		for first := true; ; first = false {
 			near, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			go l.relay(near, to.address)
+			go relay(near, to.address, func() bool { return first && l.losesReply.Load() })
 		}
 	}()
 	return l
 }
 
 // relay copies in both directions until one side closes, or a reply is lost.
-func (l *link) relay(near net.Conn, address string) {
+func relay(near net.Conn, address string, losesReply func() bool) {
 	defer near.Close()
 	far, err := net.Dial("tcp", address)
 	if err != nil {
@@ -48,7 +49,7 @@ func (l *link) relay(near net.Conn, address string) {
 	}()
 	for reply := make([]byte, 16<<10); ; {
 		n, err := far.Read(reply)
-		if err != nil || l.losesReply.Swap(false) {
+		if err != nil || losesReply() {
 			return
 		}
 		if _, err := near.Write(reply[:n]); err != nil {
@@ -65,7 +66,7 @@ func neverRepeatsAnInsert(t *testing.T, a, _ *server) {
 	s := startSidecar(t, &server{Server: a.Server, address: l.address}, proxy.Options{})
 	const count = "SELECT COUNT(*) FROM wonce.t"
 	c := open(t, s.address, app)
-	c.expect(t, count, "0") // by now the proxy has the replies to its own queries
+	c.expect(t, count, "0")
 
 	l.losesReply.Store(true)
 	if err := c.query("INSERT INTO wonce.t VALUES ()").err; err == nil || number(err) != 0 {
