@@ -73,7 +73,7 @@ var (
 	groupStatus        = labtest.GroupStatus
 	growthStorage      = labtest.GrowthStorage
 	incidentSession    = labtest.IncidentSession
-	jsonMerge          = labtest.JsonMerge
+	jsonMerge          = labtest.JSONMerge
 	killOperator       = labtest.KillOperator
 	labNodes           = labtest.LabNodes
 	loadServer         = labtest.LoadServer

@@ -59,7 +59,7 @@ var (
 	groupMembers       = labtest.GroupMembers
 	growthStorage      = labtest.GrowthStorage
 	incidentSession    = labtest.IncidentSession
-	jsonMerge          = labtest.JsonMerge
+	jsonMerge          = labtest.JSONMerge
 	killOperator       = labtest.KillOperator
 	labNodes           = labtest.LabNodes
 	loadServer         = labtest.LoadServer

@@ -228,5 +228,5 @@ func TryPatch(t *testing.T, e *framework.Environment, key client.ObjectKey, cont
 	return refused
 }
 
-// JsonMerge returns a JSON merge patch.
-func JsonMerge(text string) client.Patch { return client.RawPatch(client.Merge.Type(), []byte(text)) }
+// JSONMerge returns a JSON merge patch.
+func JSONMerge(text string) client.Patch { return client.RawPatch(client.Merge.Type(), []byte(text)) }
