@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	. "github.com/onsi/gomega"
+	"k8s.io/apimachinery/pkg/types"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
@@ -32,32 +33,36 @@ var readerSubstitutions = []pageSubstitution{
 
 func guidePages() []guidePage {
 	const installed = "the suite installs the operator, which other tests share"
+	var unchanged map[string]podLife
 	return []guidePage{
-		{"install.md", []pageStep{{starts: "make up", notRun: installed}, {starts: "make up REGISTRY", notRun: installed}}},
-		{"create.md", []pageStep{{starts: "kubectl label namespace", after: expectDeletionsRefused}}},
-		{"connect.md", []pageStep{
+		{file: "install.md", steps: []pageStep{{starts: "make up", notRun: installed}, {starts: "make up REGISTRY", notRun: installed}}},
+		{file: "create.md", steps: []pageStep{{starts: "kubectl label namespace", after: expectDeletionsRefused}}},
+		{file: "connect.md", steps: []pageStep{
 			{starts: "kubectl rollout status", after: awaitWebReaches("shop-1")},
 			{starts: "kubectl cnmsql promote", after: awaitWebReaches("shop-2")},
 			{starts: "kubectl logs", prints: "shop-1\nshop-2\n"},
 		}},
-		{"databases.md", nil},
-		{"backup.md", nil},
-		{"restore.md", []pageStep{
+		{file: "databases.md", steps: []pageStep{{starts: "kubectl cnmsql password rotate", prints: "which is 15m0s"}}},
+		{file: "backup.md"},
+		{file: "restore.md", steps: []pageStep{
 			{starts: "kubectl cnmsql mysql shop", before: func(t *testing.T, r *pageRun) { r.values["time"] = targetNow(t).TargetTime }},
 			{starts: "kubectl cnmsql backup find", before: awaitShopArchived, after: noteFoundGTID},
 			{starts: "kubectl cnmsql restore", after: expectOrders("shop", "tea", "coffee", "cocoa")},
 			{starts: "kubectl cnmsql recover", after: expectOrders("shop-recovered", "tea", "coffee")},
 		}},
-		{"change.md", []pageStep{
-			{starts: "kubectl cnmsql mysql", prints: "25"},
+		{file: "change.md", anyPrimary: true, steps: []pageStep{
+			{starts: "kubectl patch mysql", before: func(t *testing.T, r *pageRun) { unchanged = shopPods(t, r) }},
+			{starts: "kubectl cnmsql mysql", prints: "25", after: func(t *testing.T, r *pageRun) {
+				NewWithT(t).Expect(shopPods(t, r)).To(And(HaveLen(3), Equal(unchanged)), "a dynamic setting restarts nothing")
+			}},
 			{starts: "kubectl cnmsql mysql", prints: "9.7.", after: expectOrders("shop", "tea", "coffee", "cocoa")},
 			{starts: "make up", notRun: "TestOperatorUpgrade upgrades the operator"},
 		}},
-		{"monitor.md", []pageStep{
+		{file: "monitor.md", anyPrimary: true, steps: []pageStep{
 			{starts: "kubectl apply -k config/monitoring", notRun: "the lab has no Prometheus operator"},
 			{starts: "kubectl cnmsql status", before: func(t *testing.T, r *pageRun) { becomesTrue(t, r.e, r.key("shop"), api.ConditionRecoverable) }},
 		}},
-		{"on-call.md", []pageStep{
+		{file: "on-call.md", anyPrimary: true, steps: []pageStep{
 			{starts: "kubectl cnmsql status", before: crashShopPrimary},
 			{starts: "kubectl cnmsql status", before: fillShopVolumes},
 			{starts: "kubectl cnmsql mysql", after: func(t *testing.T, r *pageRun) {
@@ -66,6 +71,27 @@ func guidePages() []guidePage {
 			}},
 		}},
 	}
+}
+
+// podLife changes when a Pod is recreated, or one of its containers restarts.
+type podLife struct {
+	UID      types.UID
+	Restarts int32
+}
+
+// shopPods returns the life of each instance's Pod.
+func shopPods(t *testing.T, r *pageRun) map[string]podLife {
+	t.Helper()
+	key, lives := r.key("shop"), map[string]podLife{}
+	for _, name := range status(t, r.e, key).Status.InstanceNames {
+		p := pod(t, r.e, key, name)
+		life := podLife{UID: p.UID}
+		for _, container := range p.Status.ContainerStatuses {
+			life.Restarts += container.RestartCount
+		}
+		lives[p.Name] = life
+	}
+	return lives
 }
 
 func expectDeletionsRefused(t *testing.T, r *pageRun) {

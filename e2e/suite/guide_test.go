@@ -18,12 +18,15 @@ import (
 type guidePage struct {
 	file  string
 	steps []pageStep
+	// anyPrimary is set from the first page on which the operator chooses the primary. Any replica may be its choice.
+	anyPrimary bool
 }
 
 // guideStep is a command or manifest of the guide, with what is expected of it.
 type guideStep struct {
 	pageExample
 	pageStep
+	anyPrimary bool
 }
 
 // A new user follows the guide from its first page to its last, on one Cluster, and sees the outputs that it shows.
@@ -44,7 +47,7 @@ func (r *pageRun) followGuide(t *testing.T, pages []guidePage) {
 	for _, page := range pages {
 		t.Run(page.file, func(t *testing.T) {
 			for _, s := range page.read(t) {
-				r.step(t, s.pageStep, s.code)
+				r.step(t, s.pageStep, s.Code)
 				s.compareOutput(t, r)
 			}
 		})
@@ -56,9 +59,9 @@ func TestGuideHasTheCommandsOfItsSteps(t *testing.T) {
 	var code []string
 	for _, page := range append(guidePages(), laptopPage()) {
 		for _, s := range page.read(t) {
-			code = append(code, s.code)
-			if s.notRun != "" && s.output != "" {
-				t.Errorf("%s shows an output that nothing checks, for %s", page.file, s.code)
+			code = append(code, s.Code)
+			if s.notRun != "" && s.Output != "" {
+				t.Errorf("%s shows an output that nothing checks, for %s", page.file, s.Code)
 			}
 		}
 	}
@@ -73,11 +76,11 @@ func (p guidePage) read(t *testing.T) (steps []guideStep) {
 	must(t, err)
 	pending := p.steps
 	for _, example := range pageExamples(string(text)) {
-		step := pageStep{starts: example.code}
-		if len(pending) > 0 && strings.HasPrefix(example.code, pending[0].starts) {
+		step := pageStep{starts: example.Code}
+		if len(pending) > 0 && strings.HasPrefix(example.Code, pending[0].starts) {
 			step, pending = pending[0], pending[1:]
 		}
-		steps = append(steps, guideStep{example, step})
+		steps = append(steps, guideStep{example, step, p.anyPrimary})
 	}
 	if len(pending) > 0 {
 		t.Fatalf("%s no longer has %q", p.file, pending[0].starts)
@@ -91,65 +94,18 @@ var readOnlyCommand = regexp.MustCompile(`^kubectl (get|logs|cnmsql (status|expl
 // compareOutput does not stop the page, so one run reports all wrong outputs.
 func (s guideStep) compareOutput(t *testing.T, r *pageRun) {
 	t.Helper()
-	if s.output == "" || outputMatches(s.output, r.output) {
+	if s.Output == "" || s.shows(r.output) {
 		return
 	}
 	report := func(string, ...int) {
-		t.Errorf("%s: the page shows\n%s\nbut the output is\n%s", s.code, s.output, r.output)
+		t.Errorf("%s: the page shows\n%s\nbut the output is\n%s", s.Code, s.Output, r.output)
 	}
-	if !readOnlyCommand.MatchString(s.code) {
+	if !readOnlyCommand.MatchString(s.Code) {
 		report("")
 		return
 	}
 	NewGomega(report).Eventually(func() bool {
-		err := r.run(t, r.substitute(s.code))
-		return (err != nil) == s.fails && outputMatches(s.output, r.output)
+		err := r.run(t, r.substitute(s.Code))
+		return (err != nil) == s.fails && s.shows(r.output)
 	}, 20*time.Second, time.Second).Should(BeTrue())
-}
-
-// varyingWord is a word with a digit, such as an instance, a time or a GTID, or a size with its unit.
-var varyingWord = regexp.MustCompile(`[\w.:+-]*\d[\w.:+-]*( ([KMGT]i)?B\b)?`)
-
-// outputMatches compares a whole output with the one shown, apart from white space and varying words. "…" in the one
-// shown stands for any text.
-func outputMatches(shown, got string) bool {
-	normalize := func(text string) string {
-		return varyingWord.ReplaceAllString(strings.Join(strings.Fields(text), " "), "0")
-	}
-	parts := strings.Split(shown, "…")
-	for n, part := range parts {
-		parts[n] = regexp.QuoteMeta(normalize(part))
-	}
-	pattern := regexp.MustCompile("^" + strings.Join(parts, ".*") + "$")
-	return pattern.MatchString(normalize(got)) || pattern.MatchString(normalize(warningsFirst(got)))
-}
-
-var warningLine = regexp.MustCompile(`(?m)^Warning: .*\n`)
-
-// warningsFirst returns an output in the order of a terminal. A page's run collects standard error last.
-func warningsFirst(output string) string {
-	return strings.Join(warningLine.FindAllString(output, -1), "") + warningLine.ReplaceAllString(output, "")
-}
-
-func TestAGuideOutputMayElideAWarningButNotOmitIt(t *testing.T) {
-	const got = "upgrade requested\nWarning: the next apply undoes this\n"
-	g := NewWithT(t)
-	g.Expect(outputMatches("…\nupgrade requested", got)).To(BeTrue())
-	g.Expect(outputMatches("upgrade requested", got)).To(BeFalse())
-}
-
-func TestGuideOutputsVaryOnlyInNumbersAndElisions(t *testing.T) {
-	const got = "shop-2  is ready after 1m3s\nsize: 1.5 MiB\ndone\n"
-	for shown, want := range map[string]bool{
-		"shop-1 is ready after 4s\nsize: 900 KiB\ndone": true,
-		"shop-1 is ready …\ndone":                       true,
-		"…\ndone":                                       true,
-		"shop-1 is not ready …":                         false,
-		"shop-1 is ready after 4s\ndone":                false,
-		"shop-1 is ready after 4s":                      false,
-		"done":                                          false,
-		"… done … ready …":                              false,
-	} {
-		NewWithT(t).Expect(outputMatches(shown, got)).To(Equal(want), shown)
-	}
 }
