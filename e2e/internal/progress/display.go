@@ -1,5 +1,5 @@
-// Package progress shows the steps of make test and make demo: one line for each result, and on a terminal also what is
-// running. Details go to a log.
+// Package progress shows the steps of make test and make demo: one line for each result, and what is running. A terminal
+// shows that in a live line, and other output gets a line before it has been silent for a minute. Details go to a log.
 //
 // It imports only the standard library, because it runs while the modules are downloaded and compiled.
 package progress
@@ -23,6 +23,9 @@ const (
 	wrapOn    = "\x1b[?7h"
 )
 
+// maxSilence is how long output other than a terminal may get no line while a step runs.
+const maxSilence = 50 * time.Second
+
 // Display prints steps, which may run in parallel.
 type Display struct {
 	out, log io.Writer
@@ -30,6 +33,8 @@ type Display struct {
 
 	mu      sync.Mutex
 	running []*step
+	// silentSince is the time of the last line, or of the start of the only running step.
+	silentSince time.Time
 }
 
 type step struct {
@@ -75,7 +80,13 @@ func line(outcome string, begin time.Time, text string) string {
 // Print prints a text and a newline.
 func (d *Display) Print(text string) {
 	d.Log(text)
-	d.update(func() { _, _ = fmt.Fprintln(d.out, text) })
+	d.update(func() { d.writeLine(text) })
+}
+
+// writeLine prints a line. The caller holds the lock.
+func (d *Display) writeLine(text string) {
+	_, _ = fmt.Fprintln(d.out, text)
+	d.silentSince = time.Now()
 }
 
 // Log writes a text only to the log.
@@ -87,7 +98,12 @@ func (d *Display) Log(text string) {
 
 // show keeps a step in the live line until hide is called.
 func (d *Display) show(s *step) (hide func()) {
-	d.update(func() { d.running = append(d.running, s) })
+	d.update(func() {
+		if len(d.running) == 0 {
+			d.silentSince = s.begin
+		}
+		d.running = append(d.running, s)
+	})
 	done := make(chan struct{})
 	go func() {
 		for tick := time.Tick(time.Second); ; {
@@ -105,7 +121,7 @@ func (d *Display) show(s *step) (hide func()) {
 	}
 }
 
-// update erases the live line, calls change, and draws the line again.
+// update erases the live line, calls change, and shows what is running.
 func (d *Display) update(change func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -113,12 +129,20 @@ func (d *Display) update(change func()) {
 		_, _ = io.WriteString(d.out, eraseLine)
 	}
 	change()
-	if !d.live || len(d.running) == 0 {
-		return
+	switch {
+	case len(d.running) == 0:
+	case d.live:
+		_, _ = io.WriteString(d.out, wrapOff+d.runningLine()+wrapOn)
+	case time.Since(d.silentSince) >= maxSilence:
+		d.writeLine(d.runningLine())
 	}
+}
+
+// runningLine returns the titles of the running steps, and the age of the oldest.
+func (d *Display) runningLine() string {
 	var titles []string
 	for _, s := range d.running {
 		titles = append(titles, s.title)
 	}
-	_, _ = io.WriteString(d.out, wrapOff+line("...", d.running[0].begin, strings.Join(titles, " | "))+wrapOn)
+	return line("...", d.running[0].begin, strings.Join(titles, " | "))
 }

@@ -36,6 +36,20 @@ func TestAStepIsOneLineAndItsDetailsAreLogged(t *testing.T) {
 	}
 }
 
+func TestALongStepIsReportedEveryMinuteWithoutATerminal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		err := (&Display{out: &out, log: io.Discard}).Step("compile", func() (string, error) {
+			time.Sleep(2 * time.Minute)
+			return "", nil
+		})
+		const want = "...      50 s  compile\n...     100 s  compile\nok      120 s  compile\n"
+		if err != nil || out.String() != want {
+			t.Errorf("a step of two minutes printed %q with error %v, want %q", out.String(), err, want)
+		}
+	})
+}
+
 func TestTheFirstFailureStopsTheOtherTargets(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("MAKEFLAGS", "")
