@@ -1,2 +1,2 @@
-// Package config has no code. Its tests check the manifests in this folder.
+// Package config has no code. The tests in internal/tests check the manifests in this folder.
 package config

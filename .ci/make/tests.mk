@@ -71,7 +71,7 @@ test-unit: ## Run the tests that need no setup
 	for m in $(filter-out . $(if $(portable),e2e e2e/lab),$(MODULES)); do (cd $$m && $(GO_TEST) -p $(unit-jobs) -short -timeout 1h ./...) || status=1; done; exit $$status
 
 test-alerts: ## Test the alert rules with promtool
-	@promtool=$$(.ci/tool promtool); CNMSQL_PROMTOOL=$$promtool $(GO_TEST) ./config -run '^TestAlertsInPrometheus$$'
+	@promtool=$$(.ci/tool promtool); CNMSQL_PROMTOOL=$$promtool $(GO_TEST) ./config/internal/tests -run '^TestAlertsInPrometheus$$'
 
 # The schedules are deterministic, so they run again only if the simulator, this file or a variable has changed.
 test-sim: bin/sim ## Run a short simulation of the profile and both replication modes

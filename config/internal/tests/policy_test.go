@@ -1,7 +1,7 @@
-package config
+package tests
 
 import (
-	"path/filepath"
+	"io/fs"
 	"slices"
 	"strings"
 	"testing"
@@ -48,7 +48,7 @@ func (e expression) ReturnTypes() []*cel.Type { return []*cel.Type{e.kind} }
 // loadPolicies reads every policy of config/admission.
 func loadPolicies(t *testing.T) []policy {
 	t.Helper()
-	files, err := filepath.Glob("admission/instance_*.yaml")
+	files, err := fs.Glob(configFS, "admission/instance_*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("policies %v, %v", files, err)
 	}

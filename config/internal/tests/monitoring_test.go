@@ -1,4 +1,4 @@
-package config
+package tests
 
 import (
 	"regexp"
@@ -32,7 +32,7 @@ type monitored struct {
 
 func loadMonitoring(t *testing.T) monitored {
 	t.Helper()
-	built, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), "monitoring")
+	built, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), configDir+"/monitoring")
 	if err != nil {
 		t.Fatal(err)
 	}

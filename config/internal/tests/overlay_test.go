@@ -1,4 +1,4 @@
-package config
+package tests
 
 import (
 	"io/fs"
@@ -56,7 +56,7 @@ func build(t *testing.T, names string) overlay {
 		return o
 	}
 	disk := filesys.MakeFsInMemory()
-	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
+	err := fs.WalkDir(configFS, ".", func(path string, d fs.DirEntry, err error) error {
 		if err == nil && filepath.Ext(path) == ".yaml" && !d.IsDir() {
 			err = disk.WriteFile("/config/"+path, read(t, path))
 		}

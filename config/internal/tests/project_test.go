@@ -1,7 +1,7 @@
-package config
+package tests
 
 import (
-	"path/filepath"
+	"io/fs"
 	"strings"
 	"testing"
 
@@ -38,7 +38,7 @@ func TestProjectListsEveryKindAndWebhook(t *testing.T) {
 
 func kindsOfManifests(t *testing.T) map[schema.GroupVersionKind]projectKind {
 	t.Helper()
-	files, err := filepath.Glob("crd/bases/*.yaml")
+	files, err := fs.Glob(configFS, "crd/bases/*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("CRDs %v, %v", files, err)
 	}

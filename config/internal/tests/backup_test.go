@@ -1,7 +1,8 @@
-package config
+package tests
 
 import (
 	"bytes"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -14,7 +15,7 @@ import (
 )
 
 func TestEveryGeneratedCRDIsInstalled(t *testing.T) {
-	files, err := filepath.Glob("crd/bases/*.yaml")
+	files, err := fs.Glob(configFS, "crd/bases/*.yaml")
 	if err != nil || len(files) < 3 {
 		t.Fatalf("CRDs %v, %v", files, err)
 	}

@@ -1,7 +1,7 @@
-package config
+package tests
 
 import (
-	"path/filepath"
+	"io/fs"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -46,7 +46,7 @@ func TestRestrictedNamespaceAcceptsTheOperator(t *testing.T) {
 
 func TestRestrictedNamespaceAcceptsInstances(t *testing.T) {
 	shapes := map[string]*api.Cluster{}
-	files, err := filepath.Glob("samples/mysql_*.yaml")
+	files, err := fs.Glob(configFS, "samples/mysql_*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}

@@ -1,8 +1,9 @@
-package config
+package tests
 
 import (
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"testing"
 
@@ -14,7 +15,7 @@ import (
 // Clusters stored by earlier builds keep their meaning: no field is unknown, no value is refused, an unrelated change
 // is admitted, no default is added, and all objects can be built. Add a file when a field changes its form.
 func TestClustersStoredByEarlierBuildsStayValid(t *testing.T) {
-	files, err := filepath.Glob("testdata/stored/*.yaml")
+	files, err := fs.Glob(configFS, "testdata/stored/*.yaml")
 	if err != nil || len(files) < 3 {
 		t.Fatalf("%d files, %v", len(files), err)
 	}

@@ -1,4 +1,4 @@
-package config
+package tests
 
 import (
 	"archive/tar"
@@ -21,7 +21,7 @@ import (
 // What krew would fetch is what was packed, and holds what the manifest says.
 func TestTheKrewManifestDescribesItsArchives(t *testing.T) {
 	to := t.TempDir()
-	out, err := exec.CommandContext(t.Context(), "krew/package", to, "v1.2.3", "https://example.org/v1.2.3", runtime.GOOS+"/"+runtime.GOARCH).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), configDir+"/krew/package", to, "v1.2.3", "https://example.org/v1.2.3", runtime.GOOS+"/"+runtime.GOARCH).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

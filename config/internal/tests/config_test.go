@@ -1,9 +1,8 @@
-package config
+package tests
 
 import (
 	"encoding/json"
-	"os"
-	"path/filepath"
+	"io/fs"
 	"slices"
 	"strings"
 	"testing"
@@ -18,7 +17,7 @@ import (
 )
 
 func TestSamplesAreValidClusters(t *testing.T) {
-	files, err := filepath.Glob("samples/mysql_*.yaml")
+	files, err := fs.Glob(configFS, "samples/mysql_*.yaml")
 	if err != nil || len(files) < 3 {
 		t.Fatalf("samples %v, %v", files, err)
 	}
@@ -40,7 +39,7 @@ func TestSamplesAreValidClusters(t *testing.T) {
 // total. The limit leaves room for new fields.
 func TestEveryCRDFitsIntoTheAnnotationOfApply(t *testing.T) {
 	const limit = 200_000
-	files, err := filepath.Glob("crd/bases/*.yaml")
+	files, err := fs.Glob(configFS, "crd/bases/*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("CRDs %v, %v", files, err)
 	}
@@ -161,7 +160,7 @@ func TestOperatorHasEveryPermissionThatItGrants(t *testing.T) {
 // derived from there.
 func TestTheImageIsNamedOnce(t *testing.T) {
 	var named []string
-	err := filepath.WalkDir(".", func(path string, d os.DirEntry, err error) error {
+	err := fs.WalkDir(configFS, ".", func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() && strings.HasSuffix(path, ".yaml") && strings.Contains(string(read(t, path)), "cnmsql/operator") {
 			named = append(named, path)
 		}
@@ -183,13 +182,4 @@ func role(t *testing.T) *rbacv1.ClusterRole {
 		t.Fatalf("%d rules, %v", len(r.Rules), err)
 	}
 	return r
-}
-
-func read(t *testing.T, file string) []byte {
-	t.Helper()
-	raw, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return raw
 }
