@@ -34,17 +34,17 @@ demo-down: $(if $(CONTEXT),demo-program,lab-down) ## Stop the lab; with CONTEXT,
 
 ##@ Develop
 .PHONY: test lint ci fmt generate manifests
-test: ## Run the tests that need no lab and no root
+test: ## Run the tests that need no lab and no root; SLOW=1 adds the slow ones
 	@.ci/preflight test
 	@$(MAKE) bin/testall
-	@bin/testall quick
+	@CNMSQL_TEST_FAST=$(if $(filter 1,$(SLOW)),,1) bin/testall quick
 
 lint: ## Run drift, apidiff, gofmt and golangci-lint
 	@$(MAKE) -j2 drift apidiff
 	@unformatted=$$(gofmt -l .); [ -z "$$unformatted" ] || { echo "not formatted:"; echo "$$unformatted"; exit 1; }
 	@for m in $(MODULES); do (cd $$m && $(TELL) "golangci-lint in $$m" "$(CURDIR)"/.ci/golangci-lint run); done
 
-ci: ## Run test, lint and the lab's main paths; needs root
+ci: ## Run test SLOW=1, lint and the lab's main paths; needs root
 	@.ci/run
 
 fmt: ## Format the Go code

@@ -29,6 +29,7 @@ import (
 	"cnmsql.co/operator/controllers"
 	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // transcript collects the operator's log, and a line for each create that the API server refuses.
@@ -99,6 +100,7 @@ func runOperator(t *testing.T, s *apitest.Server, ns string) *transcript {
 // There is no namespace controller here, so the namespace stays terminating. To the operator, a Cluster whose objects
 // were never created is one whose objects have all been deleted.
 func TestADeletedNamespaceGetsNoObjectsAndNoErrors(t *testing.T) {
+	tier.Slow(t)
 	s, g := apitest.Start(t), NewWithT(t)
 	g.SetDefaultEventuallyTimeout(time.Minute)
 	g.SetDefaultEventuallyPollingInterval(50 * time.Millisecond)

@@ -22,10 +22,12 @@ import (
 	"cnmsql.co/operator/controllers"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // Helm does not upgrade CRDs, and a namespaced installation may get its ClusterRole from an administrator later.
 func TestClustersAreManagedWithoutNewerCRDsOrPermissions(t *testing.T) {
+	tier.Slow(t)
 	s, g := apitest.Start(t), NewWithT(t)
 	g.SetDefaultEventuallyTimeout(time.Minute)
 	g.SetDefaultEventuallyPollingInterval(50 * time.Millisecond)

@@ -63,12 +63,14 @@ emulators = $(and $(CNMSQL_TEST_ALL),$(filter ./instance/internal/backup/store,$
 # Omits the packages that the layers in OTHER_LAYERS run in full, so that they are not linked and run twice.
 OTHER_LAYERS := $(if $(ALL_LAYERS),mysql envtest)
 elsewhere = $(if $(findstring mysql,$(OTHER_LAYERS)),$(chosen)) $(if $(findstring envtest,$(OTHER_LAYERS)),$(with-api-server))
+# The other modules package the product, or test it from outside. make test leaves their own tests to SLOW=1.
+other-modules = $(if $(CNMSQL_TEST_FAST),,$(filter-out .,$(MODULES)))
 # Some tests wait for timers, and others link meanwhile.
 unit-jobs = $$(($$(getconf _NPROCESSORS_ONLN) + 2))
 test-unit: ## Run the tests that need no setup
 	@status=0; \
 	KUBEBUILDER_ASSETS= $(GO_TEST) -p $(unit-jobs) -short -timeout 1h $(filter-out $(elsewhere),$(packages)) || status=1; \
-	for m in $(filter-out . $(if $(portable),e2e e2e/lab),$(MODULES)); do (cd $$m && $(GO_TEST) -p $(unit-jobs) -short -timeout 1h ./...) || status=1; done; exit $$status
+	for m in $(filter-out $(if $(portable),e2e e2e/lab),$(other-modules)); do (cd $$m && $(GO_TEST) -p $(unit-jobs) -short -timeout 1h ./...) || status=1; done; exit $$status
 
 test-alerts: ## Test the alert rules with promtool
 	@promtool=$$(.ci/tool promtool); CNMSQL_PROMTOOL=$$promtool $(GO_TEST) ./config/internal/tests -run '^TestAlertsInPrometheus$$'
@@ -102,7 +104,7 @@ test-mysql: ## Test against a real mysqld and S3 server
 
 # make test runs these first and in parallel, so that a missing package or a compile error stops it early.
 test-modules:
-	@for m in $(MODULES); do $(call download,$$m,-test ./...); done
+	@for m in . $(other-modules); do $(call download,$$m,-test ./...); done
 
 test-compile:
 	@$(call download,.,./...)

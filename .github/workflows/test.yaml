@@ -19,7 +19,7 @@ jobs:
     uses: ./.github/workflows/debian.yaml
     with:
       name: ${{ matrix.target }}
-      command: make ${{ matrix.target }} BESIDE=
+      command: make ${{ matrix.target }} SLOW=1 BESIDE=
       cache: ${{ matrix.target }}
   actionlint:
     runs-on: ubuntu-24.04

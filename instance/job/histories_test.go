@@ -12,6 +12,7 @@ import (
 
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 const (
@@ -32,6 +33,7 @@ func numberFromEnvironment(t *testing.T, name, otherwise string) uint64 {
 // Each history goes through the shipped backup, archiver and restore, and its dump is compared with the source's.
 // CNMSQL_HISTORIES is their number. CNMSQL_HISTORY_SEED is the seed of the first run, and counts up with each.
 func TestRandomHistoriesAreRecoveredOnRealServers(t *testing.T) {
+	tier.Slow(t)
 	mysqltest.Root(t)
 	count, seed := int(numberFromEnvironment(t, "CNMSQL_HISTORIES", "1")), numberFromEnvironment(t, "CNMSQL_HISTORY_SEED", "1")
 	for ; count > 0; count, seed = count-historiesPerRun, seed+1 {

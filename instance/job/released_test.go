@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // releasedLedger describes a store in testdata/released. record_test.go there has the history that it holds.
@@ -33,6 +34,7 @@ type releasedLedger struct {
 
 // Each store has a base backup and the chunks of two primaries, with one transaction that the failover lost.
 func TestAStoreOfAReleaseRestores(t *testing.T) {
+	tier.Slow(t)
 	server := mysqltest.Flavor(t)
 	files, err := filepath.Glob("testdata/released/*-" + string(server.Flavor) + ".tar.gz")
 	if err != nil || len(files) == 0 {

@@ -8,6 +8,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 func admitsClients(r protocol.Report) bool { return writable(r) && !r.MySQL.Offline }
@@ -21,6 +22,7 @@ func resumeAfterKill(m *member) protocol.Report {
 }
 
 func TestARecoveredCommitIsNotReadableBeforeAReplicaHoldsIt(t *testing.T) {
+	tier.Slow(t)
 	inNamespaces(t)
 	t.Parallel()
 	g, c := NewWithT(t), newCluster(t, false)

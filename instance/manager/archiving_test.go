@@ -23,6 +23,7 @@ import (
 	"cnmsql.co/operator/instance/internal/backup/repository"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // beArchiver makes this program the archiver of a manager.
@@ -110,6 +111,7 @@ func (c *cluster) putBase(r *repository.Repository, donor *member, set gtid.Set)
 }
 
 func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, false)
 	r, m := c.archiveTo(), c.bootstrap()

@@ -15,6 +15,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // client is an application's connections to an instance.
@@ -33,6 +34,7 @@ func (m *member) client() *sql.DB {
 // The only acknowledging replica loses its data while an application writes. The commit that waits for it would block
 // its re-clone until spec.mysql.semiSync.timeoutMillis expires.
 func TestOnlyAcknowledgingReplicaIsReclonedWhileCommitsWait(t *testing.T) {
+	tier.Slow(t)
 	mysqltest.OnlyMySQL(t, "CLONE") // see TestACopyFinishesAlthoughCommitsWaitForTheJoiner
 	inNamespaces(t)
 	t.Parallel()

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // crash is a way to kill a server.
@@ -48,6 +50,7 @@ type outcome struct {
 // This crashes a replica that has acknowledged transactions only in its relay log, and removes the source. The two
 // trials that deviate from the rendered settings show that the test would detect a loss.
 func TestAcknowledgedTransactionsSurviveReplicaCrash(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPair(t, func(p *pair) *realServer { return p.replica })
 	for _, c := range []struct {

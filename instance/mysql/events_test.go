@@ -13,6 +13,7 @@ import (
 
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // TestScheduledEvents follows the events while two servers take turns as the primary.
@@ -228,6 +229,7 @@ func TestEventsWithoutRecordStayDisabled(t *testing.T) {
 
 // A former primary and its clones have enabled events.
 func TestReadOnlyServerRunsNoEventsAndLogsOnce(t *testing.T) {
+	tier.Slow(t)
 	mysqltest.OnlyMySQL(t, "scheduler that suspends itself")
 	t.Parallel()
 	p := &pair{WithT: gomega.NewWithT(t), a: mysqltest.Start(t, "a", mysqltest.Options{})}

@@ -7,10 +7,12 @@ import (
 	"github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // The server counts every acknowledgement. A commit that only an external replica has would be lost with the primary.
 func TestExternalAckersAreIdentified(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPair(t)
 	ctx := t.Context()

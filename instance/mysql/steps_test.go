@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // pair is a writable primary with a replica that follows it.
@@ -535,6 +536,7 @@ func timed(t *testing.T, what string, do func() error) error {
 // A server that is killed during RESET REPLICA has deleted the relay log files but still has their record. Its applier
 // would never start again.
 func TestAReplicaThatHasLostItsRelayLogFollowsAgain(t *testing.T) {
+	tier.Slow(t)
 	mysqltest.OnlyMySQL(t, "record of its relay log that outlives the files")
 	t.Parallel()
 	p := newPair(t)
@@ -562,6 +564,7 @@ func TestAReplicaThatHasLostItsRelayLogFollowsAgain(t *testing.T) {
 
 // By default a replica skips events with its own server_id, so it would never get back the transactions that it lost.
 func TestAFormerPrimaryGetsItsOwnTransactionsBack(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPair(t)
 	ctx := t.Context()

@@ -19,6 +19,7 @@ import (
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 const waitTimeout = 3 * time.Minute
@@ -432,6 +433,7 @@ func cutShort(t *testing.T, p provision.Plan) string {
 }
 
 func TestStalledCloneIsRestarted(t *testing.T) {
+	tier.Slow(t)
 	mysqltest.OnlyMySQL(t, "CLONE")
 	pki := mysqltest.NewPKI(t)
 	primary := mysqltest.Start(t, "c1-1", mysqltest.Options{PKI: pki})

@@ -16,10 +16,13 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // What krew would fetch is what was packed, and holds what the manifest says.
 func TestTheKrewManifestDescribesItsArchives(t *testing.T) {
+	tier.Slow(t)
 	to := t.TempDir()
 	out, err := exec.CommandContext(t.Context(), configDir+"/krew/package", to, "v1.2.3", "https://example.org/v1.2.3", runtime.GOOS+"/"+runtime.GOARCH).CombinedOutput()
 	if err != nil {

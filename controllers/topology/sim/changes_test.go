@@ -7,6 +7,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // change is a change of primary from c1-1 to c1-2, without any other fault.
@@ -99,6 +100,7 @@ func (k FaultKind) ofNone() bool {
 
 // Exhaustive: a change of primary with any one more fault after any of its steps.
 func TestEveryFaultAfterEveryStepOfAChangeOfPrimaryViolatesNothing(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range changesOfPrimary {
 		var plans []Plan
 		for _, at := range c.moments(t) {
@@ -115,6 +117,7 @@ func TestEveryFaultAfterEveryStepOfAChangeOfPrimaryViolatesNothing(t *testing.T)
 // Exhaustive: a change of primary with any two more faults that stop a participant or cut off its information, each
 // after any second step.
 func TestEveryTwoFaultsAfterTheStepsOfAChangeOfPrimaryViolateNothing(t *testing.T) {
+	tier.Slow(t)
 	kinds := []FaultKind{KillServer, KillContainer, PauseManager, Isolate, CutAPI, KillOperator, StaleInstance}
 	for _, c := range changesOfPrimary {
 		var faults []Fault

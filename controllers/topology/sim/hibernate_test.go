@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // hibernation is a plan that switches over to the second instance, and then hibernates the Cluster for a while.
@@ -38,6 +40,7 @@ func TestAHibernatedClusterWakesWithTheSamePrimary(t *testing.T) {
 
 // With any other fault at any time, there is at most one writer and no acknowledged commit is lost.
 func TestAnyFaultAroundAHibernationViolatesNothing(t *testing.T) {
+	tier.Slow(t)
 	sets := &Sets{}
 	for _, kind := range Kinds {
 		if kind == LoseMachine {

@@ -10,6 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // schedules is the number of random schedules in each test that runs many.
@@ -77,6 +78,7 @@ const step = 1250 * time.Millisecond
 
 // Running every pair of faults takes minutes (make sim PAIRS=1), so this test runs an evenly spread sample.
 func TestPairsOfFaultsViolateNothing(t *testing.T) {
+	tier.Slow(t)
 	sets := &Sets{}
 	n, ran := 0, 0
 	for p := range Pairs() {
@@ -98,6 +100,7 @@ func TestPairsOfFaultsViolateNothing(t *testing.T) {
 const pairsEvery = 157
 
 func TestEveryMutantIsFound(t *testing.T) {
+	tier.Slow(t)
 	found, finds := map[string]bool{}, 0
 	for _, m := range Mutants {
 		t.Run(m.Name, func(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // A schedule that once found a violation stays in testdata/schedules. It has several seeds, because the exact timing is
@@ -32,6 +34,7 @@ func TestSchedulesThatOnceShowedAViolation(t *testing.T) {
 
 // The faults that expose a missing guard must be harmless with the guard in place.
 func TestScenesOfMutantsViolateNothing(t *testing.T) {
+	tier.Slow(t)
 	for _, m := range Mutants {
 		if m.scene == nil {
 			continue

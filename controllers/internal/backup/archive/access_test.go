@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 var accessDenied = &protocol.Failure{Cause: protocol.CauseStoreAccessDenied, Message: "denied"}
@@ -78,6 +79,7 @@ func TestADeniedRecoveryNamesItsServiceAccountOrTheRestart(t *testing.T) {
 }
 
 func TestARoleAddedToARunningClusterRequiresARestart(t *testing.T) {
+	tier.Slow(t)
 	const role = "arn:aws:iam::111122223333:role/backups"
 	w := newWorld(t, apitest.Start(t), func(c *api.Cluster) {
 		c.Spec.Backup.ObjectStore.Credentials = api.ObjectStoreCredentials{InheritFromIAMRole: true}

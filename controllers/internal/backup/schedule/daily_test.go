@@ -12,9 +12,11 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 func TestTheProfileSchedulesABackupUnlessTheUserDoes(t *testing.T) {
+	tier.Slow(t)
 	server, g, s := apitest.Start(t), NewWithT(t), nightly()
 	g.SetDefaultEventuallyTimeout(time.Minute)
 	ns, c, own := server.Namespace(t), s.cluster, s.schedule

@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // resizingManager applies every request that the test has read.
@@ -39,6 +40,7 @@ func (s *served) readPod() *corev1.Pod {
 }
 
 func TestResizesOnAnAPIServer(t *testing.T) {
+	tier.Slow(t)
 	server := apitest.Start(t)
 	twoNodes(t, server)
 

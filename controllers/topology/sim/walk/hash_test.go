@@ -8,9 +8,11 @@ import (
 	"cnmsql.co/operator/controllers/topology/sim"
 	"cnmsql.co/operator/controllers/topology/sim/groupsim"
 	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 func TestHashesRepeatWithAnyNumberOfWorkers(t *testing.T) {
+	tier.Slow(t)
 	for _, s := range allSeries() {
 		var one, three strings.Builder
 		hashing{first: 1, schedules: 6, workers: 1, each: true}.print(&one, s)

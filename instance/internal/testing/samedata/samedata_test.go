@@ -14,6 +14,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/samedata/generate"
 	"cnmsql.co/operator/instance/internal/testing/samedata/judge"
 	"cnmsql.co/operator/internal/sql/sqlconn"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 var (
@@ -149,6 +150,7 @@ func (w *world) reproduction(t *testing.T, c generate.Case, p path, v verdict) s
 }
 
 func TestGeneratedCasesAreEqualOrRefused(t *testing.T) {
+	tier.Slow(t)
 	w, shrinksLeft := newWorld(t), *shrinks
 	var drawn, accepted int
 	tally := make([]struct{ equal, refused, failed, bySeries int }, len(paths))

@@ -109,7 +109,7 @@ func describeSkipped(skipped []schema.Skipped, instance string) string {
 	names := map[string][]string{}
 	for _, s := range skipped {
 		why := fmt.Sprintf("Not copied (%s; %.250s): ", s.Kind, s.Reason)
-		if s.Kind == dump.SkippedDefiner {
+		if s.Kind == schema.SkippedDefiner {
 			why = fmt.Sprintf("Copied, but not usable yet (%.250s): ", s.Reason)
 		}
 		if names[why] == nil {

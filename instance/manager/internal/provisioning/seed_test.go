@@ -31,6 +31,13 @@ func TestAReplicaClusterNeverStartsEmpty(t *testing.T) {
 	}
 }
 
+func TestAViewWithoutItsDefinerIsReportedAsCopied(t *testing.T) {
+	got := describeSkipped([]schema.Skipped{{Kind: schema.SkippedDefiner, Name: "view v", Reason: "no definer"}}, "c-1")
+	if want := "Copied, but not usable yet (no definer): view v"; got != want {
+		t.Errorf("the warning is %q, want %q", got, want)
+	}
+}
+
 func TestTheWarningOfADumpNamesPasswordsFirstAndIsBounded(t *testing.T) {
 	provider := schema.Skipped{Kind: schema.SkippedAccount, Name: "rdsadmin"}
 	if got := describeSkipped([]schema.Skipped{provider}, "c-1"); !strings.Contains(got, "rdsadmin") {
