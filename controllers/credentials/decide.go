@@ -179,9 +179,13 @@ func incomplete(a account, username, password, established bool) string {
 	if password {
 		lacking = append(lacking, api.SecretKeyPassword)
 	}
-	text := fmt.Sprintf("Secret %s: the key %s is missing or empty: set it", a.secret, strings.Join(lacking, " and the key "))
+	remedy := "set that key"
+	if len(lacking) > 1 {
+		remedy = "set those keys"
+	}
+	text := fmt.Sprintf("Secret %s: %s missing or empty: %s", a.secret, strings.Join(lacking, " and "), remedy)
 	if established && password {
-		text += " to the password that the servers know; the empty value is ignored"
+		text += ", using the password that the servers know; the empty value is ignored"
 	}
 	return text
 }
