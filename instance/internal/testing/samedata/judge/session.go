@@ -11,8 +11,6 @@ import (
 	"strings"
 
 	"github.com/go-sql-driver/mysql"
-
-	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // session is a connection that does nothing after its first error.
@@ -66,9 +64,7 @@ func (s *session) query(ctx context.Context, query string, args []any) (all []ro
 }
 
 // sameError has the two numbers of a foreign key violation. MySQL 8.0 uses the first for an account with few privileges.
-var sameError = map[uint16]uint16{
-	errno.NoReferencedRow: errno.NoReferencedRowNamed, errno.RowIsReferenced: errno.RowIsReferencedNamed,
-}
+var sameError = map[uint16]uint16{1216: 1452, 1217: 1451}
 
 // try runs a statement that the server may reject, and returns the error number then.
 func (s *session) try(ctx context.Context, query string, args ...any) ([]row, uint16) {
