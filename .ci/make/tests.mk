@@ -106,10 +106,12 @@ test-mysql: ## Test against a real mysqld and S3 server
 test-modules:
 	@for m in . $(other-modules); do $(call download,$$m,-test ./...); done
 
+# The layers run in parallel, and each would compile the libraries that only tests import.
+test-imports = $$(go list -f '{{join .TestImports "\n"}}{{"\n"}}{{join .XTestImports "\n"}}' $(or $(portable),./...) | sort -u)
 test-compile:
-	@$(call download,.,./...)
+	@$(call download,.,-test $(or $(portable),./...))
 	@$(if $(portable),,$(LAB) launcher)
-	@$(GO_COMPILE) list -export $(or $(portable),./...) >/dev/null
+	@$(GO_COMPILE) list -export $(or $(portable),./...) $(test-imports) >/dev/null
 
 test-server:
 	@$(server-root) && $(toolkit)

@@ -17,6 +17,7 @@ import (
 
 	"cnmsql.co/operator/instance/manager"
 	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // The test binary also plays the parent and the manager.
@@ -100,6 +101,7 @@ func stopParent(t *testing.T, part string, starts int, delay time.Duration) int 
 }
 
 func TestTheServerAndASIGTERMSurviveRepeatedExecs(t *testing.T) {
+	tier.Slow(t)
 	for delay := time.Duration(0); delay < 20*time.Millisecond; delay += time.Millisecond {
 		if code := stopParent(t, "exec", 3, delay); code != int(syscall.SIGTERM) {
 			t.Errorf("SIGTERM after %s: exit code %d", delay, code)

@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/agenttest"
 	"cnmsql.co/operator/instance/lease"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // rival is another instance that becomes the primary whenever the lease rules allow it, and then hands the role back.
@@ -151,6 +152,7 @@ var vouched int
 // Under any fault, the server is never writable while a rival may be. After a period without faults, an instance
 // accepts writes.
 func TestRandomFaultsNeverCauseTwoWritersAndWritesResume(t *testing.T) {
+	tier.Slow(t)
 	served, taken, asked := 0, 0, 0
 	for seed := range uint64(25) {
 		synctest.Test(t, func(t *testing.T) {

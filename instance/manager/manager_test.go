@@ -27,6 +27,7 @@ import (
 	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/pki/pkitest"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // small reduces a server's memory use and start time.
@@ -376,6 +377,9 @@ func TestInstancesJoinAndChangePrimary(t *testing.T) {
 	t.Parallel()
 	for _, semiSync := range []string{"off", "switched on later"} {
 		t.Run("semi-sync "+semiSync, func(t *testing.T) {
+			if semiSync == "off" { // includes an outage of the API server
+				tier.Slow(t)
+			}
 			t.Parallel()
 			changeRoles(t, semiSync)
 		})

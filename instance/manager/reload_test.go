@@ -10,6 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 func setParameter(o *api.Cluster, key, value string) {
@@ -42,6 +43,7 @@ func (m *member) variable(name string) string {
 
 // The report describes the configuration that is in effect.
 func TestParametersFollowTheInstancesRevision(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c, g := newCluster(t, false), NewWithT(t)
 	c.api.Change(func(o *api.Cluster) {

@@ -18,6 +18,7 @@ import (
 
 // TestScheduledEvents follows the events while two servers take turns as the primary.
 func TestScheduledEvents(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPair(t)
 	p.a.Exec(t, "CREATE TABLE app.ran (event VARCHAR(64), server INT UNSIGNED)", "CREATE DATABASE `d``b 'ü' x`")

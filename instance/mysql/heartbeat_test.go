@@ -13,6 +13,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // all returns a server's executed set, including heartbeat GTIDs.
@@ -61,6 +62,7 @@ func stampOf(t testing.TB, of, on *mysqltest.Server) time.Time {
 
 // TestHeartbeat runs the heartbeat scenarios in order on one pair of servers.
 func TestHeartbeat(t *testing.T) {
+	tier.Slow(t)
 	mysqltest.OnlyMySQL(t, "heartbeat table")
 	t.Parallel()
 	p := newPair(t)

@@ -335,6 +335,7 @@ func TestForeignDataIsRefusedUntilVolumeIsEmptied(t *testing.T) {
 }
 
 func TestJoinerClonesPrimary(t *testing.T) {
+	tier.Slow(t)
 	mysqltest.OnlyMySQL(t, "CLONE")
 	g := gomega.NewWithT(t)
 	pki := mysqltest.NewPKI(t)

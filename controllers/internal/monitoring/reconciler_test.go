@@ -25,6 +25,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 const awaitTimeout = 2 * time.Minute
@@ -111,6 +112,7 @@ func newBench(t *testing.T) *bench {
 }
 
 func TestMonitoringFollowsTheSpecAndTheFiles(t *testing.T) {
+	tier.Slow(t)
 	g, b, ctx := NewWithT(t), newBench(t), t.Context()
 	get := func(o client.Object) error { return b.Client.Get(ctx, client.ObjectKeyFromObject(o), o) }
 	patch := func(o client.Object, text string) {

@@ -13,6 +13,7 @@ import (
 // A schedule that once found a violation stays in testdata/schedules. It has several seeds, because the exact timing is
 // random.
 func TestSchedulesThatOnceShowedAViolation(t *testing.T) {
+	tier.Slow(t)
 	files, err := filepath.Glob("testdata/schedules/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%d schedules, %v", len(files), err)

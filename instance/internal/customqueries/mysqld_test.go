@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 const (
@@ -68,6 +69,7 @@ func (f *fixture) executed(t *testing.T) string {
 }
 
 func TestCustomQueriesOnARealServer(t *testing.T) {
+	tier.Slow(t)
 	f := newFixture(t)
 	t.Run("bad queries leave the others alone", f.badQueries)
 	t.Run("the server refuses writes and other databases", f.refusals)

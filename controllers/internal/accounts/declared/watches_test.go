@@ -19,10 +19,12 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // This runs with the operator's permissions and caches, and only watches start a pass.
 func TestChangesOfObjectsSecretsAndTheClusterReachThePrimary(t *testing.T) {
+	tier.Slow(t)
 	s, g, ctx := apitest.Start(t), NewWithT(t), t.Context()
 	g.SetDefaultEventuallyTimeout(time.Minute)
 	g.SetDefaultEventuallyPollingInterval(50 * time.Millisecond)

@@ -23,9 +23,11 @@ import (
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 func TestOnAnAPIServer(t *testing.T) {
+	tier.Slow(t)
 	s := apitest.Start(t)
 	installCertificates(t, s)
 	archives := func(*api.Cluster) {}

@@ -23,6 +23,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // world is a namespace with a healthy Cluster and a Restore. The test steps the reconciler.
@@ -159,6 +160,7 @@ var (
 )
 
 func TestReconciler(t *testing.T) {
+	tier.Slow(t)
 	server := apitest.Start(t)
 	for name, test := range map[string]func(*world){
 		"a restore survives a failover and an eviction": func(w *world) {

@@ -11,9 +11,11 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 func TestRunsFollowEachOtherAndOldOnesAreDeleted(t *testing.T) {
+	tier.Slow(t)
 	server, g, s := apitest.Start(t), NewWithT(t), nightly()
 	g.SetDefaultEventuallyTimeout(time.Minute)
 	g.SetDefaultEventuallyPollingInterval(25 * time.Millisecond)

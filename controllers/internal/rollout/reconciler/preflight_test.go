@@ -20,6 +20,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // served is a Cluster of one Ready instance with a memory limit of 1Gi on a real API server. Its volume is on the node n1.
@@ -153,6 +154,7 @@ func twoNodes(t *testing.T, server *apitest.Server) {
 }
 
 func TestARolloutStopsNoServerWhoseReplacementWouldFail(t *testing.T) {
+	tier.Slow(t)
 	server := apitest.Start(t)
 	twoNodes(t, server)
 	memory := func(limit string) func(*api.Cluster) {

@@ -20,6 +20,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 func cluster() *api.Cluster {
@@ -115,6 +116,7 @@ func (r *reports) Report(_ types.NamespacedName, instance string) (protocol.Repo
 }
 
 func TestADifferenceReachesTheStatusAndClears(t *testing.T) {
+	tier.Slow(t)
 	s, g, c := apitest.Start(t), NewWithT(t), cluster()
 	g.SetDefaultEventuallyTimeout(time.Minute)
 	c.Namespace = s.Namespace(t)

@@ -25,6 +25,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
+	"cnmsql.co/operator/internal/testing/tier"
 	webhooks "cnmsql.co/operator/webhooks/v1alpha1"
 )
 
@@ -32,6 +33,7 @@ const configDir = "../../../../config"
 
 // The subtests share one API server, which takes seconds to start.
 func TestAdmission(t *testing.T) {
+	tier.Slow(t)
 	s := apitest.Start(t)
 	installPolicies(t, s)
 	t.Run("without webhooks, only strings are stored", func(t *testing.T) { theSchemaAloneStoresOnlyStrings(t, s) })

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 const ms = time.Millisecond
@@ -12,6 +13,7 @@ const ms = time.Millisecond
 // Each plan once led to a violation, and runs with many timings. Plans are written out, because a generator's seed means
 // something else after the generator's next change.
 func TestPlansThatOnceShowedAViolation(t *testing.T) {
+	tier.Slow(t)
 	for name, tc := range map[string]struct {
 		config Config
 		seeds  uint64

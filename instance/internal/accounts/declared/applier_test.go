@@ -12,10 +12,12 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/tier"
 )
 
 // TestApplierOnPrimaryAndReplica runs all parts on one pair of servers. After each, the replica must have applied everything.
 func TestApplierOnPrimaryAndReplica(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t)
 	for _, part := range []struct {
