@@ -12,7 +12,7 @@ const fastVariable = "CNMSQL_TEST_FAST"
 // Slow skips a test in make test. Every other way to run the test, such as go test or CI, still runs it.
 func Slow(t testing.TB) {
 	t.Helper()
-	if os.Getenv(fastVariable) == "1" {
+	if os.Getenv(fastVariable) == "1" { //nolint:forbidigo // a variable of make test
 		t.Skip("runs with make test SLOW=1")
 	}
 }
