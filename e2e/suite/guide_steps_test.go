@@ -95,6 +95,7 @@ func shopPods(t *testing.T, r *pageRun) map[string]podLife {
 }
 
 func expectDeletionsRefused(t *testing.T, r *pageRun) {
+	defer func(ofTheStep string) { r.output = ofTheStep }(r.output) // which is compared with the page next
 	for _, object := range []string{"mysql shop", "namespace prod"} {
 		if err := r.run(t, "kubectl delete --dry-run=server "+object); err == nil || !strings.Contains(r.output, "cnmsql-deletion-protection") {
 			t.Errorf("deleting %s: got %v and %q, want the policy's refusal", object, err, r.output)

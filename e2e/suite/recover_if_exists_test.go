@@ -188,6 +188,7 @@ type recoveryResult struct {
 func (o *gitOps) recoverAndLose(t *testing.T, spec string) recoveryResult {
 	t.Helper()
 	o.start(t, spec)
+	becomesTrue(t, o.e, o.key, api.ConditionRecovered)
 	c := status(t, o.e, o.key)
 	NewWithT(t).Expect(c.Status.Recovery).NotTo(BeNil(), "the Cluster was initialized, not recovered")
 	// An explicit recovery that names no owner has no application Secret, so root reads the data.
