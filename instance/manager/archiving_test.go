@@ -228,4 +228,11 @@ func TestNewPrimaryArchivesFormerPrimarysLogs(t *testing.T) {
 	c.archiveTo()
 	second.await("archived", time.Minute, covering(unarchived))
 	c.expectRecovery(r, executed.Union(unarchived))
+
+	// No operator writes the status here, so a crowded replica can learn what is archived only from the primary.
+	c.must(first.server.Execute(t.Context(), "FLUSH LOCAL BINARY LOGS"))
+	first.await("purging archived files", time.Minute, func(r protocol.Report) bool {
+		c.must(first.backup.Purger.Purge(t.Context(), first.watcher.Cluster(), archiver.Usage{Used: 86 << 30, Available: 14 << 30}))
+		return r.MySQL != nil && r.MySQL.Purged.Contains(unarchived)
+	})
 }

@@ -161,10 +161,11 @@ func (p *Purger) purge(ctx context.Context, c *api.Cluster, usage archiver.Usage
 		d.KeptBy = protocol.HoldSettings
 		return false, nil
 	}
-	// The peers are asked only if there is something to purge without them.
+	// The peers are asked only if there is something to purge without them, or if a crowded replica waits for the archive.
 	d, err = log.Purgeable(facts)
-	if err == nil && d.Before != "" {
-		facts.Peers = p.holdings(ctx, c, facts.Server)
+	waits := d.KeptBy == protocol.HoldArchive && usage.AtLeast(archiver.EarlyPurgeAt) && c.Status.CurrentPrimary != p.Instance
+	if err == nil && (d.Before != "" || waits) {
+		p.askPeers(ctx, c, &facts)
 		d, err = log.Purgeable(facts)
 	}
 	if err != nil {
@@ -278,12 +279,31 @@ func withoutReused(covered gtid.Set, uploaded *metav1.Time, g *format.Group) gti
 	return covered
 }
 
-// holdings is what each other instance has: by its own report, else by the status. A diverged one cannot replicate.
-func (p *Purger) holdings(ctx context.Context, c *api.Cluster, server archiver.Server) []archiver.Peer {
+// askPeers adds to the facts what the other instances report. A diverged one is left out, because it cannot replicate.
+func (p *Purger) askPeers(ctx context.Context, c *api.Cluster, facts *archiver.Purge) {
 	names := slices.DeleteFunc(p.peers(c), func(name string) bool { return slices.Contains(c.Status.DivergedInstances, name) })
 	ctx, cancel := context.WithTimeout(ctx, peersTimeout)
 	defer cancel()
 	reports := p.Peers.Ask(ctx, names)
+	facts.Peers = holdings(c, facts.Server, names, reports)
+	// The status is up to 30 s old, and is not updated while the primary fails, as it does on a full volume.
+	if s := primaryArchive(c, reports); s != nil && !p.ambiguous(c, facts.Server) {
+		facts.Covered = withoutReused(facts.Server.Among(s.Covered.String()), &metav1.Time{Time: s.LastUpload}, facts.Server.Group)
+	}
+}
+
+// primaryArchive returns the archive as the current primary reports it, or nil.
+func primaryArchive(c *api.Cluster, reports []protocol.Report) *protocol.ArchiveState {
+	for _, r := range reports {
+		if a := r.Archive; r.Instance == c.Status.CurrentPrimary && a != nil && a.State != nil && a.State.Generation == c.Status.CurrentPrimaryGeneration {
+			return a.State
+		}
+	}
+	return nil
+}
+
+// holdings returns what each of the instances has: by its own report, else by the status.
+func holdings(c *api.Cluster, server archiver.Server, names []string, reports []protocol.Report) []archiver.Peer {
 	peers := make([]archiver.Peer, len(names))
 	for i, name := range names {
 		at := slices.IndexFunc(reports, func(r protocol.Report) bool { return r.Instance == name && r.MySQL != nil })

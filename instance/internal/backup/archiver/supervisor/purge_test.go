@@ -47,3 +47,34 @@ func TestAPurgeIsNotAbandonedAndBlamesNoReaderForAFullVolume(t *testing.T) {
 		}
 	}
 }
+
+// reporting is peers that answer with these reports.
+type reporting []protocol.Report
+
+func (r reporting) Ask(context.Context, []string) []protocol.Report { return r }
+
+func TestAReplicaTakesWhatIsArchivedFromTheCurrentPrimary(t *testing.T) {
+	const name = "aaaaaaaa-0000-0000-0000-000000000001"
+	var server archiver.Server
+	inStatus, reported := server.Among(name+":1-5"), server.Among(name+":1-10")
+	for reporter, tc := range map[string]struct {
+		instance   string
+		generation int64
+		diverged   []string
+		want       gtid.Set
+	}{
+		"the primary":                       {instance: "c-1", generation: 2, want: reported},
+		"the primary, of an earlier term":   {instance: "c-1", generation: 1, want: inStatus},
+		"a former primary":                  {instance: "c-3", generation: 2, want: inStatus},
+		"the primary, to a diverged member": {instance: "c-1", generation: 2, diverged: []string{"c-2"}, want: inStatus},
+	} {
+		c := &api.Cluster{Status: api.ClusterStatus{CurrentPrimary: "c-1", CurrentPrimaryGeneration: 2, DivergedInstances: tc.diverged}}
+		p := &Purger{Source: &Source{Instance: "c-2"}, Peers: reporting{{
+			Instance: tc.instance, Archive: &protocol.Archive{State: &protocol.ArchiveState{Generation: tc.generation, Covered: reported}},
+		}}}
+		facts := archiver.Purge{Server: archiver.Server{Group: &format.Group{Name: name}}, Covered: inStatus}
+		if p.askPeers(t.Context(), c, &facts); !facts.Covered.Equal(tc.want) {
+			t.Errorf("reported by %s: covered %s, want %s", reporter, facts.Covered, tc.want)
+		}
+	}
+}
