@@ -81,7 +81,7 @@ func Advice(c *api.Cluster) []string {
 func NewAdvice(before, after *api.Cluster) []string {
 	known := Advice(before)
 	all := slices.DeleteFunc(Advice(after), func(text string) bool { return slices.Contains(known, text) })
-	all = slices.Concat(all, abandonedArchive(before, after), replicatedOwner(before, after))
+	all = slices.Concat(all, abandonedArchive(before, after), copiedOwner(before, after))
 	return slices.Concat(all, keptRelayLogFlush(before, after), demotion(before, after), removedKey(before, after), storageMove(before, after))
 }
 

@@ -54,12 +54,12 @@ func replaceRecovery(was *api.RecoveryConfiguration, after *api.Cluster) field.E
 }
 
 // unmanagedOwner returns why recoverIfExists is unsafe to enable, or "". If no Secret has the application's password, as in
-// a copy of another server, the Cluster that is created after a disaster generates one and sets it.
+// a copy or a recovery of another server, the Cluster that is created after a disaster generates one and sets it.
 func unmanagedOwner(before, after *api.Cluster) string {
 	if before.RecoversIfExists() || !after.RecoversIfExists() || !before.Established() {
 		return ""
 	}
-	copied := before.ImportsAccounts() || before.Status.Replica != nil
+	copied := before.ImportsAccounts() || before.Status.Replica != nil || before.Recovery() != nil
 	hasSecret := slices.ContainsFunc(before.Status.Passwords, func(p api.BuiltinPassword) bool { return p.Account == api.BuiltinApp })
 	if !copied || hasSecret {
 		return ""
@@ -85,8 +85,8 @@ func importedOwnerChange(before, after *api.Cluster) field.ErrorList {
 	return nil
 }
 
-// replicatedOwner warns of an unmanagedOwner of a promoted replica cluster, which earlier releases accepted.
-func replicatedOwner(before, after *api.Cluster) []string {
+// copiedOwner warns of an unmanagedOwner of a recovered Cluster or a promoted replica cluster, which earlier releases accepted.
+func copiedOwner(before, after *api.Cluster) []string {
 	if problem := unmanagedOwner(before, after); problem != "" && !before.ImportsAccounts() {
 		return []string{recoverIfExistsPath.String() + ": " + problem}
 	}

@@ -68,21 +68,25 @@ func TestRecoverIfExistsIsAddedToARunningCluster(t *testing.T) {
 func TestRecoverIfExistsNeedsTheSecretOfACopiedAccount(t *testing.T) {
 	imported := []metav1.Condition{{Type: api.ConditionImported, Reason: api.ReasonServerImported}}
 	secret := []api.BuiltinPassword{{Account: api.BuiltinApp}}
+	recovered := &api.BootstrapConfiguration{Recovery: &api.RecoveryConfiguration{Source: "c"}}
 	for name, tc := range map[string]struct {
 		status          api.ClusterStatus
+		bootstrap       *api.BootstrapConfiguration
 		refused, warned bool
 	}{
-		"initialized":               {},
-		"imported":                  {status: api.ClusterStatus{Conditions: imported}, refused: true},
-		"imported, with the Secret": {status: api.ClusterStatus{Conditions: imported, Passwords: secret}},
-		"promoted":                  {status: api.ClusterStatus{Replica: &api.ReplicaStatus{}}, warned: true},
-		"promoted, with the Secret": {status: api.ClusterStatus{Replica: &api.ReplicaStatus{}, Passwords: secret}},
+		"initialized":                {},
+		"imported":                   {status: api.ClusterStatus{Conditions: imported}, refused: true},
+		"imported, with the Secret":  {status: api.ClusterStatus{Conditions: imported, Passwords: secret}},
+		"promoted":                   {status: api.ClusterStatus{Replica: &api.ReplicaStatus{}}, warned: true},
+		"promoted, with the Secret":  {status: api.ClusterStatus{Replica: &api.ReplicaStatus{}, Passwords: secret}},
+		"recovered":                  {bootstrap: recovered, warned: true},
+		"recovered, with the Secret": {bootstrap: recovered, status: api.ClusterStatus{Passwords: secret}},
 	} {
-		before, after := withRecoverIfExists(func(s *api.ClusterSpec) { s.Bootstrap = nil }), withRecoverIfExists(func(*api.ClusterSpec) {})
+		before, after := withRecoverIfExists(func(s *api.ClusterSpec) { s.Bootstrap = tc.bootstrap }), withRecoverIfExists(func(*api.ClusterSpec) {})
 		tc.status.CurrentPrimary = "c-1"
 		before.Status, after.Status = tc.status, tc.status
 		refused := slices.ContainsFunc(Update(before, after), func(e *field.Error) bool { return e.Field == recoverIfExistsPath.String() })
-		if warned := len(replicatedOwner(before, after)) > 0; refused != tc.refused || warned != tc.warned {
+		if warned := len(copiedOwner(before, after)) > 0; refused != tc.refused || warned != tc.warned {
 			t.Errorf("enabling it on a Cluster that was %s: refused %t and warned %t, want %t and %t", name, refused, warned, tc.refused, tc.warned)
 		}
 	}
