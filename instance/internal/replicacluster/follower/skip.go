@@ -30,7 +30,7 @@ var lastingErrors = []uint16{
 	errno.NoSuchUser, errno.NoSuchGrant, errno.NoSuchTableGrant, errno.DropUser, errno.RevokeGrants,
 	errno.AccountOperation, errno.NoSuchRoutineGrant, errno.GrantCreatesUser, errno.NoSuchDefiner, errno.InvalidRole,
 	errno.CannotGrantRole, errno.CannotRevokeRole, errno.UnknownAuthID, errno.RoleNotGranted, errno.MandatoryRole,
-	errno.RestartFailed, errno.GrantAs, errno.PartiallyRevoked, errno.AccountIsDefiner,
+	errno.GrantAs, errno.PartiallyRevoked, errno.AccountIsDefiner,
 	// This server's rules for passwords and factors.
 	errno.PasswordHashLength, errno.SetPasswordPlugin, errno.InvalidPassword, errno.PasswordFormat,
 	errno.PasswordHistory, errno.SecondPasswordEmpty, errno.RetainOnPluginChange, errno.RetainWithEmptyPassword,
