@@ -122,8 +122,9 @@ func TestOperatorOutageBlocksOnlySpecChanges(t *testing.T) {
 	}
 	NewWithT(t).Eventually(func() error { return patch(`{"spec":{"logLevel":"debug"}}`) }, "30s", "200ms").
 		Should(MatchError(ContainSubstring("validation.clusters.mysql.cnmsql.co")))
+	// A primary whose lease depended on the operator would accept writes until that lease expired.
 	_, w := startWriter(t, e, key, tableName(t))
-	must(t, w.AwaitAcknowledged(t.Context(), time.Now(), time.Minute))
+	must(t, w.AwaitAcknowledged(t.Context(), time.Now().Add(api.PrimaryLeaseTTL), time.Minute))
 	must(t, patch(`{"metadata":{"labels":{"team":"shop"}}}`))
 	must(t, patch(`{"metadata":{"annotations":{"`+api.AnnotationFencing+`":"`+replica(t, e, key)+`"}}}`))
 	for _, args := range [][]string{
