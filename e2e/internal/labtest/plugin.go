@@ -21,7 +21,9 @@ import (
 func Plugin(t *testing.T, e *framework.Environment, key client.ObjectKey, args ...string) string {
 	t.Helper()
 	out, err := e.Plugin(t.Context(), key.Namespace, args...)
-	Must(t, err)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
 	return out
 }
 
