@@ -19,8 +19,9 @@ func TestSweepRunbooksOfReplicas(t *testing.T) {
 	extended(featureOperations).Parallel(t)
 	sweep{
 		name: "runbooks-replicas", flavor: api.FlavorMariaDB, instances: 3,
-		// The profile would re-clone a diverged replica after a minute, and so race with the remedy.
 		initial: func(s *api.ClusterSpec) {
+			withoutGracePeriod(s)
+			// The profile would re-clone a diverged replica after a minute, and so race with the remedy.
 			s.FailoverPolicy = &api.FailoverPolicy{AutoReinit: []api.AutoReinitRule{{Cause: api.ReinitDiverged, After: &metav1.Duration{Duration: time.Hour}}}}
 		},
 		mistakes: []mistake{
