@@ -61,10 +61,12 @@ func (r *sweepRun) deletesOwned(t *testing.T) {
 }
 
 // undoesChange runs commands, and waits until the Cluster's objects are as before. The judge reads only some kinds.
+// It omits the Jobs' ServiceAccount, which the operator repairs only before a Job.
 func (r *sweepRun) undoesChange(t *testing.T, commands ...string) {
 	t.Helper()
 	read := func() (string, error) {
-		return r.e.Kubectl(t.Context(), "get", "-n", r.cluster.Namespace, "pod,pvc,secret,serviceaccount,"+recreatedKinds, "-l", api.LabelCluster+"=demo", "-o",
+		return r.e.Kubectl(t.Context(), "get", "-n", r.cluster.Namespace, "pod,pvc,secret,serviceaccount,"+recreatedKinds,
+			"-l", api.LabelCluster+"=demo", "--field-selector", "metadata.name!=demo-backup", "-o",
 			`jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.labels} {.rules}{.subjects}{.spec.selector}{.spec.minAvailable}{.spec.dnsNames}{"\n"}{end}`)
 	}
 	before, err := read()
@@ -101,6 +103,8 @@ func editOwnedObjects(t *testing.T, r *sweepRun) {
 		`kubectl patch rolebinding demo-2-instance --type=merge -p '{"subjects":[]}'`,
 		`kubectl patch pdb demo -p '{"spec":{"minAvailable":0}}'`)
 	r.promotesAReplica(t)
+	r.types(t, "kubectl cnmsql backup demo --wait")
+	r.typesAndReads(t, "kubectl get -o name serviceaccount"+ofDemo, "serviceaccount/demo-backup")
 }
 
 func operateWithPendingDeletions(t *testing.T, r *sweepRun) {
