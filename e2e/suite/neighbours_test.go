@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"context"
 	"os"
 	"runtime"
 	"slices"
@@ -59,7 +60,7 @@ const neighbourNamespace = "neighbours"
 func startNeighbours(t *testing.T, e *framework.Environment) (names []string) {
 	t.Helper()
 	must(t, e.FreshNamespace(t.Context(), neighbourNamespace, nil))
-	(&pageRun{e: e}).kubectlAtEnd(t, "delete", "namespace", neighbourNamespace)
+	t.Cleanup(func() { must(t, e.DeleteNamespace(context.Background(), neighbourNamespace)) })
 	for _, node := range labNodes(t, e) {
 		must(t, e.Client.Create(t.Context(), &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Namespace: neighbourNamespace, Name: node.Name},
