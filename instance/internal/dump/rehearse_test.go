@@ -74,7 +74,8 @@ func breakages(t *testing.T) []breakage {
 		{"trigger", "hashing", "BEFORE UPDATE ON md5 FOR EACH ROW SET NEW.v = MD5(NEW.v)"},
 		{"trigger", "reserved", "BEFORE DELETE ON md5 FOR EACH ROW BEGIN DECLARE library int; END"},
 		{"function", "hash", "(v text) RETURNS text DETERMINISTIC RETURN sha (v)"},
-		{"event", "nightly", "ON SCHEDULE EVERY 1 DAY DISABLE DO DO MD5('a')"},
+		// Without STARTS, the second of its creation would be part of the definition.
+		{"event", "nightly", "ON SCHEDULE EVERY 1 DAY STARTS '2020-01-01 00:00:00' DISABLE DO DO MD5('a')"},
 		{"procedure", "variable", "() SELECT @@innodb_log_file_size"},
 		{"procedure", "shadowed", "() SELECT vector_dim(1)"},
 	}
