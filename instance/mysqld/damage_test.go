@@ -82,7 +82,8 @@ func TestOnlyDamagedFilesCountAsDamage(t *testing.T) {
 			s.FromTemplate(t)
 			tc.fault(t, s)
 			s.Supervisor.Start()
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			// MySQL reads and logs a damaged page 100 times before it exits, which can take a minute on busy cores.
+			ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 			defer cancel()
 			st, err := s.Supervisor.Await(ctx, func(st mysqld.State) bool { return st.FailedStarts >= 2 || st.Server == protocol.ServerRunning })
 			must(t, err)
