@@ -66,8 +66,9 @@ func TestKillingAWaitingCommitReportsSuccessToItsGroup(t *testing.T) {
 	mysqltest.Extended(t)
 	t.Parallel()
 	s := unacknowledged(t)
-	results := waitingGroup(t, s, 3, "SET max_statement_time = 0.1")
-	gomega.NewWithT(t).Consistently(func() int { return read(t, s).SemiSync.Waiting }).WithTimeout(500*time.Millisecond).
+	// Each statement must reach its commit within the limit, also on busy cores. Otherwise the group stays incomplete.
+	results := waitingGroup(t, s, 3, "SET max_statement_time = 3")
+	gomega.NewWithT(t).Consistently(func() int { return read(t, s).SemiSync.Waiting }).WithTimeout(4*time.Second).
 		Should(gomega.Equal(1), "max_statement_time does not end the wait")
 	s.Exec(t, "KILL "+s.Query(t, "SELECT ID FROM information_schema.processlist WHERE STATE LIKE 'Waiting for semi-sync%'"))
 	if n := successes(results); n != 2 {
