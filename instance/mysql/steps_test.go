@@ -285,7 +285,14 @@ func aPartArrives(t *testing.T, p *pair, do func()) {
 	committed := later(c, "BEGIN",
 		"INSERT INTO app.large SELECT n, REPEAT('x', 8000000) FROM (WITH RECURSIVE s(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n < 25) SELECT n FROM s) s",
 		"COMMIT")
-	p.Eventually(received).WithTimeout(waitTimeout).WithPolling(time.Millisecond).Should(gomega.BeNumerically(">", before+10_000_000))
+	p.Eventually(received).WithTimeout(waitTimeout).WithPolling(time.Millisecond).Should(gomega.BeNumerically(">", before+10_000_000), func() string {
+		select {
+		case err := <-committed:
+			return fmt.Sprintf("the transaction has ended with %v; the replica: %+v", err, read(t, p.b).Replication)
+		default:
+			return "the transaction has not ended: " + p.a.Query(t, "SELECT GROUP_CONCAT(COMMAND, ': ', STATE) FROM information_schema.processlist")
+		}
+	})
 	do()
 	must(t, <-committed)
 }
