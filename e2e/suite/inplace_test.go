@@ -106,14 +106,15 @@ func managerInstaller(t *testing.T, e *framework.Environment) func(binary []byte
 	}
 }
 
-// crashingManager returns a program that passes the test run and nothing else.
+// crashingManager returns a program that passes the test run and nothing else. It exits with a panic's code, because a
+// real panic in any Pod's log fails the suite.
 func crashingManager(t *testing.T) []byte {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "crash")
 	must(t, os.WriteFile(path+".go", []byte(`package main
 import "os"
 func main() {
-	if os.Args[1] != "selftest" { panic("broken") }
+	if os.Args[1] != "selftest" { println("broken"); os.Exit(2) }
 	println("cnmsql instance manager: ok")
 }`), 0o600))
 	output(t, "go", "build", "-o", path, path+".go")
