@@ -89,5 +89,10 @@ func (s *Server) stopApplierForShutdown(ctx context.Context) error {
 	if err != nil || m.Replication == nil || !m.Replication.SQLRunning {
 		return err
 	}
-	return StopApplier(ctx, s)
+	if m.Closed() && m.SemiSync.SourceEnabled {
+		// The applier of a former primary may wait for an acknowledgement, and MySQL ends that wait neither on a kill nor
+		// on a shutdown. No client's commit is released, because a closed server has none in flight.
+		err = s.SetSemiSync(ctx, false, m.SemiSync.ReplicaEnabled, 0)
+	}
+	return errors.Join(err, StopApplier(ctx, s))
 }

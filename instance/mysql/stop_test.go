@@ -1,6 +1,7 @@
 package mysql_test
 
 import (
+	"context"
 	"database/sql"
 	"testing"
 	"time"
@@ -62,4 +63,26 @@ func prepareStopKillsAllSessions(t *testing.T, p *pair) {
 	_, err = look.ExecContext(ctx, s.SQL.Dialect().Writes.AdmitClients)
 	must(t, err)
 	must(t, s.SQL.WaitReady(ctx))
+}
+
+// A former primary follows before its semi-sync source is disabled, and can be told to stop in between. Its applier
+// then waits for an acknowledgement that no replica will send.
+func TestAFormerPrimaryStopsWhileItsApplierWaitsForAnAcknowledgement(t *testing.T) {
+	t.Parallel()
+	p, ctx := newPair(t), t.Context()
+	must(t, p.b.SQL.TuneSemiSync(ctx, time.Hour, true))
+	must(t, p.b.SQL.SetSemiSync(ctx, true, false, 1))
+	p.a.Exec(t, "INSERT INTO app.t (v) VALUES (1)")
+	p.Eventually(func() int { return read(t, p.b).SemiSync.Waiting }).WithTimeout(waitTimeout).Should(gomega.Equal(1))
+
+	stop, cancel := context.WithTimeout(ctx, waitTimeout)
+	defer cancel()
+	must(t, p.b.SQL.PrepareStop(stop))
+	must(t, p.b.Supervisor.Stop(stop))
+	p.Expect(p.b.Supervisor.State().LastExit).To(gomega.Equal("exit code 0"))
+
+	p.b.Run(t)
+	must(t, p.b.SQL.StartReplica(ctx))
+	p.caughtUp(t, p.a, p.b)
+	p.Expect(p.b.Query(t, "SELECT COUNT(*) FROM app.t")).To(gomega.Equal("1"))
 }

@@ -38,6 +38,9 @@ func replicate(f Facts, i Intent, attached bool) Decision {
 	if attached && r.IORunning && r.SQLRunning && !i.Diverged && !i.Leaving {
 		return keepReplica(f, i)
 	}
+	if d, due := disableSemiSyncSource(f); due && r != nil && r.SQLRunning && (i.Diverged || i.Leaving) {
+		return d // an applier that waits for an acknowledgement cannot be stopped
+	}
 	if i.Diverged {
 		return detachDiverged(f, i)
 	}

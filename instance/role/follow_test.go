@@ -222,6 +222,9 @@ func TestDivergedReplicaIsNotAttached(t *testing.T) {
 			s.f.MySQL.Executed = s.set(uuidA + ":1-111")
 		}, role.Wait, errant},
 		{"also when it still replicates", healthyReplica, func(s *scenario) { s.i.Diverged = true }, role.StopReplica, nil},
+		{"a former primary first ends its applier's wait for acknowledgements", healthyReplica, func(s *scenario) {
+			s.i.Diverged, s.f.MySQL.SemiSync.SourceEnabled = true, true
+		}, role.ReplicaSemiSync, nil},
 		{"but what the primary itself committed meanwhile is not errant", healthyReplica, func(s *scenario) {
 			newPrimary(s)
 			s.f.MySQL.Executed = s.set(uuidA + ":1-100,cccccccc-0000-0000-0000-000000000003:1-7")
@@ -266,6 +269,9 @@ func TestRemovedInstanceStopsReceiving(t *testing.T) {
 	}
 	runCases(t, []ruleCase{
 		{"its applier stops while it is still sent the rest of a transaction, and then its receiver", healthyReplica, leaving(nil), role.StopReplica, told},
+		{"a former primary first ends its applier's wait for acknowledgements", healthyReplica, leaving(func(s *scenario) {
+			s.f.MySQL.SemiSync.SourceEnabled = true
+		}), role.ReplicaSemiSync, nil},
 		{"without a connection only its receiver stops", healthyReplica, leaving(func(s *scenario) { s.f.MySQL.Replication.Connected = false }), role.StopReceiver, told},
 		{"and where its applier is busy for long", healthyReplica, leaving(func(s *scenario) { s.f.LeavingOverdue = true }), role.StopReceiver, told},
 		{"and neither is started again", healthyReplica, leaving(func(s *scenario) {
