@@ -125,13 +125,16 @@ func replaceCA(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	}
 	renew(t, e, key, key.Name+"-ca")
 	former := serial(t, e, key, key.Name+"-ca")
-	must(t, e.Client.Delete(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name + "-ca"}}))
+	// While its cache still shows the renewal, cert-manager restores a deleted Secret unchanged. That one is deleted again.
 	g.Eventually(func() (string, error) {
 		s := &corev1.Secret{}
 		if err := client.IgnoreNotFound(e.Client.Get(t.Context(), named(key, key.Name+"-ca"), s)); err != nil || len(s.Data) == 0 {
 			return former, err
 		}
-		return serial(t, e, key, key.Name+"-ca"), nil
+		if now := serial(t, e, key, key.Name+"-ca"); now != former {
+			return now, nil
+		}
+		return former, e.Client.Delete(t.Context(), s, client.Preconditions{UID: &s.UID})
 	}, readyWithin, "200ms").ShouldNot(Equal(former), "cert-manager generates a new key for the CA")
 	g.Eventually(trusts, "60s", "200ms").Should(BeNumerically(">", 1), "both CAs are trusted")
 	for _, instance := range instances {
