@@ -109,7 +109,9 @@ func holdRestore(t *testing.T, r *sweepRun, victim stepVictim) heldStep {
 		g.Expect(now.Status.Error).To(BeEmpty())
 		return now.Status
 	}
-	g.Eventually(read, sweepWithin, "500ms").Should(HaveField("Progress", And(Not(BeNil()), HaveField("Step", protocol.StepPublishing))))
+	const swaps = "SELECT COUNT(*) FROM information_schema.processlist WHERE info LIKE '%RENAME TABLE%' AND id <> CONNECTION_ID()"
+	g.Eventually(func() []string { return r.query(t, "demo", swaps) }, sweepWithin, "200ms").Should(Equal([]string{"1"}), "the swap waits for the lock")
+	g.Eventually(read, sweepWithin, "500ms").Should(HaveField("Progress", And(Not(BeNil()), HaveField("Step", HavePrefix(protocol.StepWaiting)))))
 	return heldStep{worker: brokenJobContainer(t, r, read().JobName), peer: primary, release: release, finishes: func() {
 		g.Eventually(read, sweepWithin, "500ms").Should(HaveField("Phase", api.RestoreCompleted))
 		r.types(t, "kubectl wait myrestore/"+table+" --for=condition=CleanedUp --timeout=2m")
