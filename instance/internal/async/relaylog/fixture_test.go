@@ -12,6 +12,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/internal/async/relaylog"
+	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/testing/disktest"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
@@ -132,6 +133,25 @@ func (i *instance) run(t *testing.T) (stop func()) {
 	stop = sync.OnceFunc(func() { cancel(); check(t, <-done) })
 	t.Cleanup(stop)
 	return stop
+}
+
+// keepReceiving restarts a receiver that the Guard has stopped, as the role loop does, until stop is called.
+func (i *instance) keepReceiving(t *testing.T) (stop func()) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	var loop sync.WaitGroup
+	loop.Go(func() {
+		for clock.Sleep(ctx, 100*time.Millisecond) {
+			m, err := i.guard.Read(t.Context())
+			if err == nil && !m.Replication.IORunning && !m.Replication.Replaying {
+				err = i.guard.StartReplica(t.Context())
+			}
+			if err != nil {
+				t.Logf("restarting the receiver of %s: %v", i.Name, err)
+			}
+		}
+	})
+	return func() { cancel(); loop.Wait() }
 }
 
 // kill sends SIGKILL and waits until the server is gone.
@@ -301,6 +321,9 @@ func (i *instance) missing(t *testing.T, ids []int64) (n int) {
 	for _, id := range ids {
 		var found int
 		check(t, db.QueryRowContext(t.Context(), "SELECT COUNT(*) FROM d.t WHERE id = ?", id).Scan(&found))
+		if found == 0 {
+			t.Logf("%s lacks the row %d; its last row is %s", i.Name, id, i.Query(t, "SELECT COALESCE(MAX(id), 0) FROM d.t"))
+		}
 		n += 1 - found
 	}
 	return n

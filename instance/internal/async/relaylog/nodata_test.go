@@ -49,13 +49,13 @@ func TestFlushesUnderLoadLoseNoCommit(t *testing.T) {
 			replica.run(t)
 			acked := primary.load(t, 10, func() {
 				defer primary.kill()
+				defer replica.keepReceiving(t)()
 				for range 5 {
 					replica.Exec(t, "FLUSH STATUS", "FLUSH PRIVILEGES")
-					primary.insert(t, 1)
-					want := primary.read(t).Executed
-					eventually(t, "the replica has caught up", func() bool {
+					before := primary.read(t).Executed
+					eventually(t, "the replica has applied a later transaction", func() bool {
 						m := replica.read(t)
-						return m.Replicated.Contains(want) || m.TruncatedAt != nil
+						return !before.Contains(m.Replicated) || m.TruncatedAt != nil
 					})
 				}
 			})

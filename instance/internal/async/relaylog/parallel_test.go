@@ -72,3 +72,31 @@ func TestAnApplierPositionInAPurgedFileLosesNothing(t *testing.T) {
 		t.Errorf("has %s of 34 rows (lost: %t)", rows, lost)
 	}
 }
+
+// The first insert is larger than a relay log file, so the server's position moves into the next file when it fails.
+func TestARestartedApplierDoesNotSkipTheTransactionThatFailed(t *testing.T) {
+	mysqltest.Extended(t)
+	primary, replica := newPair(t, "")
+	replica.catchUp(t, primary)
+	replica.admin(t, "INSERT INTO d.t VALUES (1, 'local')")
+	reader, err := replica.DB(t).Conn(t.Context())
+	check(t, err)
+	defer reader.Close()
+	_, err = reader.ExecContext(t.Context(), "LOCK TABLES d.t READ")
+	check(t, err)
+	primary.Exec(t, "INSERT INTO d.t VALUES (1, REPEAT('x', 100000))", "INSERT INTO d.t VALUES (2, 'y')")
+	eventually(t, "both inserts are queued", func() bool {
+		return replica.Query(t, "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE = 'Waiting for table metadata lock'") == "2"
+	})
+	_, err = reader.ExecContext(t.Context(), "UNLOCK TABLES")
+	check(t, err)
+	eventually(t, "the applier has stopped", func() bool { return !replica.read(t).Replication.SQLRunning })
+
+	replica.admin(t, "DELETE FROM d.t")
+	check(t, replica.guard.StartReplicaSQL(t.Context()))
+	replica.catchUp(t, primary)
+	const rows = "SELECT GROUP_CONCAT(id, LEFT(fill, 3) ORDER BY id) FROM d.t"
+	if got := replica.Query(t, rows); got != "1xxx,2y" {
+		t.Errorf("the replica has %s, and the primary %s", got, primary.Query(t, rows))
+	}
+}

@@ -1,6 +1,7 @@
 package relaylog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,10 @@ import (
 type location struct {
 	file   string
 	offset int64
+}
+
+func (l location) before(other location) bool {
+	return cmp.Or(cmp.Compare(fileNumber(l.file), fileNumber(other.file)), cmp.Compare(l.offset, other.offset)) < 0
 }
 
 // backlog is what the relay log holds beyond the executed position.
@@ -40,11 +45,19 @@ type scanner struct {
 	began location
 	// runEnded is set once to is final, gap once nothing more can be applied.
 	runEnded, gap bool
+	// firstOnly ends the scan with the first transaction that can be applied.
+	firstOnly bool
 }
+
+func (s *scanner) done() bool { return s.gap || s.firstOnly && !s.received.IsEmpty() }
 
 // scan reads the named files in order. Its error is one of the volume; bad content is described in the result.
 func scan(dir fs.FS, names []string, executed gtid.Set) (backlog, error) {
-	s := scanner{last: map[uint32]uint64{}}
+	return new(scanner).run(dir, names, executed)
+}
+
+func (s *scanner) run(dir fs.FS, names []string, executed gtid.Set) (backlog, error) {
+	s.last = map[uint32]uint64{}
 	for element := range strings.FieldsFuncSeq(executed.String(), func(r rune) bool { return r == ',' }) {
 		var domain, server uint32
 		var sequence uint64
@@ -62,7 +75,7 @@ func scan(dir fs.FS, names []string, executed gtid.Set) (backlog, error) {
 }
 
 func (s *scanner) file(dir fs.FS, name string) error {
-	if s.gap {
+	if s.done() {
 		return nil
 	}
 	f, err := dir.Open(name)
@@ -76,7 +89,7 @@ func (s *scanner) file(dir fs.FS, name string) error {
 	}
 	defer func() { _ = f.Close() }()
 	e := binlog.NewReader(f)
-	for err == nil && !s.gap {
+	for err == nil && !s.done() {
 		err = s.event(e, name)
 	}
 	switch {

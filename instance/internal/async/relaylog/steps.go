@@ -102,18 +102,13 @@ func (g *Guard) start(ctx context.Context, receives bool, threads func(context.C
 }
 
 // startScanned starts threads on a server that would discard its relay log. It applies the backlog first.
-func (g *Guard) startScanned(ctx context.Context, m *protocol.MySQL, b backlog, threads func(context.Context) error) (err error) {
-	if g.unreadable(m) && m.Replication.IORunning {
-		if err := g.StopReplica(ctx); err != nil {
-			return err
-		}
-		if m, b, err = g.inspect(ctx); err != nil {
-			return err
-		}
-		// This starts a new epoch, after the last acknowledgement of what may be discarded.
-		if err := g.record.add(debt{Unknown: true}); err != nil {
-			return err
-		}
+func (g *Guard) startScanned(ctx context.Context, m *protocol.MySQL, b backlog, threads func(context.Context) error) error {
+	rescan, err := g.stopIfUnsafeToResume(ctx, m)
+	if rescan && err == nil {
+		m, b, err = g.inspect(ctx)
+	}
+	if err != nil {
+		return err
 	}
 	r := m.Replication
 	switch {
@@ -132,6 +127,31 @@ func (g *Guard) startScanned(ctx context.Context, m *protocol.MySQL, b backlog, 
 		return err
 	}
 	return threads(ctx)
+}
+
+// stopIfUnsafeToResume stops the receiver if the applier cannot continue from the server's own position, and reports
+// whether it did. Only a scan then finds where to continue.
+func (g *Guard) stopIfUnsafeToResume(ctx context.Context, m *protocol.MySQL) (bool, error) {
+	unreadable := g.unreadable(m) && m.Replication.IORunning
+	if !unreadable {
+		if skips, err := g.wouldSkip(ctx, m); err != nil || !skips {
+			return false, err
+		}
+		g.o.Log.Info("stopping the receiver, because the applier would resume beyond an unapplied transaction")
+	}
+	if err := g.StopReplica(ctx); err != nil {
+		return false, err
+	}
+	if unreadable {
+		// This starts a new epoch, after the last acknowledgement of what may be discarded.
+		return true, g.record.add(debt{Unknown: true})
+	}
+	// The server may have purged a file too early, so what it received until now must be on record before the scan.
+	m, err := g.Server.Read(ctx)
+	if err != nil {
+		return false, err
+	}
+	return true, g.record.add(debt{Position: m.Unapplied()})
 }
 
 // applyBacklog starts the applier on the first run of unapplied transactions. The server keeps gtid_slave_pos outside
