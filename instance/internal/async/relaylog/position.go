@@ -26,7 +26,8 @@ func (g *Guard) wouldSkip(ctx context.Context, m *protocol.MySQL) (bool, error) 
 	if err != nil {
 		return false, err
 	}
-	first, err := (&scanner{firstOnly: true}).run(os.DirFS(g.o.LogDir), names, m.Executed)
+	// The executed position would hide a transaction whose number a local one has taken.
+	first, err := (&scanner{firstOnly: true}).run(os.DirFS(g.o.LogDir), names, m.Replicated)
 	return first.received.IsEmpty() || first.from.before(resume), err
 }
 
