@@ -33,19 +33,19 @@ func recoverIfExistsSweep() sweep {
 	}
 	prepare := func(t *testing.T, r *sweepRun, s *spec) {
 		t.Helper()
-		if o.sweepRun == nil {
-			o.start(t, r)
-			o.amendDemo(t, func(s *spec) {
-				s.Backup, s.Bootstrap.RecoverIfExists = framework.Archiving(o.bucket.Store()), &api.RecoverIfExists{Enabled: true}
-			})
-			becomesTrue(t, o.e, o.cluster, api.ConditionRecoverable)
-			from := &api.RecoverIfExists{Enabled: true, ArchiveID: string(status(t, o.e, o.cluster).UID)}
-			o.right = &spec{Backup: framework.Archiving(o.bucket.Store()), Bootstrap: &api.BootstrapConfiguration{RecoverIfExists: from}}
-			must(t, discard(t.Context(), o.e, o.cluster))
-			NewWithT(t).Eventually(func() ([]corev1.Pod, error) { return o.e.Pods(t.Context(), o.cluster) }, sweepWithin, "1s").Should(BeEmpty())
-		}
+		// Each Cluster gets its own origin: once the twin has continued an archive, no other namespace may name it.
+		o.start(t, r)
+		must(t, r.bucket.Grant(t.Context(), o.Namespace))
+		o.amendDemo(t, func(s *spec) {
+			s.Backup, s.Bootstrap.RecoverIfExists = framework.Archiving(r.bucket.Store()), &api.RecoverIfExists{Enabled: true}
+		})
+		becomesTrue(t, o.e, o.cluster, api.ConditionRecoverable)
+		from := &api.RecoverIfExists{Enabled: true, ArchiveID: string(status(t, o.e, o.cluster).UID)}
+		o.right = &spec{Backup: framework.Archiving(r.bucket.Store()), Bootstrap: &api.BootstrapConfiguration{RecoverIfExists: from}}
+		must(t, discard(t.Context(), o.e, o.cluster))
+		NewWithT(t).Eventually(func() ([]corev1.Pod, error) { return o.e.Pods(t.Context(), o.cluster) }, sweepWithin, "1s").Should(BeEmpty())
 		must(t, o.bucket.Grant(t.Context(), r.Namespace))
-		otherKey = r.bucket.Store().ObjectStore.EncryptionKey
+		otherKey = o.bucket.Store().ObjectStore.EncryptionKey
 		s.Backup, s.Bootstrap = o.right.Backup.DeepCopy(), o.right.Bootstrap.DeepCopy()
 	}
 	return sweep{
