@@ -38,14 +38,8 @@ func replicate(f Facts, i Intent, attached bool) Decision {
 	if attached && r.IORunning && r.SQLRunning && !i.Diverged && !i.Leaving {
 		return keepReplica(f, i)
 	}
-	if d, due := disableSemiSyncSource(f); due && r != nil && r.SQLRunning && (i.Diverged || i.Leaving) {
-		return d // an applier that waits for an acknowledgement cannot be stopped
-	}
-	if i.Diverged {
-		return detachDiverged(f, i)
-	}
-	if i.Leaving {
-		return leave(f)
+	if i.Diverged || i.Leaving {
+		return detachOrLeave(f, i)
 	}
 	if attached && r.SourcePurged() && r.SQLRunning {
 		// Restarting the receiver cannot help. A later primary may still have the binary logs.
@@ -66,6 +60,18 @@ func replicate(f Facts, i Intent, attached bool) Decision {
 		}
 	}
 	return attach(f, i, attached)
+}
+
+// detachOrLeave decides for a replica that has diverged or is being removed.
+func detachOrLeave(f Facts, i Intent) Decision {
+	r := f.MySQL.Replication
+	if d, due := disableSemiSyncSource(f); due && r != nil && r.SQLRunning {
+		return d // an applier that waits for an acknowledgement cannot be stopped
+	}
+	if i.Diverged {
+		return detachDiverged(f, i)
+	}
+	return leave(f)
 }
 
 // renewsLogin reports whether a replica of the current primary should reconnect with another password. One that has lost
