@@ -45,6 +45,9 @@ func PauseApplier(ctx context.Context, s *Server) (*Pause, error) {
 	if err == nil && (m.Replication == nil || m.Replication.SQLRunning) {
 		err = errors.New("it is applying a long transaction")
 	}
+	if err == nil {
+		err = p.checkResumable(m)
+	}
 	if err != nil {
 		p.close()
 		return nil, fmt.Errorf("stopping the applier: %w", err)
@@ -132,7 +135,26 @@ func (p *Pause) End(ctx context.Context) error {
 	if p.resume == "" {
 		return nil
 	}
+	if p.s.d.IsMariaDB() {
+		// A caller may have let the applier run up to a position.
+		m, err := p.s.readUnmasked(ctx)
+		if err != nil || m.Replication == nil || m.Replication.SQLRunning {
+			return err
+		}
+		if err := p.checkResumable(m); err != nil {
+			return fmt.Errorf("starting the applier: %w", err)
+		}
+	}
 	return run(ctx, p.conn, p.resume)
+}
+
+// checkResumable fails if MariaDB's applier has failed. Its position may then be beyond the failed transaction, and only
+// package relaylog finds the right one.
+func (p *Pause) checkResumable(m *protocol.MySQL) error {
+	if number := m.Replication.SQLErrno; number != 0 && p.s.d.IsMariaDB() {
+		return fmt.Errorf("it has failed with error %d; repair replication first", number)
+	}
+	return nil
 }
 
 // close closes the connection, which releases a lock in any state.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/internal/sql/errno"
 )
 
@@ -73,11 +74,10 @@ func TestAnApplierPositionInAPurgedFileLosesNothing(t *testing.T) {
 	}
 }
 
-// The first insert is larger than a relay log file, so the server's position moves into the next file when it fails.
-func TestARestartedApplierDoesNotSkipTheTransactionThatFailed(t *testing.T) {
-	mysqltest.Extended(t)
-	primary, replica := newPair(t, "")
-	replica.catchUp(t, primary)
+// failAcrossFiles makes the applier fail in a transaction that is larger than a relay log file. The server's position
+// then moves into the next file. It returns once the cause of the failure is gone.
+func failAcrossFiles(t *testing.T, primary, replica *instance) {
+	t.Helper()
 	replica.admin(t, "INSERT INTO d.t VALUES (1, 'local')")
 	reader, err := replica.DB(t).Conn(t.Context())
 	check(t, err)
@@ -91,12 +91,41 @@ func TestARestartedApplierDoesNotSkipTheTransactionThatFailed(t *testing.T) {
 	_, err = reader.ExecContext(t.Context(), "UNLOCK TABLES")
 	check(t, err)
 	eventually(t, "the applier has stopped", func() bool { return !replica.read(t).Replication.SQLRunning })
-
 	replica.admin(t, "DELETE FROM d.t")
-	check(t, replica.guard.StartReplicaSQL(t.Context()))
-	replica.catchUp(t, primary)
-	const rows = "SELECT GROUP_CONCAT(id, LEFT(fill, 3) ORDER BY id) FROM d.t"
-	if got := replica.Query(t, rows); got != "1xxx,2y" {
-		t.Errorf("the replica has %s, and the primary %s", got, primary.Query(t, rows))
+}
+
+func TestARestartedApplierDoesNotSkipTheTransactionThatFailed(t *testing.T) {
+	mysqltest.Extended(t)
+	for name, fail := range map[string]func(t *testing.T, primary, replica *instance){
+		"without a pause": failAcrossFiles,
+		"before a pause": func(t *testing.T, primary, replica *instance) {
+			t.Helper()
+			failAcrossFiles(t, primary, replica)
+			if pause, err := mysql.PauseApplier(t.Context(), replica.SQL); err == nil {
+				t.Errorf("a failed applier is paused, and resumed with: %v", pause.End(t.Context()))
+			}
+		},
+		"during a pause": func(t *testing.T, primary, replica *instance) {
+			t.Helper()
+			pause, err := mysql.PauseApplier(t.Context(), replica.SQL)
+			check(t, err)
+			replica.admin(t, "START SLAVE SQL_THREAD") // as verify does, up to a position
+			failAcrossFiles(t, primary, replica)
+			if pause.End(t.Context()) == nil {
+				t.Error("a failed applier is resumed")
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			primary, replica := newPair(t, "")
+			replica.catchUp(t, primary)
+			fail(t, primary, replica)
+			check(t, replica.guard.StartReplicaSQL(t.Context()))
+			replica.catchUp(t, primary)
+			const rows = "SELECT GROUP_CONCAT(id, LEFT(fill, 3) ORDER BY id) FROM d.t"
+			if got := replica.Query(t, rows); got != "1xxx,2y" {
+				t.Errorf("the replica has %s, and the primary %s", got, primary.Query(t, rows))
+			}
+		})
 	}
 }

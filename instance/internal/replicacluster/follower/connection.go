@@ -294,6 +294,11 @@ func (c *Connection) replay(ctx context.Context, delay time.Duration) error {
 	if s == nil {
 		return err
 	}
+	if s.applier.errno != 0 {
+		if s.relayFile, s.relayOffset, err = c.resumeAfterFailure(ctx, *s); err != nil {
+			return err
+		}
+	}
 	c.noteConfigured("")
 	return c.run(ctx, c.sql.replayFrom(s.relayFile, s.relayOffset, delay), c.sql.startApplier())
 }

@@ -26,6 +26,8 @@ type failedTransaction struct {
 	// file and offset are its place in the relay log.
 	file   string
 	offset int64
+	// next is true if it directly follows what is applied.
+	next bool
 	// errno is 0 unless this transaction is known to have caused the error.
 	errno uint16
 	// committed is when the source committed it, if that is known, and otherwise now.
@@ -48,6 +50,7 @@ func (c *Connection) findFailed(ctx context.Context, s *status) (failedTransacti
 		return failedTransaction{}, err
 	}
 	t, err := c.firstUnapplied(ctx, s, applied)
+	t.next = applied.Union(t.id).Count() == applied.Count()+1
 	if err != nil || !t.Complete {
 		return t, err
 	}
@@ -57,11 +60,31 @@ func (c *Connection) findFailed(ctx context.Context, s *status) (failedTransacti
 		return t, err
 	}
 	// A position covers all lower numbers, so skipping any but the next one would skip more.
-	if applied.Union(t.id).Count() == applied.Count()+1 {
+	if t.next {
 		t.errno = s.applier.errno
 	}
 	t.readTime(filepath.Dir(rows[0]["relay"]))
 	return t, nil
+}
+
+// resumeAfterFailure returns where MariaDB's first unapplied transaction begins. The server's own position is beyond it if
+// a parallel worker has failed in a transaction that continues in the next relay log file.
+func (c *Connection) resumeAfterFailure(ctx context.Context, s status) (file string, offset uint64, err error) {
+	oldest, err := mysql.NamedRows(ctx, c.o.Server, c.sql.on("SHOW RELAYLOG", " EVENTS LIMIT 1"))
+	if err != nil {
+		return "", 0, fmt.Errorf("reading the relay log: %w", err)
+	}
+	for _, event := range oldest {
+		s.relayFile, s.relayOffset = event["Log_name"], uint64(len(binlog.Magic))
+	}
+	t, err := c.findFailed(ctx, &s)
+	if err != nil {
+		return "", 0, err
+	}
+	if !t.next {
+		return "", 0, fmt.Errorf("the relay log lacks the transactions before %s", t.id)
+	}
+	return t.file, uint64(t.offset), nil // #nosec G115 -- an offset
 }
 
 var gtidInfo = regexp.MustCompile(`GTID(?:_NEXT= '| )([\w:-]+)`)
