@@ -58,5 +58,8 @@ func schedulerFlags(d state.Dir) []string {
 	return []string{
 		"--kubeconfig=" + kc, "--authentication-kubeconfig=" + kc, "--authorization-kubeconfig=" + kc,
 		"--bind-address=127.0.0.1", "--leader-elect=false", "--profiling=false",
+		// Kubernetes 1.34 does not retry a Pod when the Pod whose anti-affinity kept it out is deleted, but only after this
+		// time (kubernetes/kubernetes#134393). The default is 5 minutes.
+		"--pod-max-in-unschedulable-pods-duration=30s",
 	}
 }
