@@ -70,8 +70,8 @@ func newGitOps(t *testing.T, name string) *gitOps {
 	return o
 }
 
-// run runs kubectl apply or diff on the manifests, with further lines of the Cluster's spec. A difference fails the test.
-func (o *gitOps) run(t *testing.T, verb, spec string) {
+// kubectl runs kubectl apply or diff on the manifests, with further lines of the Cluster's spec. The error has the output.
+func (o *gitOps) kubectl(t *testing.T, verb, spec string) error {
 	t.Helper()
 	parameters, err := json.Marshal(tested.SmallCluster(o.key, 1).Spec.MySQL.Parameters)
 	must(t, err)
@@ -80,14 +80,29 @@ func (o *gitOps) run(t *testing.T, verb, spec string) {
 	file := filepath.Join(t.TempDir(), "shop.yaml")
 	must(t, os.WriteFile(file, fmt.Appendf(nil, gitManifests, tested.Name, tested.Image, parameters, store, spec), 0o600))
 	out, err := o.e.Kubectl(t.Context(), verb, "-n", o.key.Namespace, "--server-side", "--field-manager=kustomize-controller", "-f", file)
-	NewWithT(t).Expect(err).NotTo(HaveOccurred(), out)
+	if err != nil {
+		return fmt.Errorf("%w\n%s", err, out)
+	}
+	return nil
+}
+
+func (o *gitOps) apply(t *testing.T, spec string) {
+	t.Helper()
+	must(t, o.kubectl(t, "apply", spec))
+}
+
+// hasNoDrift waits until kubectl diff finds no difference. One run is not enough: kubectl reads an object and then
+// makes a dry run, and reports a status update between the two as a difference. A drift from the manifests remains.
+func (o *gitOps) hasNoDrift(t *testing.T, spec string) {
+	t.Helper()
+	NewWithT(t).Eventually(func() error { return o.kubectl(t, "diff", spec) }, "30s", "1s").Should(Succeed())
 }
 
 // start applies the manifests, and waits until the Cluster is Ready.
 func (o *gitOps) start(t *testing.T, spec string) {
 	t.Helper()
 	begun := time.Now()
-	o.run(t, "apply", spec)
+	o.apply(t, spec)
 	ready(t, o.e, o.key)
 	t.Logf("ready after %.1f s: %s", time.Since(begun).Seconds(), conditionMessage(status(t, o.e, o.key), api.ConditionRecovered))
 }
@@ -149,8 +164,8 @@ func TestTheSameManifestsSurviveDisasters(t *testing.T) {
 				o.hasRowsAndAccounts(t)
 				becomesTrue(t, o.e, o.key, api.ConditionContinuousArchiving)
 				g.Expect(events(t, o.e, o.key)).NotTo(ContainSubstring(string(protocol.CauseArchiveInUse)), "a recorded shutdown needs no wait")
-				o.run(t, "diff", spec)
-				o.run(t, "apply", spec)
+				o.hasNoDrift(t, spec)
+				o.apply(t, spec)
 				g.Expect(status(t, o.e, o.key)).To(And(HaveField("Generation", int64(1)), HaveField("Status.Recovery.ArchiveID", string(lost))))
 			}
 		})
@@ -165,7 +180,7 @@ func TestRecoverIfExistsWaitsForARunningCluster(t *testing.T) {
 	becomesTrue(t, first.e, first.key, api.ConditionRecoverable)
 	second.bucket, second.writers = first.bucket, first.writers
 	must(t, second.bucket.Grant(t.Context(), second.key.Namespace))
-	second.run(t, "apply", fmt.Sprintf("bootstrap: {recoverIfExists: {enabled: true, archiveID: %s}}", status(t, first.e, first.key).UID))
+	second.apply(t, fmt.Sprintf("bootstrap: {recoverIfExists: {enabled: true, archiveID: %s}}", status(t, first.e, first.key).UID))
 	reportsCause(t, second.e, second.key, api.ConditionRecovered, protocol.CauseArchiveInUse)
 	established := func() bool { return status(t, second.e, second.key).Established() }
 	g.Consistently(established, "100s", "2s").Should(BeFalse(), "beside an idle Cluster")
