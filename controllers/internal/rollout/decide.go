@@ -32,6 +32,12 @@ func Decide(in Input) Decision {
 	return p.d
 }
 
+// AwaitsFirstStatus reports whether a Cluster with a primary still lacks status.rollout. That write must not be put off:
+// until it stores the stable revision, a change reaches new Pods unchecked and cannot be rolled back.
+func AwaitsFirstStatus(c *api.Cluster) bool {
+	return c.Spec.PrimaryUpdateStrategy != "" && c.Status.CurrentPrimary != "" && c.Status.Rollout == nil
+}
+
 func (p *pass) run() {
 	if p.manual() && (!p.r.Underway() || p.r.Target != p.target || p.restartRequested()) {
 		p.leaveToUser()

@@ -55,7 +55,7 @@ func (o *operator) keepRollout() {
 		o.rollout.rest(0)
 		return
 	}
-	if wait := status.Moving(read.c, w.date(o.p), time.Time{}); wait > 0 {
+	if wait := status.Moving(read.c, w.date(o.p), time.Time{}); wait > 0 && !rollout.AwaitsFirstStatus(read.c) {
 		o.rollout.rest(wait)
 		return
 	}

@@ -257,6 +257,38 @@ func TestNewClustersAndRequestsDoNotWait(t *testing.T) {
 	b.Expect(api.RollsOutNow(b.publish(fixedImage).get(4))).To(BeFalse())
 }
 
+func TestAClusterTakesAnImageOnlyOnceItCanGiveItBack(t *testing.T) {
+	opened := func(state api.RolloutState, reason string) func(*api.Cluster) {
+		return func(c *api.Cluster) {
+			c.Status.Rollout = &api.RolloutStatus{State: state, Reason: reason, Target: c.Revision(), TargetInputs: c.RevisionInputs()}
+		}
+	}
+	for name, lacksStable := range map[string]func(*api.Cluster){
+		"just promoted":               func(c *api.Cluster) { c.Status.Rollout = nil },
+		"changed before it was ready": opened(api.RolloutWaiting, api.ReasonWaitingForWindow),
+		"no longer manual":            func(c *api.Cluster) { c.Status.Rollout.Stable = "" },
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t, "aaaa").do(lacksStable, 0).publish(newImage)
+			b.shows("WRRW")
+			b.Expect(b.get(0).ForInstance("i").Spec.ImageName).To(Equal(oldImage), "for a Pod that is evicted now")
+			b.do(completes, 0).do(completes, 1, 2).shows("R..R")
+			b.do(cannotPull, 0).shows("F..R")
+		})
+	}
+	for name, getsNone := range map[string]func(*api.Cluster){
+		"without a strategy": func(c *api.Cluster) { c.Spec.PrimaryUpdateStrategy, c.Status.Rollout = "", nil },
+		"manual":             func(c *api.Cluster) { c.Spec.PrimaryUpdateStrategy, c.Status.Rollout.Stable = api.UpdateManual, "" },
+		"halted":             opened(api.RolloutHalted, api.ReasonTrialFailed),
+		"blocked":            opened(api.RolloutBlocked, api.ReasonImagePull),
+	} {
+		t.Run(name+" does not wait", func(t *testing.T) {
+			b := newBench(t, "a").do(getsNone, 0).publish(newImage)
+			b.Expect(b.get(0).WantedImage()).To(Equal(newImage))
+		})
+	}
+}
+
 func TestEachOfAThousandClustersIsWokenOnce(t *testing.T) {
 	var woken []client.ObjectKey
 	f, clusters := newFleet(2, Shared{}, func(key client.ObjectKey) { woken = append(woken, key) }), map[client.ObjectKey]*api.Cluster{}

@@ -181,6 +181,8 @@ func (u update) neededTurn() turn {
 // firstTurn is the turn with which the Cluster takes the image. own is the rollout of its own change, if any.
 func (u update) firstTurn(own *api.RolloutStatus) turn {
 	switch r := u.c.Status.Rollout; {
+	case u.awaitsStable():
+		return noTurn
 	case own == nil && r.Open() && (r.State == api.RolloutWaiting || u.Failed == api.CatalogFailedCheck):
 		// The rollout of its own change has not opened yet.
 		return noTurn
@@ -190,6 +192,16 @@ func (u update) firstTurn(own *api.RolloutStatus) turn {
 		return api.CatalogChecking
 	}
 	return api.CatalogRolling
+}
+
+// awaitsStable reports whether the Cluster has no stable revision yet, and will get one without the new image. Without
+// one, a failure could not be put down to the image, nor the image withdrawn. A failed rollout may need the image as its repair.
+func (u update) awaitsStable() bool {
+	r := u.c.Status.Rollout
+	if r == nil {
+		return rollout.AwaitsFirstStatus(u.c)
+	}
+	return r.Stable == "" && !u.manual() && r.State != api.RolloutHalted && r.State != api.RolloutBlocked
 }
 
 // stoppable reports whether failures elsewhere stop this Cluster. A turn that has begun continues, and a Cluster on which

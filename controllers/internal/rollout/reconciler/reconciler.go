@@ -111,7 +111,7 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	}
 	measure(c)
 	// A status write would conflict with those of a promotion.
-	if wait := status.Moving(c, r.now(), time.Time{}); wait > 0 {
+	if wait := status.Moving(c, r.now(), time.Time{}); wait > 0 && !rollout.AwaitsFirstStatus(c) {
 		return ctrl.Result{RequeueAfter: wait}, nil
 	}
 	d, err := r.decide(ctx, c)

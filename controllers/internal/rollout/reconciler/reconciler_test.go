@@ -146,6 +146,22 @@ func TestOptingInAnnotatesThePodAndConverges(t *testing.T) {
 	}
 }
 
+func TestAChangeJustAfterTheFirstPromotionIsCheckedFirst(t *testing.T) {
+	w := newWorld(t, api.UpdateUnsupervised, nil)
+	c := w.cluster()
+	promoted := metav1.NewMicroTime(time.Now().Truncate(time.Second))
+	c.Status.CurrentPrimaryTimestamp, w.r.now = &promoted, func() time.Time { return promoted.Time }
+	w.must(w.Live.Status().Update(t.Context(), c))
+	w.settle()
+	w.setImage("mysql:no-such-tag")
+	if writes := w.settle(); len(writes) > 0 {
+		t.Errorf("writes %v during a change of primary", writes)
+	}
+	if image := w.cluster().ForInstance("c1-1").Spec.ImageName; image != c.Spec.ImageName {
+		t.Errorf("a new Pod would get the unchecked image %s", image)
+	}
+}
+
 func TestTheTrialPodExistsOnlyWhileItIsNeeded(t *testing.T) {
 	for name, tc := range map[string]struct {
 		then   func(*world)
