@@ -136,9 +136,11 @@ func TestAPodIsKeptUntilItsFinalPhaseIsSet(t *testing.T) {
 		containers []corev1.ContainerStatus
 		kept       bool
 	}{
-		"just exited":    {corev1.PodRunning, []corev1.ContainerStatus{exited}, true},
-		"succeeded":      {corev1.PodSucceeded, []corev1.ContainerStatus{exited}, false},
-		"with a sidecar": {corev1.PodRunning, []corev1.ContainerStatus{exited, sidecar}, false},
+		"just exited":        {corev1.PodRunning, []corev1.ContainerStatus{exited}, true},
+		"never seen running": {corev1.PodPending, []corev1.ContainerStatus{exited}, true},
+		"not started":        {corev1.PodPending, nil, false},
+		"succeeded":          {corev1.PodSucceeded, []corev1.ContainerStatus{exited}, false},
+		"with a sidecar":     {corev1.PodRunning, []corev1.ContainerStatus{exited, sidecar}, false},
 	} {
 		pods := []corev1.Pod{{Status: corev1.PodStatus{Phase: tc.phase, ContainerStatuses: tc.containers}}}
 		if got := finishing(&batchv1.Job{}, pods); got != tc.kept {

@@ -179,10 +179,13 @@ func (r *Runner) Release(ctx context.Context, namespace, name string) error {
 // finishing reports whether a Pod's containers have all exited and the kubelet has yet to set its final phase. If the Pod
 // were deleted now, a successful Job would count as failed. A sidecar that keeps running is not waited for.
 func finishing(job *batchv1.Job, pods []corev1.Pod) bool {
-	if finished(job) != nil || len(pods) == 0 || pods[0].Status.Phase != corev1.PodRunning {
+	if finished(job) != nil || len(pods) == 0 {
 		return false
 	}
-	return !slices.ContainsFunc(pods[0].Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.State.Terminated == nil })
+	// The phase is still Pending if the task ended before the kubelet saw it run.
+	s := &pods[0].Status
+	return (s.Phase == corev1.PodRunning || s.Phase == corev1.PodPending) && len(s.ContainerStatuses) > 0 &&
+		!slices.ContainsFunc(s.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.State.Terminated == nil })
 }
 
 // emptySecret removes the credentials. The Secret itself is deleted with its Job.
