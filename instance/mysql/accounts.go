@@ -52,7 +52,7 @@ func (s *Server) Reconnect(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	s.keepIdle(0, 0)
-	s.keepIdle(idleConnections, idleConnections)
+	s.keepSpares(ctx)
 	return errors.Join(s.accounts.PingContext(ctx), s.db.PingContext(ctx), s.reader.PingContext(ctx))
 }
 

@@ -179,17 +179,6 @@ func (o Options) password() (string, error) {
 	return password, nil
 }
 
-// idleConnections are kept open for the next call.
-const idleConnections = 2
-
-func (s *Server) keepIdle(n, readers int) {
-	s.db.SetMaxIdleConns(n)
-	s.reader.SetMaxIdleConns(readers)
-	s.heartbeat.db.SetMaxIdleConns(min(n, 1))
-	s.scrapes.SetMaxIdleConns(min(n, 1))
-	s.accounts.SetMaxIdleConns(min(n, 1))
-}
-
 // RefusesLogin reports whether the server that is being waited for is running but rejects the login.
 func (s *Server) RefusesLogin() bool { return s.refuses.Load() }
 
@@ -213,7 +202,7 @@ func (s *Server) wait(ctx context.Context, untilDenied bool) error {
 		}
 		s.refuses.Store(refused)
 		if err == nil {
-			s.keepIdle(idleConnections, idleConnections)
+			s.keepSpares(ctx)
 			return nil
 		}
 		if refused && untilDenied {

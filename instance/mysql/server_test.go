@@ -49,15 +49,15 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func TestFactsAreReadOverOneConnection(t *testing.T) {
+func TestFactsAreReadOverTheOpenConnections(t *testing.T) {
 	s := mysqltest.Start(t, "one", mysqltest.Options{})
-	read(t, s)
+	const sessions = "SELECT GROUP_CONCAT(ID ORDER BY ID) FROM information_schema.processlist WHERE USER = 'cnmsql_control'"
+	spares := s.Query(t, sessions)
 	for range 200 {
 		read(t, s)
 	}
-	// Sequential reads need one connection, and everything else one more.
-	if n := s.Query(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE USER = 'cnmsql_control'"); n > "2" {
-		t.Errorf("%s connections stay open", n)
+	if after := s.Query(t, sessions); after != spares || strings.Count(spares, ",") != 4 {
+		t.Errorf("the sessions are %s, and were %s; want the same five", after, spares)
 	}
 
 	t.Run("a server that hangs is an error in time", func(t *testing.T) {
