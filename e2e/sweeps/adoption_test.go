@@ -29,6 +29,8 @@ func TestSweepWrongClassAtAnAdoption(t *testing.T) {
 				r.settles(t)
 				r.typesSpec(t, `{"instances":1}`)
 				r.settles(t)
+				// The operator would keep a Pod whose PVC is deleted before it.
+				r.types(t, "kubectl wait --for=delete pod/demo-2 pod/demo-3 --timeout=2m")
 				r.types(t, "kubectl delete pvc demo-2 demo-3 --ignore-not-found")
 			},
 		}},
