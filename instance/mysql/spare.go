@@ -17,7 +17,7 @@ func (s *Server) keepIdle(n, readers int) {
 }
 
 // keepSpares opens the idle connections ahead of their use, and keeps them. A pool that grew only once clients have
-// reached max_connections would take the one connection that is reserved for administrators, and never give it back.
+// reached max_connections would take the one connection that is reserved for administrators, and never release it.
 func (s *Server) keepSpares(ctx context.Context) {
 	s.keepIdle(idleConnections, idleConnections)
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)

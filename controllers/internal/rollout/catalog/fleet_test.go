@@ -257,7 +257,7 @@ func TestNewClustersAndRequestsDoNotWait(t *testing.T) {
 	b.Expect(api.RollsOutNow(b.publish(fixedImage).get(4))).To(BeFalse())
 }
 
-func TestAClusterTakesAnImageOnlyOnceItCanGiveItBack(t *testing.T) {
+func TestAClusterTakesAnImageOnlyOnceItHasAStableRevision(t *testing.T) {
 	opened := func(state api.RolloutState, reason string) func(*api.Cluster) {
 		return func(c *api.Cluster) {
 			c.Status.Rollout = &api.RolloutStatus{State: state, Reason: reason, Target: c.Revision(), TargetInputs: c.RevisionInputs()}
