@@ -150,6 +150,8 @@ type SemiSync struct {
 	TimeoutMillis    int64 `json:"timeoutMillis,omitempty"`
 	CommitsUnsynced  bool  `json:"commitsUnsynced,omitempty"`
 	RelayLogUnsynced bool  `json:"relayLogUnsynced,omitempty"`
+	// RelayLogNeverSynced is true if sync_relay_log is 0. It is only available locally.
+	RelayLogNeverSynced bool `json:"-"`
 	// Waiting is how many sessions are waiting for an acknowledgement. Stalled is true if some have waited for
 	// StalledAfter without any acknowledgement. Only a primary that waits for more than one replica checks that.
 	Waiting int  `json:"waiting"`

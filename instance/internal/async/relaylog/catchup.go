@@ -25,10 +25,9 @@ type goal struct {
 // ctx ends.
 func (g *Guard) Run(ctx context.Context) error {
 	var (
-		target  goal
-		applied bool
-		repair  positionRepair
-		loops   sync.WaitGroup
+		target goal
+		repair positionRepair
+		loops  sync.WaitGroup
 	)
 	loops.Go(func() {
 		g.repeat(ctx, flushInterval, "cannot flush the relay log; reporting it as lost", func() error {
@@ -37,7 +36,7 @@ func (g *Guard) Run(ctx context.Context) error {
 		})
 	})
 	loops.Go(func() {
-		g.repeat(ctx, policyInterval, "cannot change how the relay log is flushed", func() error { return g.followPolicy(ctx, &applied) })
+		g.repeat(ctx, policyInterval, "cannot change how the relay log is flushed", func() error { return g.followPolicy(ctx) })
 	})
 	loops.Go(func() {
 		g.repeat(ctx, removalInterval, "cannot remove transactions without data yet", func() error { return g.removeInBackground(ctx) })

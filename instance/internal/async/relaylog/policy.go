@@ -39,13 +39,11 @@ func PolicyOf(c *api.Cluster) Policy {
 	}
 }
 
-// followPolicy keeps the mark and sync_relay_log in line with the policy. It does no I/O while they are. applied is
-// whether it has set the variable since the policy asked for that: a removed parameter leaves its value behind.
-func (g *Guard) followPolicy(ctx context.Context, applied *bool) error {
+// followPolicy keeps the mark and sync_relay_log in line with the policy. It does no I/O while they are.
+func (g *Guard) followPolicy(ctx context.Context) error {
 	m := g.last.Load()
 	p, known := g.o.Policy()
 	if m == nil || !known {
-		*applied = false // The next server starts with the value in its my.cnf.
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, policyTimeout)
@@ -55,7 +53,8 @@ func (g *Guard) followPolicy(ctx context.Context, applied *bool) error {
 			return err
 		}
 	}
-	if *applied = *applied && p.Background; !p.Background || *applied && m.SemiSync.RelayLogUnsynced {
+	// A removed parameter leaves its value behind, and a reload without semi-sync sets the server's default.
+	if !p.Background || m.SemiSync.RelayLogNeverSynced {
 		return nil
 	}
 	// mysqld can deadlock if SET GLOBAL meets START REPLICA.
@@ -74,7 +73,6 @@ func (g *Guard) followPolicy(ctx context.Context, applied *bool) error {
 		if err := g.Execute(ctx, flavor.SetGlobal("sync_relay_log", "0")); err != nil {
 			return fmt.Errorf("setting sync_relay_log: %w", err)
 		}
-		*applied = true
 		_, err := g.readRunning(ctx)
 		return err
 	})

@@ -66,8 +66,9 @@ func SemiSync(d *flavor.Dialect, n flavor.SemiSync, variables, status []map[stri
 		Done:           Done(d, on(n.StatusSource), total(n.StatusYes), total(n.StatusNo)),
 		Lapses:         total(n.StatusOff),
 
-		CommitsUnsynced:  unsynced(SyncBinlog) || unsynced(FlushLog),
-		RelayLogUnsynced: unsynced(SyncRelayLog),
+		CommitsUnsynced:     unsynced(SyncBinlog) || unsynced(FlushLog),
+		RelayLogUnsynced:    unsynced(SyncRelayLog),
+		RelayLogNeverSynced: v[SyncRelayLog] == "0",
 	}, unread
 }
 
