@@ -27,6 +27,9 @@ func TestAClusterThatWasLostBeforeItsFirstBackupKeepsItsWrites(t *testing.T) {
 	d.ArchiveID, d.Parent, d.ParentEnd, d.ParentBackup = "archive-2", outcome.ArchiveID, outcome.End.String(), outcome.BackupID
 	if !mysqltest.IsMySQL(t) {
 		child.timeline = branch.Timeline{{Generation: 1, ServerID: uint32(g.Port), Handoff: outcome.End}}
+		// MariaDB's log has whole seconds. A commit in the second of the parent's last write may precede that write, so the
+		// archives would be refused as overlapping.
+		<-time.After(time.Until(parent.index.Until.Truncate(time.Second).Add(time.Second)))
 	}
 	child.archived = child.timeline.History(outcome.End)
 	open(t, g.Server)
