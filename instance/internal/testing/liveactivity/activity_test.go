@@ -215,7 +215,8 @@ func TestActivity(t *testing.T) {
 		await(t, onPrimary, func(g Gomega, s activity.Sample) { g.Expect(s.Counters.Full()).To(BeTrue()) })
 	})
 	t.Run("a lost connection is an error", func(t *testing.T) {
-		replica.Exec(t, "KILL "+replica.Query(t, "SELECT id FROM information_schema.processlist WHERE db = 'information_schema'"))
+		// The manager's connection for scrapes has the same database.
+		replica.Exec(t, "KILL "+replica.Query(t, "SELECT id FROM information_schema.processlist WHERE user = 'root' AND db = 'information_schema'"))
 		NewWithT(t).Expect(onReplica.Read()).Error().To(HaveOccurred())
 	})
 }
