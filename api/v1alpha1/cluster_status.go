@@ -23,6 +23,10 @@ type ClusterStatus struct {
 	// ServerVersion is the last observed server version of the current primary, and so the version of the data.
 	// +optional
 	ServerVersion string `json:"serverVersion,omitempty"`
+	// ManagerProtocol is the lowest protocol version of the instance managers. A default that needs a newer manager takes
+	// effect once they have all been restarted or upgraded.
+	// +optional
+	ManagerProtocol int32 `json:"managerProtocol,omitempty"`
 
 	// Instances is the number of instances that exist. The API server defaults it to 0, so that it is always shown and
 	// writers of other fields need not send it.

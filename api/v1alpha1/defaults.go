@@ -45,7 +45,7 @@ func (c *Cluster) Default() {
 	defaultPersisted(c, nil)
 	s.PrimaryUpdateStrategy = strategy
 	orDefault(&s.Instances, 1)
-	c.expandProfile()
+	c.imply()
 	orDefault(&s.MaxSyncReplicas, s.MinSyncReplicas)
 	if s.MySQL.SemiSync == nil {
 		s.MySQL.SemiSync = &SemiSyncConfiguration{}

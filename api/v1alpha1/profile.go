@@ -14,18 +14,6 @@ type Profile string
 // ProfileProduction gives lossless failover, automatic repairs and, with a store, point-in-time recovery.
 const ProfileProduction Profile = "production"
 
-// WithProfile returns the Cluster with the settings of spec.profile in the fields that it leaves empty. Default includes
-// that. The result may be c itself. It must never be stored, because the settings follow the number of instances.
-func (c *Cluster) WithProfile() *Cluster {
-	if c.Spec.Profile == "" {
-		return c
-	}
-	out := *c
-	c.Spec.DeepCopyInto(&out.Spec)
-	out.expandProfile()
-	return &out
-}
-
 func (c *Cluster) expandProfile() {
 	s := &c.Spec
 	if s.Profile != ProfileProduction {

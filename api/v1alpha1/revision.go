@@ -156,7 +156,7 @@ func (c *Cluster) WithInputs(encoded string) (_ *Cluster, ok bool) {
 	if encoded == "" || json.Unmarshal([]byte(encoded), &in) != nil || in.Version != revisionVersion || in.Pod.Image == "" {
 		return nil, false
 	}
-	out := *c.WithProfile()
+	out := *c.WithImplied()
 	out.Spec.Profile = "" // it must not fill what these inputs leave empty
 	in.Pod.applyTo(&out.Spec)
 	m := &out.Spec.MySQL
@@ -183,7 +183,7 @@ func (p *podInputs) applyTo(s *ClusterSpec) {
 }
 
 func (c *Cluster) inputs() *revisionInputs {
-	s := &c.WithProfile().Spec
+	s := &c.WithImplied().Spec
 	image := c.WantedImage()
 	if image == "" && s.ImageCatalogRef == nil {
 		image = s.Flavor.defaultImage()

@@ -93,7 +93,7 @@ func (d *Database) AwaitEqualChecksums(ctx context.Context, hosts []string, tabl
 func (e *Environment) AwaitAckers(ctx context.Context, key client.ObjectKey, limit time.Duration) error {
 	return Await(ctx, "all replicas of "+key.String()+" to acknowledge", limit, func(ctx context.Context) (bool, string, error) {
 		c, err := e.Cluster(ctx, key)
-		if err != nil || !c.WithProfile().SemiSyncEnabled() {
+		if err != nil || !c.WithImplied().SemiSyncEnabled() {
 			return true, "", err
 		}
 		s := &c.Status

@@ -210,7 +210,7 @@ func (r *sweepRun) settles(t *testing.T) {
 // whose Job the twin lacks.
 func (r *sweepRun) awaitFirstBackup(t *testing.T) {
 	t.Helper()
-	if status(t, r.e, r.cluster).WithProfile().Archiving().Enabled {
+	if status(t, r.e, r.cluster).WithImplied().Archiving().Enabled {
 		becomesTrue(t, r.e, r.cluster, api.ConditionRecoverable)
 	}
 }

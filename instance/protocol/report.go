@@ -65,6 +65,8 @@ type Report struct {
 	ReadAt time.Time `json:"readAt"`
 	// ManagerVersion is the version of the instance manager.
 	ManagerVersion string `json:"managerVersion"`
+	// Protocol is the manager's Version; 0 for one that reports none.
+	Protocol int32 `json:"protocol,omitempty"`
 	// Executable is absent if the manager cannot be upgraded in place.
 	Executable *Executable `json:"executable,omitempty"`
 	// Capabilities are the optional features of this manager.

@@ -33,7 +33,7 @@ spec:
 	if err != nil || yaml.UnmarshalStrict([]byte(out), c) != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
-	s := c.WithProfile().Spec
+	s := c.WithImplied().Spec
 	if c.Namespace != "prod" || s.Instances != 5 || s.MinSyncReplicas != 2 || s.MySQL.SemiSync.DataDurability != api.DurabilityRequired || *s.Storage.StorageClass != "fast" ||
 		s.Bootstrap.InitDB.Owner != "keeper" || s.Resources.Requests.Cpu().String() != "2" || s.Resources.Limits.Memory().String() != "8Gi" {
 		t.Errorf("%s", out)

@@ -28,7 +28,7 @@ func clusterExpandCommand(o Options) *cobra.Command {
 			expanded := &api.Cluster{
 				TypeMeta:   metav1.TypeMeta{APIVersion: api.GroupVersion.String(), Kind: "Cluster"},
 				ObjectMeta: metav1.ObjectMeta{Namespace: found.Namespace, Name: found.Name},
-				Spec:       found.WithProfile().Spec,
+				Spec:       found.WithImplied().Spec,
 			}
 			expanded.Spec.Profile = ""
 			if found.Spec.Profile != "" && found.BackupStore().IsSet() {

@@ -47,7 +47,7 @@ func TestTheManifestOfAMariaDBCluster(t *testing.T) {
 	if err != nil || !strings.Contains(out, "  flavor: mariadb\n  imageName: docker.io/library/"+api.DefaultMariaDBImageName+"\n") {
 		t.Errorf("%v:\n%s", err, out)
 	}
-	if c := (&api.Cluster{}); yaml.Unmarshal([]byte(out), c) != nil || c.WithProfile().Spec.FailoverPolicy.Fencing != api.FencingLease {
+	if c := (&api.Cluster{}); yaml.Unmarshal([]byte(out), c) != nil || c.WithImplied().Spec.FailoverPolicy.Fencing != api.FencingLease {
 		t.Errorf("a replaced primary could confirm commits:\n%s", out)
 	}
 	for want, args := range map[string][]string{

@@ -79,7 +79,7 @@ func TestRecoverInstancesGivesAValidClusterOfThatSize(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%+v: %v", tc, err)
 		}
-		if s := parseCluster(t, out).WithProfile().Spec; s.Instances != tc.instances || s.MinSyncReplicas != tc.ackers {
+		if s := parseCluster(t, out).WithImplied().Spec; s.Instances != tc.instances || s.MinSyncReplicas != tc.ackers {
 			t.Errorf("%+v: got the manifest\n%s", tc, out)
 		}
 	}

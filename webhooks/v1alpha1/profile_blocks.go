@@ -28,6 +28,6 @@ func completeProfileBlocks(raw []byte, c, stored *api.Cluster) {
 	if b.Verifies() && omits("verification", "schedule") && !wasUnscheduled {
 		bare := c.DeepCopy()
 		bare.Spec.Backup.Verification = nil
-		b.Verification.Schedule = bare.WithProfile().Spec.Backup.Verification.Schedule
+		b.Verification.Schedule = bare.WithImplied().Spec.Backup.Verification.Schedule
 	}
 }

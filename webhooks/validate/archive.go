@@ -164,7 +164,7 @@ func backupWithoutStore(c *api.Cluster) string {
 }
 
 func longTermWithoutWindow(c *api.Cluster) string {
-	if b := c.WithProfile().Spec.Backup; b == nil || b.LongTermRetention == nil || b.RetentionPolicy != "" {
+	if b := c.WithImplied().Spec.Backup; b == nil || b.LongTermRetention == nil || b.RetentionPolicy != "" {
 		return ""
 	}
 	return "spec.backup.longTermRetention: every backup and binary log is kept, because nothing says when they expire. Set retentionPolicy, such as 30d"

@@ -43,11 +43,11 @@ func TestWhatTheProductionProfileMeans(t *testing.T) {
 		`instances: 3, failoverPolicy: {fencing: lease, autoReinit: []}`: semiSync,
 	} {
 		g, c := NewWithT(t), shopWith(t, production+written)
-		g.Expect(c.WithProfile()).To(Equal(shopWith(t, always+added+written)), written)
+		g.Expect(c.WithImplied()).To(Equal(shopWith(t, always+added+written)), written)
 		g.Expect(validate.Cluster(c)).To(BeEmpty(), written)
 		g.Expect(c).To(Equal(shopWith(t, production+written)), "the written spec changed")
 	}
-	b := shopWith(t, production+inAStore).WithProfile().Spec.Backup
+	b := shopWith(t, production+inAStore).WithImplied().Spec.Backup
 	NewWithT(t).Expect(b).To(And(HaveField("RetentionPolicy", api.Period("30d")), HaveField("ContinuousArchiving.Enabled", true),
 		HaveField("Verification.Schedule", HaveSuffix("* * SUN"))))
 }

@@ -42,7 +42,7 @@ func anUndoneResizeIsRecognized(t *testing.T, s *apitest.Server) {
 func aPartialBlockKeepsTheProfile(t *testing.T, s *apitest.Server) {
 	u, g := newUser(t, s), NewWithT(t)
 	sync := func(blocks string) *api.Cluster {
-		return u.sync(`{profile: production, instances: 3, backup: {volumeStore: {claimName: b}, ` + blocks + `}}`).WithProfile()
+		return u.sync(`{profile: production, instances: 3, backup: {volumeStore: {claimName: b}, ` + blocks + `}}`).WithImplied()
 	}
 	const partial = `continuousArchiving: {targetRPOSeconds: 5}, verification: {sql: [SELECT 1]}`
 	for _, step := range []struct {

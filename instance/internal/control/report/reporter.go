@@ -331,6 +331,7 @@ func (r *Reporter) Report() protocol.Report {
 	out := protocol.Report{
 		Instance: r.o.Instance, PodUID: r.o.PodUID, ClusterUID: r.o.ClusterUID,
 		Boot: r.o.Boot, Sequence: r.sequence, ReadAt: r.readWall, ManagerVersion: r.o.Version, Stopping: stopping,
+		Protocol:     protocol.Version,
 		Capabilities: protocol.Capabilities(),
 		Server:       serverOf(st, r.version),
 		Volumes:      r.measured(),
