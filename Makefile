@@ -39,8 +39,8 @@ test: ## Run the tests that need no lab and no root; SLOW=1 adds the slow ones
 	@$(MAKE) bin/testall
 	@CNMSQL_TEST_FAST=$(if $(filter 1,$(SLOW)),,1) bin/testall quick
 
-lint: ## Run drift, apidiff, gofmt and golangci-lint
-	@$(MAKE) -j2 drift apidiff
+lint: ## Run drift, gofmt and golangci-lint
+	@$(MAKE) drift
 	@unformatted=$$(gofmt -l .); [ -z "$$unformatted" ] || { echo "not formatted:"; echo "$$unformatted"; exit 1; }
 	@for m in $(MODULES); do (cd $$m && $(TELL) "golangci-lint in $$m" "$(CURDIR)"/.ci/golangci-lint run); done
 

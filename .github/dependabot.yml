@@ -2,7 +2,7 @@ version: 2
 updates:
 # Not the lab's components, which are pinned to the versions that it tests.
 - package-ecosystem: gomod
-  directories: [/, /e2e, /e2e/lab, /config/helm, /config/release, /compat/apidiff]
+  directories: [/, /e2e, /e2e/lab, /config/helm, /config/release]
   schedule:
     interval: weekly
   groups:

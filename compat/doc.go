@@ -2,6 +2,5 @@
 //
 // Its test fails when a name in testdata/released.txt disappears: a CRD field or enum value, condition type, reason,
 // label, annotation, metric, flag, control API route or plugin verb. record.sh writes that list from the released
-// commits. The module apidiff (make apidiff) checks the exported Go API, and the e2e test
-// TestOperatorUpgrade upgrades a running Cluster.
+// commits. The e2e test TestOperatorUpgrade upgrades a running Cluster.
 package compat

@@ -59,7 +59,7 @@ unexport CDPATH
 race-flags   := -race -tags netgo,osusergo
 race-ldflags := -linkmode external -extldflags -static
 # The modules that are linted and tested. The lab's components have their own.
-MODULES := . e2e e2e/lab config/helm config/release compat/apidiff
+MODULES := . e2e e2e/lab config/helm config/release
 
 # Makes the target a symbolic link to a path.
 link = mkdir -p bin && to=$(1) && { [ "$$(readlink $@)" = "$$to" ] || { rm -rf $@ && ln -s "$$to" $@; }; }

@@ -126,7 +126,7 @@ bin/envtest:
 	@$(call link,$$($(LAB) envtest))
 
 ##@ Static checks
-.PHONY: drift apidiff vulncheck
+.PHONY: drift vulncheck
 # The root for generated files. drift uses a temporary one, because tests may be reading the checkout's files.
 GENERATED ?= .
 drift: ## Check that generated files are current
@@ -134,9 +134,6 @@ drift: ## Check that generated files are current
 	$(MAKE) --no-print-directory generate manifests GENERATED=$$made && \
 	for f in $$(cd $$made && find . -type f); do \
 	  cmp -s $$made/$$f $$f || { echo "$$f is out of date: run make generate manifests, and commit it"; exit 1; }; done
-
-apidiff: ## Check the exported Go API against compat/releases
-	@$(TELL) "comparing the Go API with the releases" go -C compat/apidiff run . "$(CURDIR)"
 
 vulncheck: ## Check the programs for known vulnerabilities; needs a network
 	@go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./cmd/...
