@@ -229,6 +229,13 @@ type ClusterStatus struct {
 	// it.
 	// +optional
 	ReplicationErrorByInstance map[string]string `json:"replicationErrorByInstance,omitempty"`
+	// StaleReplicas are more than 30s behind the primary, so reads avoid them. It is absent with maxReadyLag.
+	// +listType=atomic
+	// +optional
+	StaleReplicas []string `json:"staleReplicas,omitempty"`
+	// MissingTables has, by replica, the primary's databases and tables that it lacks.
+	// +optional
+	MissingTables map[string]MissingTables `json:"missingTables,omitempty"`
 	// FailedInstances are instances whose Pod or server is not running.
 	// +optional
 	FailedInstances []string `json:"failedInstances,omitempty"`
@@ -444,3 +451,11 @@ const (
 	PhaseUpgrading      Phase = "Upgrading"
 	PhaseWaitingForUser Phase = "WaitingForUser"
 )
+
+// MissingTables are databases and tables that a replica lacks, because their creation bypassed the binary log.
+type MissingTables struct {
+	// Names lists some of them.
+	Names string `json:"names"`
+	// ID is the value of mysql.cnmsql.co/accept-missing-tables that allows the replica's promotion.
+	ID string `json:"id"`
+}

@@ -155,6 +155,8 @@ const (
 	ReasonCommitsWait = "CommitsWait"
 	// ReasonBehindMaxReadyLag: a replica's lag exceeds replication.maxReadyLag, so it serves no reads.
 	ReasonBehindMaxReadyLag = "BehindMaxReadyLag"
+	// ReasonReplicasStale: every replica in the -ro Service is more than 30s behind the primary.
+	ReasonReplicasStale = "ReplicasStale"
 	// ReasonFenced: an instance is fenced.
 	ReasonFenced = "InstanceFenced"
 	// ReasonNoneFenced: no instance is fenced.

@@ -156,7 +156,8 @@ type ReplicationConfiguration struct {
 	// unknown lag is not Ready, and the -ro and -r Services route only to Ready instances. It keeps replicating and
 	// acknowledging, and this limit does not restrict failover. Without a primary the lag of every replica grows, so
 	// choose a value above the failover time and the clock skew between nodes. Requires the heartbeat, and must be at
-	// least three heartbeat intervals. Default: replicas are Ready at any lag.
+	// least three heartbeat intervals. Default: a replica that is 30s behind stays Ready, and serves reads only if
+	// its Service has no current instance.
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$`
 	// +kubebuilder:validation:MaxLength=16

@@ -23,6 +23,9 @@ const (
 	LabelRole = "mysql.cnmsql.co/role"
 	// LabelRoutable is "true" on Pods that Services may route to.
 	LabelRoutable = "mysql.cnmsql.co/routable"
+	// LabelCurrent is "false" on the Pods of status.staleReplicas and "true" on the others. Pods get it, and the read
+	// Services select it, only when that list has an entry.
+	LabelCurrent = "mysql.cnmsql.co/current"
 )
 
 // Values of LabelRole.
@@ -57,8 +60,8 @@ const (
 	// if at most those transactions are lost. The operator removes it after following or refusing it. It follows
 	// each value once: "<instance>@2=<GTID set>" repeats one.
 	AnnotationAcceptLoss = "mysql.cnmsql.co/accept-loss"
-	// AnnotationAcceptMissingTables on the Cluster allows a switchover to a replica that lacks some of the primary's tables.
-	// Its value identifies those tables; the condition Degraded shows it.
+	// AnnotationAcceptMissingTables on the Cluster allows the promotion of a replica that lacks some of the primary's tables.
+	// Its value identifies those tables; status.missingTables shows it.
 	AnnotationAcceptMissingTables = "mysql.cnmsql.co/accept-missing-tables"
 	// AnnotationFencing on the Cluster lists the fenced instances, separated by commas. On a Pod, "true" fences its
 	// instance; the operator moves the request to the Cluster, where it outlives the Pod.

@@ -52,6 +52,7 @@ func labels(c *api.Cluster, instance string, user map[string]string) map[string]
 	delete(labels, api.LabelInstance)
 	delete(labels, api.LabelRole)
 	delete(labels, api.LabelRoutable)
+	delete(labels, api.LabelCurrent)
 	delete(labels, api.LabelNeverPromote)
 	delete(labels, api.LabelProxy) // the sidecar would take the server's port
 	labels[LabelManagedBy] = ManagedBy

@@ -8,8 +8,9 @@ import (
 )
 
 // wanted returns all Services that a Cluster should have.
-func wanted(c *api.Cluster) []*corev1.Service {
+func wanted(c *api.Cluster, pods []corev1.Pod) []*corev1.Service {
 	list := objects.RoleServices(c)
+	avoidStale(c, list, pods)
 	for _, instance := range objects.Instances(c) {
 		list = append(list, objects.InstanceService(c, instance))
 	}

@@ -11,7 +11,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/pin"
-	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 )
 
 // spare is a pin that is no longer needed, and when that was first seen.
@@ -20,19 +19,11 @@ type spare struct {
 	since    time.Time
 }
 
-// sparePins has each Cluster's spare pins, by Service.
-type sparePins = memo.Map[map[string]spare]
-
-func (r *Reconciler) spares() *sparePins {
-	r.memory.CompareAndSwap(nil, &sparePins{})
-	return r.memory.Load()
-}
-
 // releasePins makes pinned Services select by role again, once that changes no endpoint. It returns the names of those that
 // were pinned, which this pass must not apply.
 func (r *Reconciler) releasePins(ctx context.Context, c *api.Cluster) (pinned []string, err error) {
 	key := client.ObjectKeyFromObject(c)
-	before, _ := r.spares().Get(key)
+	before, _ := r.spares.Get(key)
 	spares := map[string]spare{}
 	for _, want := range pin.Services(c) {
 		live, pod := &corev1.Service{}, &corev1.Pod{}
@@ -59,6 +50,6 @@ func (r *Reconciler) releasePins(ctx context.Context, c *api.Cluster) (pinned []
 			}
 		}
 	}
-	r.spares().Put(key, spares)
+	r.spares.Put(key, spares)
 	return pinned, nil
 }

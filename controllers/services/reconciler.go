@@ -2,14 +2,17 @@ package services
 
 import (
 	"context"
-	"sync/atomic"
+	"errors"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/internal/reconcile/memo"
 	"cnmsql.co/operator/controllers/internal/reconcile/register"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 )
@@ -30,8 +33,10 @@ type Reconciler struct {
 	Live   client.Reader
 	Events events.EventRecorder
 
-	// A pointer keeps the type comparable, as it was released.
-	memory atomic.Pointer[sparePins]
+	// spares has each Cluster's spare pins, by Service.
+	spares memo.Map[map[string]spare]
+	// labelled is when a serving Pod of each Cluster last got its first LabelCurrent.
+	labelled memo.Map[time.Time]
 }
 
 // SetupWithManager registers the reconciler.
@@ -40,19 +45,31 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	return register.Controller(mgr, "services", o.MaxConcurrentReconciles).
 		For(&api.Cluster{}, scope.Changed(watchedStatus)).
 		Owns(&corev1.Service{}).
-		Owns(&corev1.Pod{}, scope.Deleted).
+		Owns(&corev1.Pod{}, predicate.LabelChangedPredicate{}).
 		Complete(r)
 }
 
 // watchedStatus returns the status fields that the Services depend on.
-func watchedStatus(s *api.ClusterStatus) any { return []any{scope.Members(s), s.RoutesWrites()} }
+func watchedStatus(s *api.ClusterStatus) any {
+	return []any{scope.Members(s), s.RoutesWrites(), s.StaleReplicas}
+}
 
 // Reconcile creates, updates and deletes the Services of one Cluster.
 func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
 	c, err := scope.Cluster(ctx, r.Client, req.NamespacedName)
 	if c == nil {
-		r.spares().Delete(req.NamespacedName)
+		r.spares.Delete(req.NamespacedName)
+		r.labelled.Delete(req.NamespacedName)
 		return ctrl.Result{}, err
 	}
-	return r.act(ctx, c, wanted(c))
+	// A Pod that cannot be labeled must not keep the Services from being repaired. They then avoid no replica.
+	pods, wait, labelErr := r.labelCurrent(ctx, c)
+	result, err := r.act(ctx, c, wanted(c, pods))
+	if err := errors.Join(labelErr, err); err != nil {
+		return ctrl.Result{}, err
+	}
+	if wait > 0 {
+		result.RequeueAfter = wait
+	}
+	return result, nil
 }

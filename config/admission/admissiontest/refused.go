@@ -66,6 +66,8 @@ var Fields = map[string]string{
 	"reinit":                     `[{instance: c1-3, claims: [{name: c1-3, uid: v3}], startedAt: "2026-01-02T03:30:00Z"}]`,
 	"replicationBrokenInstances": `[c1-3]`,
 	"replicationErrorByInstance": `{c1-3: ""}`,
+	"staleReplicas":              `[c1-3]`,
+	"missingTables":              `{c1-3: {names: shop, id: 0a1b}}`,
 	"failedInstances":            `[c1-1]`,
 	"provisioning":               `[{instance: c1-3, step: cloning}]`,
 	"establishedAt":              `null`,

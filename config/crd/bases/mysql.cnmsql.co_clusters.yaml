@@ -3641,7 +3641,8 @@ spec:
                       unknown lag is not Ready, and the -ro and -r Services route only to Ready instances. It keeps replicating and
                       acknowledging, and this limit does not restrict failover. Without a primary the lag of every replica grows, so
                       choose a value above the failover time and the clock skew between nodes. Requires the heartbeat, and must be at
-                      least three heartbeat intervals. Default: replicas are Ready at any lag.
+                      least three heartbeat intervals. Default: a replica that is 30s behind stays Ready, and serves reads only if
+                      its Service has no current instance.
                     maxLength: 16
                     pattern: ^([0-9]{1,6}(\.[0-9]{1,9})?(ms|s|m|h))+$
                     type: string
@@ -6784,6 +6785,12 @@ spec:
                       role was last given.
                     type: object
                 type: object
+              managerProtocol:
+                description: |-
+                  ManagerProtocol is the lowest protocol version of the instance managers. A default that needs a newer manager takes
+                  effect once they have all been restarted or upgraded.
+                format: int32
+                type: integer
               mariadbTimeline:
                 description: |-
                   MariaDBTimeline lists the primaries of a MariaDB Cluster, oldest first. A MariaDB GTID position names only the
@@ -6822,6 +6829,25 @@ spec:
                   type: object
                 type: array
                 x-kubernetes-list-type: atomic
+              missingTables:
+                additionalProperties:
+                  description: MissingTables are databases and tables that a replica
+                    lacks, because their creation bypassed the binary log.
+                  properties:
+                    id:
+                      description: ID is the value of mysql.cnmsql.co/accept-missing-tables
+                        that allows the replica's promotion.
+                      type: string
+                    names:
+                      description: Names lists some of them.
+                      type: string
+                  required:
+                  - id
+                  - names
+                  type: object
+                description: MissingTables has, by replica, the primary's databases
+                  and tables that it lacks.
+                type: object
               neverPromote:
                 description: |-
                   NeverPromote lists the replicas that must not acknowledge commits: those in failoverPolicy.neverPromote, and those
@@ -7637,6 +7663,13 @@ spec:
                 description: ServerVersion is the last observed server version of
                   the current primary, and so the version of the data.
                 type: string
+              staleReplicas:
+                description: StaleReplicas are more than 30s behind the primary, so
+                  reads avoid them. It is absent with maxReadyLag.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               stoppedInstances:
                 description: |-
                   StoppedInstances are the fenced instances whose mysqld is reported to have exited, so nothing changes their

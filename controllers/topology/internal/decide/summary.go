@@ -68,12 +68,9 @@ func summarize(p *plan.Plan) {
 	}
 	explainUnreachable(p)
 	explainSharedZone(p)
-	unlogged := unloggedChanges(p)
-	if unlogged != "" {
-		p.AddNote(unlogged)
-	}
+	worst := explainFlaws(p)
 	st.Phase, st.PhaseReason = p.Outcome.Phase, p.Outcome.Message
-	setConditions(p, unlogged)
+	setConditions(p, worst)
 }
 
 // reportIncomplete sets the outcome of a Cluster whose primary is healthy and whose instances are not all ready.
@@ -260,13 +257,13 @@ func ifSo(so bool, message, otherwise string) string {
 }
 
 // setConditions derives Ready, Progressing, Degraded, FailoverBlocked and UpToDate.
-func setConditions(p *plan.Plan, unlogged string) {
+func setConditions(p *plan.Plan, worst flaw) {
 	phase := p.Status.Phase
 	message := p.Status.PhaseReason
 	p.SetCondition(api.ConditionReady, serving(p), p.Outcome.Reason, cmp.Or(message, "a writable primary and every replica are ready"))
 	progressing := phase == api.PhaseProvisioning || phase == api.PhaseSwitchover || phase == api.PhaseFailingOver || phase == api.PhaseUpgrading || p.Outcome.Creating
 	p.SetCondition(api.ConditionProgressing, progressing, p.Outcome.Reason, ifSo(progressing, message, "no change is in progress"))
-	setDegraded(p, unlogged)
+	setDegraded(p, worst)
 	blocked, reason := p.Outcome.Blocked, p.Outcome.Reason
 	if !blocked {
 		reason, message = api.ReasonNotFailing, "no failover is blocked"

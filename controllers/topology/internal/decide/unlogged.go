@@ -4,29 +4,11 @@ import (
 	"fmt"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/meta"
-
-	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/election"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
-
-// setDegraded sets the condition Degraded. Unlogged changes degrade a Cluster that is otherwise healthy, and it stays
-// Ready, because it serves its clients.
-func setDegraded(p *plan.Plan, unlogged string) {
-	phase := p.Status.Phase
-	degraded := phase == api.PhaseDegraded || phase == api.PhaseBlocked || phase == api.PhaseFailingOver
-	if degraded || unlogged == "" {
-		p.SetCondition(api.ConditionDegraded, degraded, p.Outcome.Reason, ifSo(degraded, p.Status.PhaseReason, "the Cluster is not degraded"))
-		return
-	}
-	if was := meta.FindStatusCondition(p.Cluster.Status.Conditions, api.ConditionDegraded); was == nil || was.Reason != api.ReasonUnloggedChanges {
-		p.Warn(api.ReasonUnloggedChanges, "%s", unlogged)
-	}
-	p.SetCondition(api.ConditionDegraded, true, api.ReasonUnloggedChanges, unlogged)
-}
 
 // unloggedChanges describes what has bypassed the binary log, with the remedy, or returns "".
 func unloggedChanges(p *plan.Plan) string {
@@ -63,7 +45,7 @@ func describeDifferences(p *plan.Plan, all []protocol.SchemaDifference) string {
 	case d.Extra != "":
 		remedy = "make the instance with the right data the primary, " + remedy
 	case election.LacksTables(p.View, d.Instance) != "":
-		remedy += "; planned switchovers wait until then, unless you " + election.AcceptMissingTables(p.View, d.LossID)
+		remedy += "; switchovers and failovers to it wait until then, unless you " + election.AcceptMissingTables(p.View, d.LossID)
 	}
 	return fmt.Sprintf("the primary differs from %s after changes that bypassed the binary log, which backups may lack too: %s %s; %s",
 		shortlist.Of(names), d.Instance, strings.Join(facts, ", and "), remedy)

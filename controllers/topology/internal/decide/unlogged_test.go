@@ -1,6 +1,7 @@
 package decide_test
 
 import (
+	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -57,6 +58,43 @@ func TestSwitchoverChoosesTheReplicaWithAllTables(t *testing.T) {
 	WantTarget(t, w.Decide(), "c1-3")
 }
 
-func TestMissingTablesDoNotBlockAFailover(t *testing.T) {
-	WantTarget(t, lackingTables(FailedPrimary(), "c1-2", "c1-3").Decide(), "c1-2")
+// failedWithMissingTables is a primary that fails after it has reported replicas that lack tables.
+func failedWithMissingTables(replicas ...string) *World {
+	w := FailedPrimary()
+	w.Cluster.Status.MissingTables = lackingTables(Healthy(), replicas...).Decide().Status.MissingTables
+	return w
+}
+
+func TestFailoverChoosesTheReplicaWithAllTables(t *testing.T) {
+	WantTarget(t, failedWithMissingTables("c1-2").Decide(), "c1-3")
+}
+
+func TestFailoverToAReplicaWithoutSomeTablesNeedsAConfirmation(t *testing.T) {
+	w := failedWithMissingTables("c1-2", "c1-3")
+	d := w.Decide()
+	WantTarget(t, d, "")
+	blocked := Condition(d, api.ConditionFailoverBlocked)
+	if blocked.Status != metav1.ConditionTrue || !strings.Contains(blocked.Message, "`shop`") || !strings.Contains(blocked.Message, api.AnnotationAcceptMissingTables+"=0a1b") {
+		t.Errorf("FailoverBlocked is %+v, want it to name the tables and the annotation", blocked)
+	}
+	// An accepted loss of transactions does not cover the tables.
+	Want(t, w.Annotate(api.AnnotationAcceptLoss, "c1-2=").Decide(), HasEvent(api.EventAcceptLossRefused, "`shop`"))
+	w.RemoveAnnotation(api.AnnotationAcceptLoss)
+	WantTarget(t, w.Annotate(api.AnnotationAcceptMissingTables, "ffff").Decide(), "")
+	WantTarget(t, w.Annotate(api.AnnotationAcceptMissingTables, "0a1b").Decide(), "c1-2")
+}
+
+func TestPrimaryWhosePodIsDeletedDoesNotHandOverToAReplicaWithoutSomeTables(t *testing.T) {
+	w := lackingTables(Healthy(), "c1-2", "c1-3")
+	w.Settle()
+	w.Inst(1).Pod.Terminating, w.Inst(1).Report.Stopping, w.Fresh = true, true, true
+	WantTarget(t, w.Decide(), "")
+}
+
+func TestMissingTablesAreForgottenOnceThePrimaryFindsThem(t *testing.T) {
+	w := lackingTables(Healthy(), "c1-2")
+	w.Settle()
+	if got := lackingTables(w).Decide().Status.MissingTables; got != nil {
+		t.Errorf("status.missingTables is %v, want none", got)
+	}
 }

@@ -105,6 +105,7 @@ var noHandoffChecks = []Bar{
 	{"cannot reach the API server", "it reaches the API server again", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(Partitioned(view, i), "cannot reach the API server")
 	}},
+	{"lacks …, which the primary created without the binary log", "the former primary comes back, or you [accept the loss of those tables](../topics/verify.md#unlogged-changes)", wouldLoseTables},
 }
 
 // lossChecks enforce the limits on what a failover may lose.

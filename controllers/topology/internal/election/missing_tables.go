@@ -8,27 +8,36 @@ import (
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
-// LacksTables returns why a planned switchover to a replica needs the user's confirmation, or "". Nothing is confirmed
-// for a primary that cannot stay.
+// unacceptedTables returns the tables that a replica lacks, and whether its promotion must wait for the user to accept that.
+func unacceptedTables(view *plan.View, name string) (missing api.MissingTables, waits bool) {
+	missing, lacks := view.Status.MissingTables[name]
+	return missing, lacks && view.Cluster.Annotations[api.AnnotationAcceptMissingTables] != missing.ID
+}
+
+// LacksTables returns why a switchover to a replica needs the user's confirmation, or "".
 func LacksTables(view *plan.View, name string) string {
-	primary := view.Primary()
-	if primary == nil {
+	missing, waits := unacceptedTables(view, name)
+	if !waits {
 		return ""
 	}
-	d := primary.Report.DifferenceOf(name)
-	if d.LossID == "" || view.Cluster.Annotations[api.AnnotationAcceptMissingTables] == d.LossID ||
-		!primary.Report.Leads() || primary.Stopping() || primary.StorageProblem() != "" {
-		return ""
-	}
-	return fmt.Sprintf("it lacks %s; re-clone it with kubectl cnmsql reinit %s %s, or %s", d.Missing, view.Cluster.Name, name, AcceptMissingTables(view, d.LossID))
+	return fmt.Sprintf("it lacks %s; re-clone it with kubectl cnmsql reinit %s %s, or %s", missing.Names, view.Cluster.Name, name, AcceptMissingTables(view, missing.ID))
 }
 
-// AcceptMissingTables tells the user how to confirm a switchover.
+// wouldLoseTables returns why a failover to a replica needs the user's confirmation, or "".
+func wouldLoseTables(view *plan.View, i *snapshot.Instance, _ *candidate) string {
+	missing, waits := unacceptedTables(view, i.Name)
+	if !waits {
+		return ""
+	}
+	return fmt.Sprintf("lacks %s, which the primary created without the binary log (bring the primary back, or %s)", missing.Names, AcceptMissingTables(view, missing.ID))
+}
+
+// AcceptMissingTables tells the user how to confirm a promotion.
 func AcceptMissingTables(view *plan.View, lossID string) string {
-	return fmt.Sprintf("allow a switchover without these tables with kubectl annotate --overwrite mysql %s %s=%s", view.Cluster.Name, api.AnnotationAcceptMissingTables, lossID)
+	return fmt.Sprintf("allow a promotion without these tables with kubectl annotate --overwrite mysql %s %s=%s", view.Cluster.Name, api.AnnotationAcceptMissingTables, lossID)
 }
 
-// WithAllTables narrows a filter of successors to those that need no confirmation.
+// WithAllTables narrows a filter of successors to those that need no confirmation. A nil filter selects all.
 func WithAllTables(view *plan.View, may func(*snapshot.Instance) bool) func(*snapshot.Instance) bool {
-	return func(i *snapshot.Instance) bool { return may(i) && LacksTables(view, i.Name) == "" }
+	return func(i *snapshot.Instance) bool { return (may == nil || may(i)) && LacksTables(view, i.Name) == "" }
 }

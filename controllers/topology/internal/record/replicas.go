@@ -38,10 +38,11 @@ func Replicas(p *plan.Plan) {
 	}
 	Instances(p)
 	recordLag(p)
+	p.Status.StaleReplicas = p.Names(func(i *snapshot.Instance) bool { return health.Stale(p.View, i) })
 }
 
-// Instances records what does not depend on the replication mode: failed and stopped instances, provisioning and the
-// executed GTID sets.
+// Instances records what does not depend on the replication mode: failed and stopped instances, provisioning, missing
+// tables and the executed GTID sets.
 func Instances(p *plan.Plan) {
 	divergence.RecordWithoutData(p)
 	p.Status.FailedInstances = p.Names(func(i *snapshot.Instance) bool {
@@ -51,7 +52,28 @@ func Instances(p *plan.Plan) {
 	p.Status.StoppedInstances = p.Names(func(i *snapshot.Instance) bool { return health.Stopped(p.View, i) })
 	warnProblems(p)
 	recordProvisioning(p)
+	recordMissingTables(p)
 	recordExecuted(p)
+}
+
+// recordMissingTables records the tables that the primary has found a replica to lack. The record outlasts the primary,
+// because the election of its successor needs it.
+func recordMissingTables(p *plan.Plan) {
+	primary, next := p.Primary(), map[string]api.MissingTables{}
+	compares := primary.Running() && primary.Report.Leads() && !primary.Stopping()
+	for _, name := range p.Status.InstanceNames {
+		missing := p.Status.MissingTables[name]
+		if compares {
+			d := primary.Report.DifferenceOf(name)
+			missing = api.MissingTables{Names: d.Missing, ID: d.LossID}
+		}
+		if missing.ID != "" && name != p.Status.CurrentPrimary {
+			next[name] = missing
+		}
+	}
+	if p.Status.MissingTables = next; len(next) == 0 {
+		p.Status.MissingTables = nil
+	}
 }
 
 func warnBroken(p *plan.Plan, i *snapshot.Instance) {

@@ -57,7 +57,7 @@ func PrimaryStopping(p *plan.Plan) bool {
 	}
 	p.SetOutcome(api.PhaseDegraded, api.ReasonInstancesNotReady, "%s is being stopped, and no replica can take over", i.Name)
 	p.Recheck(time.Second)
-	if to := election.BestReplica(p.View, nil); to != "" && !catchup.DelaysEviction(p, p.Instance(to)) {
+	if to := election.BestReplica(p.View, election.WithAllTables(p.View, nil)); to != "" && !catchup.DelaysEviction(p, p.Instance(to)) {
 		transition.StartSwitchover(p, api.CauseStopping, to, "the primary's Pod is being stopped")
 		p.Event(api.EventSwitchoverStarted, "switching over from %s to %s because the primary's Pod is being stopped", i.Name, to)
 	}

@@ -67,7 +67,7 @@ func TestSwitchoverIsAbortedIfTheGapDoesNotClose(t *testing.T) {
 		d, took := c.wait(time.Hour)
 		g.Expect(took).To(Equal(4 * time.Minute))
 		g.Expect(c.writes).To(BeNumerically("<=", 15))
-		g.Expect(c.events).To(Equal([]string{api.EventSwitchoverWaiting, api.EventSwitchoverAborted}))
+		g.Expect(c.events).To(Equal([]string{api.EventSwitchoverWaiting, api.ReasonReplicasStale, api.EventSwitchoverAborted}))
 		g.Expect(d.Status).To(And(HaveField("TargetPrimary", "c1-1"), HaveField("CatchUp", BeNil()), HaveField("PrimaryTransition", BeNil())))
 		g.Expect(d.Status.Failback != nil).To(Equal(cause != api.CauseAsked), "an automatic switchover pauses")
 		g.Expect(c.decide().Status.CatchUp).To(BeNil())
