@@ -94,6 +94,17 @@ func replicaReportsItsState(t *testing.T, p *pair) {
 			t.Errorf("the last replication heartbeat is %d ms old with one every 2 s", r.HeartbeatAgeMillis)
 		}
 	})
+	t.Run("its own lag figure grows while a client's table lock blocks the applier", func(t *testing.T) {
+		report, err := p.b.DB(t).Conn(ctx)
+		p.Expect(err).NotTo(gomega.HaveOccurred())
+		defer report.Close()
+		p.caughtUp(t, p.a, p.b)
+		p.Expect(report.ExecContext(ctx, "LOCK TABLES app.t READ")).Error().NotTo(gomega.HaveOccurred())
+		p.a.Exec(t, "INSERT INTO app.t (v) VALUES (1)", "INSERT INTO app.t (v) VALUES (2)")
+		p.Eventually(func() *int64 { return state().SecondsBehind }).WithTimeout(waitTimeout).Should(gomega.HaveValue(gomega.BeNumerically(">=", 3)))
+		p.Expect(report.ExecContext(ctx, "UNLOCK TABLES")).Error().NotTo(gomega.HaveOccurred())
+		p.caughtUp(t, p.a, p.b)
+	})
 	t.Run("received transactions are attributed to the source, whatever their UUID", func(t *testing.T) {
 		mysqltest.OnlyMySQL(t, "received set that survives a restart")
 		before := read(t, p.a)

@@ -77,3 +77,9 @@ func TestClusterIsDegradedOnlyWhileEveryReplicaIsStale(t *testing.T) {
 		t.Errorf("a growing lag changed the status at once: %s", next.Status.PhaseReason)
 	}
 }
+
+func TestGrowingLagIsJudgedWhenItReachesTheLimit(t *testing.T) {
+	if after := behind(Healthy(), 2, 20*time.Second).Decide().Recheck; after > 11*time.Second {
+		t.Errorf("20 s behind, the next pass is in %s, want at most 11 s", after)
+	}
+}

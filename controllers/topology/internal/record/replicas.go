@@ -38,7 +38,27 @@ func Replicas(p *plan.Plan) {
 	}
 	Instances(p)
 	recordLag(p)
+	recordStale(p)
+}
+
+// stalePoll is how often a lag above health.StaleLag is judged again.
+const stalePoll = 5 * time.Second
+
+// recordStale lists the stale replicas. A change of lag starts no pass, so it schedules one for when the list may change.
+func recordStale(p *plan.Plan) {
 	p.Status.StaleReplicas = p.Names(func(i *snapshot.Instance) bool { return health.Stale(p.View, i) })
+	if p.Cluster.MaxReadyLag() > 0 {
+		return
+	}
+	for n := range p.Snapshot.Instances {
+		i := &p.Snapshot.Instances[n]
+		switch lag, known := i.Lag(); {
+		case slices.Contains(p.Status.StaleReplicas, i.Name), known && lag > health.StaleLag:
+			p.Recheck(stalePoll)
+		case known && health.RoundLag(p.View, lag) > 0:
+			p.Recheck(health.StaleLag - lag + time.Second)
+		}
+	}
 }
 
 // Instances records what does not depend on the replication mode: failed and stopped instances, provisioning, missing
