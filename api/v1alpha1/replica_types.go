@@ -19,6 +19,10 @@ const AnnotationForcePromotion = "mysql.cnmsql.co/force-promotion"
 // suffix. A promotion does not wait for them, but still for a read-only source and for all of its transactions.
 const AnnotationConfirmIdle = "mysql.cnmsql.co/confirm-idle"
 
+// AnnotationSkipTransaction on a replica cluster names the GTID of a source's account statement that has failed, such as a
+// REVOKE or DROP USER. Replication skips it, and the account keeps its access. The condition ReplicaReady shows the value.
+const AnnotationSkipTransaction = "mysql.cnmsql.co/skip-transaction"
+
 // ReplicaConfiguration makes the Cluster a read-only copy of another server or Cluster.
 type ReplicaConfiguration struct {
 	// Source names the entry of spec.externalClusters to follow. With connectionParameters, the primary replicates from

@@ -35,6 +35,9 @@ func (a annotations) Record(_ context.Context, name, text string) error {
 
 // hostedMigration is a source that looks like a hosted service, and the Cluster's primary.
 type hostedMigration struct {
+	// accepted is the transaction that the user lets replication skip.
+	accepted string
+
 	hostedtest.Fixture
 	from *plainServer
 	to   *mysqltest.Server
@@ -137,7 +140,10 @@ func (m *hostedMigration) follow(t *testing.T) {
 	t.Helper()
 	g, a := gomega.NewWithT(t), m.from.access
 	a.SSLMode = api.SSLRequired
-	m.feed = follower.NewConnection(follower.ConnectionOptions{Server: m.to.SQL, Access: fixedAccess{a}, Clock: clock.Boot{}, Lease: annotations{}, Log: mysqltest.Log(t, "follower")})
+	m.feed = follower.NewConnection(follower.ConnectionOptions{
+		Server: m.to.SQL, Access: fixedAccess{a}, Clock: clock.Boot{}, Lease: annotations{}, Log: mysqltest.Log(t, "follower"),
+		Skip: func() string { return m.accepted },
+	})
 	g.Expect(m.to.SQL.SetSemiSync(t.Context(), false, false, 0)).To(gomega.Succeed())
 	g.Expect(m.feed.Start(t.Context(), follower.StartOptions{})).To(gomega.Succeed())
 	m.writers = append(m.writers, "late")
@@ -170,7 +176,7 @@ func (m *hostedMigration) skip(t *testing.T) {
 		"INSERT INTO mysql.unlogged VALUES (1)", "ALTER TABLE mysql.unlogged ADD v INT", "RENAME TABLE mysql.unlogged TO mysql.renamed",
 		"UPDATE mysql.renamed SET v = 1", "DROP TABLE mysql.renamed", "DROP PROCEDURE mysql.helper",
 		"BEGIN", "INSERT INTO mysql.mixed VALUES (1)", "INSERT INTO app.t VALUES (4)", "COMMIT", "DROP TABLE mysql.mixed", "FLUSH BINARY LOGS",
-		"CREATE USER entra"+foreignPlugin(t), "GRANT SELECT ON app.* TO entra", "ALTER USER agent IDENTIFIED BY 'secret'", "DROP USER iam, agent",
+		"CREATE USER entra"+foreignPlugin(t), "GRANT SELECT ON app.* TO entra", "ALTER USER agent IDENTIFIED BY 'secret'", "DROP USER agent",
 		"ALTER USER shop IDENTIFIED BY 'new'", "INSERT INTO app.t VALUES (5)", "DROP USER entra")
 	want := readSource(t, m.from.access).Executed
 	g.Eventually(func() string {
@@ -179,6 +185,10 @@ func (m *hostedMigration) skip(t *testing.T) {
 	}, waitTimeout, 300*time.Millisecond).Should(gomega.Equal(want.String()), m.feed.LeftOut)
 	expectNamed(t, m.feed.LeftOut(), "entra", "agent", "DROP USER", "unlogged", "mixed", "helper")
 	g.Expect(m.to.Query(t, "SELECT SUM(id) FROM app.v")).To(gomega.Equal("15"))
+	m.stopAtLostAccess(t, "GRANT DELETE ON app.t TO iam", "REVOKE DELETE ON app.t FROM iam")
+	if mysqltest.IsMySQL(t) { // MariaDB drops the accounts that it has.
+		m.stopAtLostAccess(t, "CREATE USER agent", "DROP USER iam, agent")
+	}
 
 	// The Cluster's replicas and its archive read this log.
 	files, err := sqlconn.Rows(ctx, m.to.DB(t), "SHOW BINARY LOGS")
@@ -193,6 +203,29 @@ func (m *hostedMigration) skip(t *testing.T) {
 		g.Expect(log).To(gomega.ContainSubstring(fmt.Sprint(prefix, n)))
 	}
 	g.Expect(log).NotTo(gomega.ContainSubstring("entra"))
+}
+
+// stopAtLostAccess makes the source take access away in a statement that fails on the copy.
+func (m *hostedMigration) stopAtLostAccess(t *testing.T, unlogged, statement string) {
+	t.Helper()
+	g, ctx, before := gomega.NewWithT(t), t.Context(), read(t, m.to).Executed.String()
+	m.from.exec(t, "SET sql_log_bin = 0", unlogged, "SET sql_log_bin = 1", statement)
+	var message string
+	g.Eventually(func() string {
+		m.restartIfFailed(ctx, t)
+		if c, err := m.feed.Observe(ctx); err == nil && c.Problem != nil {
+			message = c.Problem.Message
+		}
+		return message
+	}, waitTimeout, 100*time.Millisecond).Should(gomega.ContainSubstring(api.AnnotationSkipTransaction+"="), statement)
+	g.Expect(read(t, m.to).Executed.String()).To(gomega.Equal(before))
+
+	_, value, _ := strings.Cut(message, api.AnnotationSkipTransaction+"=")
+	m.accepted, _, _ = strings.Cut(value, ",")
+	g.Eventually(func() string {
+		m.restartIfFailed(ctx, t)
+		return read(t, m.to).Executed.String()
+	}, waitTimeout, 100*time.Millisecond).Should(gomega.Equal(readSource(t, m.from.access).Executed.String()))
 }
 
 func (m *hostedMigration) stopAtData(t *testing.T) {

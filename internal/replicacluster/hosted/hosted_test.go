@@ -2,6 +2,7 @@ package hosted
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -28,6 +29,29 @@ func TestANameAloneDoesNotMakeAnAccountTheProviders(t *testing.T) {
 	} {
 		if got := Detect([]Account{tc.beside, tc.account}).Owner(tc.account); got != tc.want {
 			t.Errorf("%s beside %s: owner %d, want %d", tc.account, tc.beside, got, tc.want)
+		}
+	}
+}
+
+func TestWhichStatementsRestrictAnAccount(t *testing.T) {
+	for statement, want := range map[string]bool{
+		"use `app`; REVOKE SELECT, INSERT ON `app`.* FROM 'bob'@'%'":     true,
+		"revoke all privileges, grant option from alice, bob":            true,
+		"DROP USER IF EXISTS alice@localhost,`bob`@`%`":                  true,
+		`ALTER USER 'alice'@'%' IDENTIFIED BY 'a\'', 'bob' ACCOUNT LOCK`: true,
+		"SET PASSWORD FOR 'bob'@'%'='x'":                                 true,
+		"RENAME USER bob TO alice":                                       true,
+		"DROP USER CURRENT_USER()":                                       true,
+		"DROP USER alice@10.0.0.1":                                       true,
+		"REVOKE SELECT ON bob.* FROM alice":                              false,
+		"ALTER USER 'rdsadmin'@'localhost' IDENTIFIED BY 'x, bob'":       false,
+		"DROP USER bob@localhost":                                        false,
+		"GRANT SELECT ON app.* TO bob":                                   false,
+	} {
+		var got Transaction
+		got.Add("Query", statement)
+		if slices.ContainsFunc(got.Restricts, func(a Account) bool { return a.MayBe("bob", "%") }) != want {
+			t.Errorf("%s restricts %v, want bob@%% among them: %t", statement, got.Restricts, want)
 		}
 	}
 }

@@ -12,6 +12,8 @@ import (
 type Transaction struct {
 	// Statement is its account statement, without credentials.
 	Statement string
+	// Restricts are the accounts and roles from which that statement may take a privilege, a password or the login.
+	Restricts []Account
 	// Tables are the added tables that it writes to. Objects has those, and what it defines in the schema mysql.
 	Tables, Objects []string
 	// Data is true if it may change anything else.
@@ -77,6 +79,7 @@ func (t *Transaction) query(info string) {
 		s.defaultSchema, _ = s.TakeName()
 		s.Take(";")
 	}
+	t.Restricts = append(t.Restricts, restricted(*s.Reader)...)
 	switch start := s.Start; {
 	case s.Take("BEGIN"):
 		t.begun = true

@@ -68,9 +68,10 @@ func TestAnotherTimeZoneBlocksUntilOneIsChosen(t *testing.T) {
 		{source: zone{name: "+09:00", offsets: tokyo}, parameter: "+00:00", warnings: 1},
 		{source: zone{name: "+09:00", offsets: tokyo}, parameter: "Asia/Tokyo"},
 		{source: zone{name: "-03:30", offsets: stJohns}, parameter: "-3:30"},
-		{source: zone{name: systemZone, offsets: london}, blocking: 1, warnings: 1},
+		{source: zone{name: systemZone, offsets: london}, blocking: 2},
 		{source: zone{name: systemZone, offsets: london}, tz: "Europe/London"},
-		{source: zone{name: systemZone, offsets: tokyo}, parameter: "+09:00", warnings: 1},
+		{source: zone{name: systemZone, offsets: tokyo}, parameter: "+09:00", blocking: 1},
+		{source: zone{name: systemZone, offsets: tokyo}, parameter: "+09:00", tz: "UTC", warnings: 1},
 		{source: zone{name: systemZone, offsets: tokyo}, tz: "JST-9"},
 		{source: zone{name: systemZone, offsets: stJohns}, tz: zone{offsets: stJohns}.asTZ()},
 	} {

@@ -96,9 +96,11 @@ func zoneProblems(source zone, want Requirements) (list problems) {
 		list[0].Warning = own.zone.explicit || own.systemZone.explicit || want.Seed == ""
 	}
 	if source.name == systemZone && !source.is(system) {
-		list = append(list, warn(api.ReasonSourceSettings, "The source has time_zone SYSTEM (%s), which means %s in the Cluster. "+
+		shifted := one(api.ReasonSourceSettings, "The source has time_zone SYSTEM (%s), which means %s in the Cluster. "+
 			"Its existing events, and a replicated ALTER TABLE that converts or fills a TIMESTAMP or DATETIME column, would be shifted. "+
-			"Add to spec.env: {name: TZ, value: %q}.", source.abbreviation, system, source.asTZ())...)
+			"Add to spec.env: {name: TZ, value: %q}. To accept the difference, set TZ to the zone that you want.", source.abbreviation, system, source.asTZ())
+		shifted[0].Warning = own.systemZone.explicit || want.Seed == ""
+		list = append(list, shifted...)
 	}
 	return list
 }

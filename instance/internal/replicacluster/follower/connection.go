@@ -59,6 +59,8 @@ type ConnectionOptions struct {
 	DataDir, MemoryDir string
 	// Lease passes that record on to the next primary. It may be nil.
 	Lease Lease
+	// Skip returns the value of api.AnnotationSkipTransaction. It may be nil.
+	Skip func() string
 	// Promotion, Claim and Passwords serve a cutover. Each may be nil.
 	Promotion func() Promotion
 	Claim     *Claim
@@ -87,6 +89,8 @@ type Connection struct {
 	unconnected clock.Since
 	// sourceExecuted is from the last successful read.
 	sourceExecuted gtid.Set
+	// unaccepted describes the failed transaction that only the user may skip, or is nil.
+	unaccepted *protocol.SourceProblem
 }
 
 // NewConnection returns a Connection without connecting.
@@ -168,6 +172,9 @@ func (c *Connection) Observe(ctx context.Context) (*role.Channel, error) {
 	defer c.mu.Unlock()
 	s.Outdated = known && a.Version != c.configured
 	s.Problem, s.ApplierFailed = c.sql.problemOf(s), s.applier.errno != 0
+	if s.ApplierFailed && c.unaccepted != nil {
+		s.Problem = c.unaccepted
+	}
 	c.refused.Store(!s.Outdated && s.Problem != nil && s.Problem.Reason == api.ReasonSourceDiverged)
 	if c.unconnected.Track(s.Receiving && !s.Connected, c.o.Clock.Now()) >= connectBound && s.Problem == nil {
 		s.Problem = problem(api.ReasonSourceUnreachable, "The receiver has no connection to the source. It reconnects once the source responds.")

@@ -8,9 +8,12 @@ import (
 	"strings"
 	"time"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/replicacluster/hosted"
 	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 )
@@ -45,6 +48,7 @@ var lastingErrors = []uint16{
 
 // Start implements Feed. It first skips the transaction at which the applier has stopped, if that changes only accounts
 // or what a provider keeps in the schema mysql. Such failures come in series, as CREATE USER and its grants do.
+// It does not skip a statement that restricts an existing account until the user accepts that.
 func (c *Connection) Start(ctx context.Context, o StartOptions) error {
 	if err := c.filterAbsentTables(ctx); err != nil {
 		c.o.Log.Error(err, "cannot list the source's tables in the schema mysql")
@@ -77,6 +81,12 @@ func (c *Connection) failsSoon(ctx context.Context) bool {
 func (c *Connection) skipFailed(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, mysql.DefaultTimeout)
 	defer cancel()
+	var unaccepted *protocol.SourceProblem
+	defer func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.unaccepted = unaccepted
+	}()
 	s, err := c.status(ctx)
 	if s == nil || s.Applying || s.applier.errno == 0 {
 		return false, err
@@ -91,6 +101,9 @@ func (c *Connection) skipFailed(ctx context.Context) (bool, error) {
 	if len(t.Tables) == 0 && !t.Skippable() {
 		return false, nil
 	}
+	if unaccepted, err = c.leavesAccess(ctx, t); unaccepted != nil || err != nil {
+		return false, err
+	}
 	if err := c.noteLeftOut(ctx, t.describe()); err != nil {
 		return false, err
 	}
@@ -104,6 +117,28 @@ func (c *Connection) skipFailed(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// leavesAccess returns a problem if skipping a transaction would leave an account of this server with access that the
+// source has taken away, unless the user has accepted that.
+func (c *Connection) leavesAccess(ctx context.Context, t failedTransaction) (*protocol.SourceProblem, error) {
+	accepted := c.o.Skip != nil && c.o.Skip() == t.id.String()
+	if len(t.Restricts) == 0 || accepted {
+		return nil, nil
+	}
+	accounts, err := mysql.NamedRows(ctx, c.o.Server, "SELECT User AS name, Host AS host FROM mysql.user")
+	if err != nil {
+		return nil, fmt.Errorf("listing the accounts: %w", err)
+	}
+	exists := func(a hosted.Account) bool {
+		return slices.ContainsFunc(accounts, func(row map[string]string) bool { return a.MayBe(row["name"], row["host"]) })
+	}
+	if !slices.ContainsFunc(t.Restricts, exists) {
+		return nil, nil
+	}
+	return problem(api.ReasonSourceReplicationFailed, "Replication stopped, because this statement failed with error %d: %.300s. Without it, the account "+
+		"keeps its access here. To skip it, annotate the Cluster with %s=%s, and correct the account after the promotion.",
+		t.errno, t.Statement, api.AnnotationSkipTransaction, t.id), nil
 }
 
 // applyFiltered applies the user's rows of a MariaDB transaction that also has a provider's. The filter cannot stay,

@@ -28,7 +28,7 @@ func (s *Subsystem) NewFollower() *follower.Follower {
 		Server: s.Server.SQL, Access: s.SourceAccess, Clock: clock.Boot{}, Log: s.Log.WithName("source"),
 		Self: s.replicaSelf, Final: s.finalGTIDSet,
 		LossFile: filepath.Join(s.Layout.State, "source-loss.json"), Lease: primaryLease{s.Lease, s.Cluster},
-		Promotion: s.promotion, Claim: s.writer.Claim, Passwords: s.SourceAccess,
+		Skip: s.transactionToSkip, Promotion: s.promotion, Claim: s.writer.Claim, Passwords: s.SourceAccess,
 	})
 	return follower.New(follower.Options{
 		Server: s.Server.SQL, Feeds: []follower.Feed{connection, s.ArchiveFeed},
@@ -79,6 +79,13 @@ func (s *Subsystem) finalGTIDSet() gtid.Set {
 		return role.ReplicaIntentOf(c).Final
 	}
 	return gtid.Set{}
+}
+
+func (s *Subsystem) transactionToSkip() string {
+	if c := s.Cluster(); c != nil {
+		return c.Annotations[api.AnnotationSkipTransaction]
+	}
+	return ""
 }
 
 func (s *Subsystem) promotion() follower.Promotion {
