@@ -48,6 +48,7 @@ func TestAClusterIsUpgradedThroughEverySeries(t *testing.T) {
 	primary.inOneSession("CREATE TABLE app.kept (id INT PRIMARY KEY AUTO_INCREMENT, v VARCHAR(40) DEFAULT 'text', at DATETIME(6) DEFAULT NOW(6))")
 	c.api.Change(func(o *api.Cluster) {
 		o.Status.InstanceNames = []string{"c-1", "c-2"}
+		o.Spec.PrimaryUpdateStrategy = api.UpdateUnsupervised
 		enableSemiSync(&o.Spec)
 	})
 	replica := c.start(2)
@@ -105,6 +106,12 @@ func (c *cluster) upgrade(old *member, root string, primary *member) *member {
 	g.Expect(m.supervisor.State().Pid).To(BeZero())
 	held.Release()
 
+	m.refusesItsData("no rollout asks for that")
+	image, err := m.configuration.Configurer.ImageServer(c.t.Context())
+	c.must(err)
+	c.api.Change(func(o *api.Cluster) {
+		o.Status.Rollout = &api.RolloutStatus{Version: image.Version.String() + "-" + image.Dialect().Name, Instances: []string{m.Instance}}
+	})
 	r := m.await("a replica", upgradeWithin, acknowledging(primary.Instance))
 	after, err := provision.ReadState(layout.State)
 	c.must(err)

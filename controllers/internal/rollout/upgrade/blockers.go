@@ -104,15 +104,21 @@ func (c change) preparedXA() (reason, message string) {
 }
 
 func (c change) backupMissing() (reason, message string) {
-	if !c.Cluster.BackupBeforeUpgrade() || slices.ContainsFunc(c.Backups, c.protects) {
+	if !c.Cluster.BackupBeforeUpgrade() || slices.ContainsFunc(c.Backups, c.confirms) {
 		return "", ""
 	}
 	remedy := "run kubectl cnmsql backup " + c.Cluster.Name
 	if !c.Cluster.BackupStore().IsSet() {
 		remedy = "the Cluster has no backup store, so configure spec.backup and " + remedy
 	}
-	return api.ReasonBackupRequired, fmt.Sprintf("only a restore can undo the upgrade from %s to %s, so it waits for a Backup that is newer "+
-		"than the change: %s, or set spec.upgrade.backupBeforeUpgrade: false", series(c.stable), series(c.target), remedy)
+	return api.ReasonBackupRequired, fmt.Sprintf("only a restore can undo the upgrade from %s to %s, so it waits for you to take a Backup after "+
+		"the change: %s, or set spec.upgrade.backupBeforeUpgrade: false", series(c.stable), series(c.target), remedy)
+}
+
+// confirms reports whether a Backup lets the upgrade start. Only the user's own does: the upgrade cannot be undone, so no
+// schedule may choose its moment.
+func (c change) confirms(b api.Backup) bool {
+	return b.Labels[api.LabelScheduledBackup] == "" && b.Labels[api.LabelAutomaticBackup] == "" && c.protects(b)
 }
 
 // protects reports whether a Backup's copy ended after the change. One that is requested right after the edit can start

@@ -120,6 +120,8 @@ func TestBlockersNameTheirCause(t *testing.T) {
 		{"an older backup", []change{func(in *Input) { in.FirstSeen = changedAt.Add(time.Second) }}, api.ReasonBackupRequired, ""},
 		{"a copy that ended before the edit was seen", []change{seenAfter(9 * time.Second)}, api.ReasonBackupRequired, ""},
 		{"a copy that only started before that", []change{seenAfter(time.Second)}, "", ""},
+		{"a scheduled backup", []change{func(in *Input) { in.Backups[0].Labels = map[string]string{api.LabelScheduledBackup: "daily"} }}, api.ReasonBackupRequired, ""},
+		{"an automatic backup", []change{func(in *Input) { in.Backups[0].Labels = map[string]string{api.LabelAutomaticBackup: "uid"} }}, api.ReasonBackupRequired, ""},
 		{"a failed backup", []change{func(in *Input) { in.Backups[0].Status.Phase = api.BackupFailed }}, api.ReasonBackupRequired, ""},
 		{"a deleted backup", []change{func(in *Input) { in.Backups[0].DeletionTimestamp = &metav1.Time{} }}, api.ReasonBackupRequired, ""},
 		{"another Cluster's backup", []change{func(in *Input) { in.Backups[0].Spec.Cluster.Name = "d" }}, api.ReasonBackupRequired, ""},

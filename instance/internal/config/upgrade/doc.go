@@ -5,6 +5,7 @@
 //
 //   - The recorded version is that of a server that has accepted connections on the data. A server that fails earlier,
 //     on an option for example, therefore does not prevent a return to the previous image.
+//   - Data gets another series only if the Cluster expects that, whatever the image's tag has come to mean.
 //   - Data without a recorded version is not checked. mysqld has its own check.
 //   - Nothing is read from the server unless a rollout is open, and a report never waits for a reading.
 package upgrade

@@ -16,6 +16,8 @@ import (
 type Guard struct {
 	// StateDir returns the directory of the state file.
 	StateDir func() string
+	// Expected reports whether the data may be upgraded to a server of another series.
+	Expected func(flavor.Server) bool
 	Log      logr.Logger
 
 	recorded atomic.Pointer[string]
@@ -36,8 +38,14 @@ func (g *Guard) BeforeStart(server flavor.Server) error {
 		return err
 	}
 	g.recorded.Store(&state.ServerVersion)
-	if data, unknown := flavor.Detect(state.ServerVersion); unknown == nil && server.OnDataOf(data) != "" {
+	switch data, unknown := flavor.Detect(state.ServerVersion); {
+	case unknown != nil:
+	case server.OnDataOf(data) != "":
 		return fmt.Errorf("the image cannot start on this volume: %s; or, for a replica, re-clone it with kubectl cnmsql reinit", server.OnDataOf(data))
+	case !server.Version.ClonesFrom(data.Version) && !g.Expected(server):
+		return fmt.Errorf("the image has %s %s, which would upgrade the data of %s for good, and no rollout asks for that: "+
+			"set spec.imageName to an image of %d.%d; to upgrade, change it once the Cluster is Ready",
+			server.Dialect().Name, server.Version, data.Version, data.Version.Major, data.Version.Minor)
 	}
 	return nil
 }

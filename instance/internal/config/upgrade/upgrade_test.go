@@ -13,6 +13,7 @@ import (
 	"github.com/go-logr/logr"
 	. "github.com/onsi/gomega"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/protocol"
@@ -23,7 +24,7 @@ func guardedVolume(t *testing.T, dir string, stage volume.Stage, more string) *G
 	t.Helper()
 	state := fmt.Sprintf(`{"clusterUID":"u","instance":"c-1","state":%q,"since":"2026-01-02T03:04:05Z"%s}`, stage, more)
 	NewWithT(t).Expect(os.WriteFile(filepath.Join(dir, "state.json"), []byte(state), 0o600)).To(Succeed())
-	return &Guard{StateDir: func() string { return dir }, Log: logr.Discard()}
+	return &Guard{StateDir: func() string { return dir }, Expected: func(flavor.Server) bool { return true }, Log: logr.Discard()}
 }
 
 func server(t *testing.T, version string) flavor.Server {
@@ -48,6 +49,42 @@ func TestServerDoesNotStartOnIncompatibleData(t *testing.T) {
 		err := guard.BeforeStart(server(t, tc.image))
 		if (err == nil) != (tc.refusal == "") || err != nil && !strings.Contains(err.Error(), tc.refusal) || guard.DataVersion() != tc.data {
 			t.Errorf("%+v: error %v, data version %q", tc, err, guard.DataVersion())
+		}
+	}
+}
+
+func TestSeriesChangesOnlyIfTheClusterExpectsIt(t *testing.T) {
+	for _, versions := range [][3]string{{"8.4.2-MySQL", "9.7.4", "mysql:9.7"}, {"10.11.14-MariaDB", "11.8.3-MariaDB", "mariadb:11.8"}} {
+		data, image, tag := versions[0], versions[1], versions[2]
+		rollout := func(version, instance string) func(*api.Cluster) {
+			return func(c *api.Cluster) {
+				c.Status.Rollout = &api.RolloutStatus{Version: version, Instances: []string{instance}}
+			}
+		}
+		for _, tc := range []struct {
+			name   string
+			starts bool
+			change func(*api.Cluster)
+		}{
+			{"the tag has moved", false, func(*api.Cluster) {}},
+			{"the tag has moved in a rollout of a parameter", false, rollout("", "c-1")},
+			{"the tag has moved, and updates are manual", false, func(c *api.Cluster) { c.Spec.PrimaryUpdateStrategy = api.UpdateManual }},
+			{"the spec names the series, and no rollout has begun", false, func(c *api.Cluster) { c.Spec.ImageName = tag }},
+			{"the rollout is at another instance", false, rollout(image, "c-2")},
+			{"the rollout is at this instance", true, rollout(image, "c-1")},
+			{"the primary is upgraded", true, func(c *api.Cluster) { c.Status.ServerVersion = image }},
+			{"the spec names the series, and updates are manual", true, func(c *api.Cluster) {
+				c.Spec.ImageName, c.Spec.PrimaryUpdateStrategy = tag, api.UpdateManual
+			}},
+		} {
+			c := &api.Cluster{}
+			c.Spec.ImageName, c.Spec.PrimaryUpdateStrategy, c.Status.ServerVersion = "mysql:lts", api.UpdateUnsupervised, data
+			tc.change(c)
+			guard := guardedVolume(t, t.TempDir(), volume.Complete, fmt.Sprintf(`,"serverVersion":%q`, data))
+			guard.Expected = func(s flavor.Server) bool { return Expected(c, "c-1", s) }
+			if err := guard.BeforeStart(server(t, image)); (err == nil) != tc.starts {
+				t.Errorf("%s on %s, when %s: got %v, want a start: %t", image, data, tc.name, err, tc.starts)
+			}
 		}
 	}
 }

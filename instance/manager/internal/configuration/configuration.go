@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/config"
 	"cnmsql.co/operator/instance/internal/config/drift"
 	"cnmsql.co/operator/instance/internal/config/upgrade"
@@ -54,7 +55,10 @@ func New(o Options) *Subsystem {
 	// time zone tables, while the Configurer reports its outcome and the loader sets time_zone through it.
 	s.Configurer.Reloader = s.newReloader()
 	s.bufferPool = s.newBufferPoolKeeper()
-	s.versions = &upgrade.Guard{StateDir: func() string { return o.Layout.State }, Log: o.Log.WithName("upgrade")}
+	s.versions = &upgrade.Guard{
+		StateDir: func() string { return o.Layout.State }, Log: o.Log.WithName("upgrade"),
+		Expected: func(image flavor.Server) bool { return upgrade.Expected(o.Cluster(), o.Instance, image) },
+	}
 	s.inspector, s.tables = s.newInspector(), s.newTableOpener()
 	return s
 }
