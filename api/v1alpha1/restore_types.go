@@ -82,7 +82,7 @@ type RestoreSpec struct {
 	BackupReference `json:",inline"`
 
 	// RecoveryTarget is the point to restore; {} is the latest. Default: the backup that backup or backupID names, else
-	// the latest point.
+	// the latest point. To replace tables with the latest point of the Cluster's own archive, write {}.
 	// +optional
 	RecoveryTarget *RecoveryTarget `json:"recoveryTarget,omitempty"`
 	// Databases are restored whole. Set databases, tables or both.
@@ -105,6 +105,10 @@ type RestoreSpec struct {
 	// back. It needs replace, and excludes tables and into.
 	// +optional
 	Exact bool `json:"exact,omitempty"`
+	// SkipUnsupported restores the databases without the tables that cannot be copied exactly, such as system-versioned
+	// ones. Default: false, which fails the Restore before it changes anything. It excludes exact.
+	// +optional
+	SkipUnsupported bool `json:"skipUnsupported,omitempty"`
 	// JobTemplate overrides the Cluster's spec.backup.jobTemplate, field by field.
 	// +optional
 	JobTemplate *JobTemplate `json:"jobTemplate,omitempty"`

@@ -15,6 +15,6 @@ const (
 	ReasonPreparedTransactions = "PreparedTransactions"
 	// ReasonIncompatibleSchema: tables, views, stored programs or accounts do not work on the new series.
 	ReasonIncompatibleSchema = "IncompatibleSchema"
-	// ReasonBackupRequired: a change of series is waiting for a Backup that is newer than the change.
+	// ReasonBackupRequired: a change of series is waiting for you to take a Backup; a scheduled one does not count.
 	ReasonBackupRequired = "BackupRequired"
 )

@@ -7,6 +7,9 @@ import (
 	"testing"
 )
 
+// LocalStorageClass is the lab's default class.
+const LocalStorageClass = "local-path"
+
 // The classes that InstallCSI installs; see e2e/lab/manifests/csi.yaml. The lab's default class cannot snapshot or expand.
 const (
 	// CSIDriver is the driver of these classes.

@@ -22,7 +22,7 @@ func TestASnapshotBackupUnderLoadRecoversToAPointInTime(t *testing.T) {
 	bucket := newBucket(t, namespace, "snapshot")
 	source := newCluster("snap", 2)
 	source.Spec.Storage = api.StorageConfiguration{Size: resource.MustParse("1Gi"), StorageClass: new(framework.CSIStorageClass)}
-	source.Spec.BinlogStorage = &api.StorageConfiguration{Size: resource.MustParse("1Gi")}
+	source.Spec.BinlogStorage = &api.StorageConfiguration{Size: resource.MustParse("1Gi"), StorageClass: new(framework.LocalStorageClass)}
 	source.Spec.Backup = framework.Archiving(bucket.Store())
 	source.Spec.Backup.ReclaimPolicy = api.ReclaimDelete
 	key := create(t, e, source)

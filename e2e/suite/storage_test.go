@@ -27,7 +27,7 @@ func TestVolumesGrow(t *testing.T) {
 	e := environment(t)
 	c := newCluster("grow", 2)
 	c.Spec.Storage.StorageClass = new(storageExpandableClass(t, e))
-	c.Spec.BinlogStorage = &api.StorageConfiguration{Size: resource.MustParse("1Gi")}
+	c.Spec.BinlogStorage = &api.StorageConfiguration{Size: resource.MustParse("1Gi"), StorageClass: new(framework.LocalStorageClass)}
 	key := create(t, e, c)
 	ready(t, e, key)
 	_ = t.Run("online", func(t *testing.T) { storageGrowsOnline(t, e, key) }) &&

@@ -121,7 +121,8 @@ var (
 	}
 	absentDataClass = wrongSpec{
 		name: "no such class for data", fields: "storage.storageClass",
-		wrong: `storage: {storageClass: absent}`, right: `storage: {storageClass: null}`,
+		wrong: `storage: {storageClass: absent}, binlogStorage: {storageClass: local-path}`,
+		right: `storage: {storageClass: null}, binlogStorage: {storageClass: null}`,
 	}
 	absentBinlogClass = wrongSpec{
 		name: "no such class for binary logs", fields: "binlogStorage.storageClass",

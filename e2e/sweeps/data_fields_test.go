@@ -48,6 +48,7 @@ func dataFieldsWithoutCase() map[specField]string {
 		{"Cluster.bootstrap.initdb.import", "allowWritableSource", works},
 		{"Cluster.replica", "self", "any name works while following; only a handover compares it, with the spec of a second Cluster"},
 		{"Cluster.replica", "minApplyDelay", works},
+		{"Restore", "skipUnsupported", "admission refuses it with exact, and it only turns a refusal of the Job into a warning"},
 		{"Restore", "exact", "admission refuses its wrong combinations, and TestExactRestoreOnRealServers has the Job's refusals"},
 		{"Backup", "online reclaimPolicy type", works},
 		{"Backup", "target", "both values work, except for a snapshot that would block the primary, which fails at once as a wrong method does"},

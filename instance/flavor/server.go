@@ -3,6 +3,7 @@ package flavor
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -156,6 +157,17 @@ func ForSeries(f Flavor, series string) (Server, error) {
 func DialectOfImage(image string) *Dialect {
 	d, _ := splitImage(image)
 	return d
+}
+
+// movingTag matches the tags that the known repositories move from one series to the next: none, a release channel, a
+// base system, or a major version alone.
+var movingTag = regexp.MustCompile(`^(|latest|lts|innovation|oracle\w*|debian|bookworm|jammy|noble|ubi\d*|centos|(ps-)?\d{1,2})(-\D.*)?$`)
+
+// ChangesSeries reports whether the name of an image can come to mean another series. It is false for a digest, and for an
+// unknown repository.
+func ChangesSeries(image string) bool {
+	d, tag := splitImage(image)
+	return d != nil && !strings.Contains(image, "@") && movingTag.MatchString(tag)
 }
 
 func splitImage(image string) (d *Dialect, tag string) {

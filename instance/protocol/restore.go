@@ -49,6 +49,8 @@ type RestoreJob struct {
 	Into      string      `json:"into,omitempty"`
 	Replace   bool        `json:"replace,omitempty"`
 	Exact     bool        `json:"exact,omitempty"`
+	// SkipUnsupported leaves out the tables of Databases that cannot be copied, instead of failing.
+	SkipUnsupported bool `json:"skipUnsupported,omitempty"`
 
 	Cluster ClusterLogin `json:"cluster"`
 }

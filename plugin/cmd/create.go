@@ -110,7 +110,7 @@ func (s scaffold) cluster(name string) (*api.Cluster, error) {
 	if err := s.quantities(c); err != nil {
 		return nil, err
 	}
-	if errs := validate.Cluster(c); len(errs) > 0 {
+	if errs := validate.Create(c); len(errs) > 0 {
 		return nil, fmt.Errorf("the Cluster is invalid: %w", errs.ToAggregate())
 	}
 	return c, nil

@@ -36,7 +36,7 @@ func recoveredCluster(source *api.Cluster, name string, recovery api.RecoveryCon
 		growTo(&s.Storage, grown.Size)
 		growTo(s.BinlogStorage, grown.BinlogSize)
 	}
-	if errs := validate.Cluster(c); len(errs) > 0 {
+	if errs := validate.Create(c); len(errs) > 0 {
 		return nil, nil, fmt.Errorf("the new Cluster would be refused: %w", errs.ToAggregate())
 	}
 	return c, notes, nil

@@ -24,11 +24,11 @@ import (
 type restoration struct {
 	waiting
 	// spec has the flags that need no parsing.
-	spec               api.RestoreSpec
-	target             api.RecoveryTarget
-	tables, databases  []string
-	into, backup, name string
-	dryRun, yes        bool
+	spec                api.RestoreSpec
+	target              api.RecoveryTarget
+	tables, databases   []string
+	into, backup, name  string
+	latest, dryRun, yes bool
 }
 
 func restoreCommand(o Options) *cobra.Command {
@@ -37,7 +37,7 @@ func restoreCommand(o Options) *cobra.Command {
 		Use:   "restore [CLUSTER]",
 		Short: "Load tables or databases from a backup into a running Cluster",
 		Long: "Load tables into the primary as they were at a point in time, by default the latest. This creates a Restore object. " +
-			"If a table still exists, pass --into or --replace. Put a name with a dot or a comma in backquotes.",
+			"If a table still exists, pass --into, or --replace and a target. Put a name with a dot or a comma in backquotes.",
 		Example: "  kubectl cnmsql restore demo --tables app.orders --into app_restored --wait\n" +
 			"  kubectl cnmsql restore demo --databases app --target-immediate --replace --exact",
 		Args:              arguments(0, 1),
@@ -48,21 +48,26 @@ func restoreCommand(o Options) *cobra.Command {
 	f.StringArrayVar(&r.tables, "tables", nil, "DATABASE.TABLE, separated by commas")
 	f.StringArrayVar(&r.databases, "databases", nil, "whole databases, separated by commas")
 	f.StringVar(&r.into, "into", "", "load into this database")
-	f.BoolVar(&r.spec.Replace, "replace", false, "replace existing tables, and keep the old ones")
+	f.BoolVar(&r.spec.Replace, "replace", false, "replace tables, and keep the old ones")
 	f.BoolVar(&r.spec.Exact, "exact", false, "with --replace: move newer tables aside too, and restore views, routines, events and counters")
+	f.BoolVar(&r.spec.SkipUnsupported, "skip-unsupported", false, "skip tables that cannot be copied")
 	f.StringVar(&r.target.TargetTime, "target-time", "", "stop after this RFC 3339 time")
 	f.StringVar(&r.target.TargetGTID, "target-gtid", "", "stop once this GTID set is applied")
 	f.StringVar(&r.target.TargetBeforeGTID, "target-before-gtid", "", "stop just before this transaction")
 	f.BoolVar(&r.target.TargetImmediate, "target-immediate", false, "restore the base backup only")
+	f.BoolVar(&r.latest, "target-latest", false, "restore the latest archived state")
 	f.StringVar(&r.backup, "backup", "", "the Backup to start from; without a target, restore its data")
 	f.StringVar(&r.spec.BackupID, "backup-id", "", "like --backup, for a backup in the store")
 	f.StringVar(&r.spec.ArchiveID, "archive-id", "", "the archive of an earlier Cluster")
 	f.StringVar(&r.spec.Source, "source", "", "read this entry of spec.externalClusters")
-	f.StringVar(&r.name, "name", "", "the Restore's name (default: the Cluster's name and the time)")
-	f.BoolVar(&r.dryRun, "dry-run", false, "print the plan and the manifest; create nothing")
+	f.StringVar(&r.name, "name", "", "the Restore's name (default: generated)")
+	f.BoolVar(&r.dryRun, "dry-run", false, "only print the plan and the manifest")
 	f.BoolVarP(&r.yes, "yes", "y", false, "do not ask for confirmation of --replace")
 	r.flags(cmd, "the tables are back, and show the progress", api.DefaultJobDeadline)
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "wait")
+	for _, other := range []string{"target-time", "target-gtid", "target-before-gtid", "target-immediate"} {
+		cmd.MarkFlagsMutuallyExclusive("target-latest", other)
+	}
 	return cmd
 }
 
@@ -95,7 +100,7 @@ func (r *restoration) parse(o Options) error {
 	if r.backup != "" {
 		r.spec.Backup = &corev1.LocalObjectReference{Name: r.backup}
 	}
-	if r.target != (api.RecoveryTarget{}) {
+	if r.latest || r.target != (api.RecoveryTarget{}) {
 		r.spec.RecoveryTarget = &r.target
 	}
 	target, err := validate.RestoreTarget(&r.spec)
@@ -147,7 +152,7 @@ func (r *restoration) run(cmd *cobra.Command, o Options, name string) error {
 // refuseRestore returns what would make the Restore fail, or wait for longer than its user expects.
 func refuseRestore(ctx context.Context, c client.Reader, restore *api.Restore, cluster *api.Cluster) error {
 	spec := &restore.Spec
-	if errs := slices.Concat(validate.Restore(restore), validate.RestoreInto(restore, cluster)); len(errs) > 0 {
+	if errs := slices.Concat(validate.CreateRestore(restore), validate.RestoreInto(restore, cluster)); len(errs) > 0 {
 		return fmt.Errorf("the Restore would be refused: %w", errs.ToAggregate())
 	}
 	switch {
@@ -219,7 +224,7 @@ func (r *restoration) create(ctx context.Context, o Options, c client.Client, re
 	}
 	// An older CRD would silently drop a field such as exact.
 	switch err := c.Create(ctx, restore, fieldOwner, client.FieldValidation(metav1.FieldValidationStrict)); {
-	case meta.IsNoMatchError(err), apierrors.IsNotFound(err), apierrors.IsBadRequest(err) && r.spec.Exact:
+	case meta.IsNoMatchError(err), apierrors.IsNotFound(err), apierrors.IsBadRequest(err) && (r.spec.Exact || r.spec.SkipUnsupported):
 		return fmt.Errorf("creating the Restore: %w; apply the CRDs of this release", err)
 	case apierrors.IsAlreadyExists(err):
 		return fmt.Errorf("the Restore %s already exists, and each runs once: choose another --name", restore.Name)

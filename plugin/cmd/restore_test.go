@@ -46,15 +46,16 @@ func TestRestoreDryRunPrintsThePlanAndTheManifest(t *testing.T) {
 
 func TestBadRestoreArgumentsAreRefused(t *testing.T) {
 	for line, part := range map[string]string{
-		"":                                    "--tables or --databases",
-		"--tables orders":                     "DATABASE.TABLE",
-		"--databases mysql":                   "spec.databases[0]",
-		"--databases app --into a.b":          "--into",
-		"--databases app --replace":           "--yes",
-		"--databases app --exact":             "spec.replace",
-		"--databases app --backup none":       "--backup none",
-		"--databases app --source none":       "--source none",
-		"--databases app --target-gtid 0-1-5": "spec.recoveryTarget",
+		"":                           "--tables or --databases",
+		"--tables orders":            "DATABASE.TABLE",
+		"--databases mysql":          "spec.databases[0]",
+		"--databases app --into a.b": "--into",
+		"--databases app --replace":  "--target-latest",
+		"--databases app --replace --target-latest":          "--yes",
+		"--databases app --exact":                            "spec.replace",
+		"--databases app --backup none":                      "--backup none",
+		"--databases app --source none":                      "--source none",
+		"--databases app --target-gtid 0-1-5":                "spec.recoveryTarget",
 		"--databases app --target-time 2036-01-01T00:00:00Z": "in the future",
 	} {
 		_, err := newBackupWorld(t, storedCluster()).line("restore c1 " + line)

@@ -58,7 +58,7 @@ type validator struct{}
 
 // ValidateCreate implements admission.Validator.
 func (validator) ValidateCreate(_ context.Context, c *api.Cluster) (admission.Warnings, error) {
-	if errs := validate.Cluster(c); len(errs) > 0 {
+	if errs := validate.Create(c); len(errs) > 0 {
 		return nil, invalid("Cluster", c.Name, errs)
 	}
 	return validate.Advice(c), nil

@@ -12,7 +12,7 @@ import (
 const PathValidateRestore = "/validate-mysql-cnmsql-co-v1alpha1-restore"
 
 func restoreValidation(scheme *runtime.Scheme) *admission.Webhook {
-	w := admission.WithValidator(scheme, checks[*api.Restore]{"Restore", validate.Restore, validate.RestoreChange, validate.RestoreAdvice})
+	w := admission.WithValidator(scheme, checks[*api.Restore]{"Restore", validate.CreateRestore, validate.RestoreChange, validate.RestoreAdvice})
 	w.Handler = readable[api.Restore]{Handler: w.Handler}
 	return w.WithRecoverPanic(true)
 }

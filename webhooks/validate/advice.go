@@ -53,14 +53,13 @@ var advice = []func(*api.Cluster) string{
 	ignoredXtrabackupOptions,
 	insecureBackupStore,
 	unencryptedSnapshots,
-	defaultBinlogClass,
 	plainVolumeStore,
 	missingKeyring,
 	missingKeyPlugin,
 	missingKeyFile,
 	missingAzureIdentity,
 	insecureSource,
-	surprisingImport,
+	ignoredOwner,
 }
 
 // Advice returns warnings about the surprising settings of a valid Cluster. They are shown when the Cluster is written,

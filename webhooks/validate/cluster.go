@@ -67,6 +67,25 @@ var otherChecks = []func(*api.Cluster) field.ErrorList{
 // Cluster returns what is wrong with a Cluster by itself; nothing if it is valid.
 func Cluster(c *api.Cluster) field.ErrorList { return find(c, slices.Concat(dangers, otherChecks)) }
 
+// hazards are the checks for settings that work, but can lose or expose data. Admission refuses to introduce one. A Cluster
+// that has one stays valid, so that the operator keeps scaling and updating it.
+var hazards = []func(*api.Cluster) field.ErrorList{
+	movingTag,
+	defaultBinlogClass,
+	ambiguousImport,
+}
+
+// Create returns why a new Cluster is refused.
+func Create(c *api.Cluster) field.ErrorList { return slices.Concat(Cluster(c), find(c, hazards)) }
+
+// newHazards returns the hazards that after has and before has not.
+func newHazards(before, after *api.Cluster) field.ErrorList {
+	had := find(before, hazards)
+	return slices.DeleteFunc(find(after, hazards), func(e *field.Error) bool {
+		return slices.ContainsFunc(had, func(old *field.Error) bool { return fault(old) == fault(e) })
+	})
+}
+
 // Dangers returns only the errors that would endanger existing data.
 func Dangers(c *api.Cluster) field.ErrorList { return find(c, dangers) }
 
@@ -95,7 +114,7 @@ var changes = []func(before, after *api.Cluster) field.ErrorList{
 
 // Update returns what is wrong with after, by itself and as a change of before.
 func Update(before, after *api.Cluster) field.ErrorList {
-	errs := slices.Concat(Cluster(after), profileChange(before, after), harmfulOmissions(before, after))
+	errs := slices.Concat(Cluster(after), profileChange(before, after), harmfulOmissions(before, after), newHazards(before, after))
 	before, after = before.DeepCopy(), after.DeepCopy()
 	before.Default()
 	after.Default()

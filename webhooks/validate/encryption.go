@@ -5,19 +5,21 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
-// defaultBinlogClass warns about binary logs that miss the data's class. Scratch volumes inherit it.
-func defaultBinlogClass(c *api.Cluster) string {
+// defaultBinlogClass refuses binary logs that miss the data's class by omission. Scratch volumes inherit it.
+func defaultBinlogClass(c *api.Cluster) field.ErrorList {
 	class, logs := c.Spec.Storage.Class(), c.Spec.BinlogStorage
 	if class == nil || logs == nil || logs.Class() != nil {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("spec.binlogStorage.storageClass: is not set, so the binary logs get the default StorageClass, not %q of spec.storage. "+
-		"They hold rows, and that class may not be encrypted. Name a class", *class)
+	return field.ErrorList{field.Required(spec.Child("binlogStorage", "storageClass"), fmt.Sprintf(
+		"binary logs hold rows, and would get the default StorageClass, which may not be encrypted: write storageClass: %q, as in spec.storage, or name another", *class))}
 }
 
 func plainVolumeStore(c *api.Cluster) string {

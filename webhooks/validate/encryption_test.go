@@ -20,10 +20,6 @@ func TestEncryptionThatMissesDataOrKeysIsWarnedOf(t *testing.T) {
 		spec, field string
 		warned      bool
 	}{
-		{`storage: {storageClass: a}, binlogStorage: {size: 9Gi}`, "binlogStorage.storageClass", true},
-		{`storage: {pvcTemplate: {storageClassName: a}}, binlogStorage: {size: 9Gi}`, "binlogStorage.storageClass", true},
-		{`storage: {storageClass: a}, binlogStorage: {pvcTemplate: {storageClassName: b}}`, "binlogStorage.storageClass", false},
-		{`binlogStorage: {size: 9Gi}`, "binlogStorage.storageClass", false},
 		{`storage: {storageClass: a}, backup: {volumeStore: {claimName: b}}`, "volumeStore", true},
 		{`storage: {storageClass: a}, backup: {volumeStore: {claimName: b, encryptionKey: {name: k, key: k}}}`, "volumeStore", false},
 		{`mysql: {parameters: {loose-binlog-encryption: "1"}}`, "binlog_encryption", true},

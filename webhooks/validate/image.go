@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -45,6 +46,27 @@ func image(c *api.Cluster) field.ErrorList {
 		return nil
 	}
 	return field.ErrorList{field.Invalid(path, value, problem)}
+}
+
+// movingTag refuses an image whose series can change without an edit of the Cluster.
+func movingTag(c *api.Cluster) field.ErrorList {
+	name := c.Spec.ImageName
+	if !flavor.ChangesSeries(name) {
+		return nil
+	}
+	_, series, _ := strings.Cut(api.DefaultImageName, ":")
+	if isMariaDB(c) {
+		_, series, _ = strings.Cut(api.DefaultMariaDBImageName, ":")
+	}
+	if data, err := flavor.Detect(c.Status.ServerVersion); err == nil {
+		series = fmt.Sprintf("%d.%d", data.Version.Major, data.Version.Minor)
+	}
+	repository := name
+	if colon := strings.LastIndex(name, ":"); colon > strings.LastIndex(name, "/") {
+		repository = name[:colon]
+	}
+	return field.ErrorList{field.Invalid(spec.Child("imageName"), name, fmt.Sprintf(
+		"this tag moves to another series, on which the instances would not start: name the series, as in imageName: %s:%s", repository, series))}
 }
 
 // imageProblem is why a name is no image for this Cluster, as far as the name shows; empty if it may be one.

@@ -84,19 +84,29 @@ func serverImport(i *api.Import) field.ErrorList {
 	return nil
 }
 
-// surprisingImport warns of a pending import that ignores a part of the spec.
-func surprisingImport(c *api.Cluster) string {
+// ambiguousImport refuses a pending import whose source is both a server and a store. It would load the store's last
+// logical backup, and lack the server's newer rows.
+func ambiguousImport(c *api.Cluster) field.ErrorList {
 	i := c.Spec.Import()
-	if i == nil || c.Established() {
-		return ""
+	if i == nil || c.Established() || i.BackupID != "" {
+		return nil
 	}
 	both := func(e api.ExternalCluster) bool {
 		return e.Name == i.Source && e.ConnectionParameters != nil && hasStore(&e)
 	}
-	switch initdb := c.Spec.Bootstrap.InitDB; {
-	case slices.ContainsFunc(c.Spec.ExternalClusters, both):
-		return importPath.Child("source").String() + ": has a store, so its logical backup is loaded. To copy the running server, name an entry without a store"
-	case c.AwaitsServerImport() && initdb.Owner != "" && initdb.Secret == nil:
+	if !slices.ContainsFunc(c.Spec.ExternalClusters, both) {
+		return nil
+	}
+	return field.ErrorList{field.Invalid(importPath.Child("source"), i.Source, "has both a server and a store: to copy the running server, "+
+		"name an entry with only connectionParameters; to load a logical backup, name one with only the store, or set backupID")}
+}
+
+// ignoredOwner warns of a pending import of a server that ignores the owner.
+func ignoredOwner(c *api.Cluster) string {
+	if c.Spec.Import() == nil || c.Established() {
+		return ""
+	}
+	if initdb := c.Spec.Bootstrap.InitDB; c.AwaitsServerImport() && initdb.Owner != "" && initdb.Secret == nil {
 		return "spec.bootstrap.initdb.owner: has no effect, because the accounts come from the source. To create it or manage its password, set initdb.secret"
 	}
 	return ""

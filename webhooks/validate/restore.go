@@ -32,6 +32,16 @@ func Restore(r *api.Restore) field.ErrorList {
 	return errs
 }
 
+// CreateRestore returns why a new Restore is refused. One that exists without a target still runs.
+func CreateRestore(r *api.Restore) field.ErrorList {
+	errs := Restore(r)
+	if s := &r.Spec; s.Replace && s.RecoveryTarget == nil && s.Backup == nil && s.BackupID == "" && s.Source == "" {
+		errs = append(errs, field.Required(spec.Child("recoveryTarget"), "replace would load the latest archived state, which includes any mistake: "+
+			"set targetBeforeGTID or targetTime; if you mean the latest state, write recoveryTarget: {} (--target-latest)"))
+	}
+	return errs
+}
+
 // RestoreInto returns what is wrong with a valid Restore for its Cluster.
 func RestoreInto(r *api.Restore, c *api.Cluster) field.ErrorList {
 	target, err := RestoreTarget(&r.Spec)
@@ -55,9 +65,6 @@ func RestoreChange(before, after *api.Restore) field.ErrorList {
 // RestoreAdvice returns the warnings for a valid Restore.
 func RestoreAdvice(r *api.Restore) (warnings []string) {
 	s := &r.Spec
-	if s.Replace && s.RecoveryTarget == nil && s.Backup == nil && s.BackupID == "" && s.Source == "" {
-		warnings = append(warnings, "spec.recoveryTarget: is not set, so the tables are replaced with their latest archived state, which includes any mistake")
-	}
 	if s.Replace && !s.Exact && len(s.Databases) > 0 && s.Into == "" {
 		warnings = append(warnings, "spec.exact: is not set, so newer tables, views and routines stay, and a newer table's foreign key "+
 			"makes the Restore fail; to undo a schema migration, set it (--exact)")
@@ -75,6 +82,9 @@ func restoreExact(s *api.RestoreSpec) (errs field.ErrorList) {
 	}
 	if len(s.Tables) > 0 {
 		errs = append(errs, field.Forbidden(spec.Child("tables"), "exact restores whole databases: name them in databases, or remove exact"))
+	}
+	if s.SkipUnsupported {
+		errs = append(errs, field.Forbidden(spec.Child("skipUnsupported"), "exact restores every table: remove skipUnsupported or exact"))
 	}
 	if s.Into != "" {
 		errs = append(errs, field.Forbidden(spec.Child("into"), "exact restores databases under their own names: remove into or exact"))

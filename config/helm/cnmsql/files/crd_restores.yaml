@@ -1203,7 +1203,7 @@ spec:
               recoveryTarget:
                 description: |-
                   RecoveryTarget is the point to restore; {} is the latest. Default: the backup that backup or backupID names, else
-                  the latest point.
+                  the latest point. To replace tables with the latest point of the Cluster's own archive, write {}.
                 properties:
                   targetBeforeGTID:
                     description: TargetBeforeGTID stops just before this one transaction.
@@ -1229,6 +1229,11 @@ spec:
                 description: |-
                   Replace swaps existing tables for the restored ones in one RENAME TABLE, and keeps the old ones. Default: false,
                   which refuses an existing table.
+                type: boolean
+              skipUnsupported:
+                description: |-
+                  SkipUnsupported restores the databases without the tables that cannot be copied exactly, such as system-versioned
+                  ones. Default: false, which fails the Restore before it changes anything. It excludes exact.
                 type: boolean
               source:
                 description: Source names an entry of the Cluster's spec.externalClusters

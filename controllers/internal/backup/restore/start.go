@@ -86,6 +86,7 @@ func id(r *api.Restore) string {
 func task(r *api.Restore) *protocol.RestoreJob {
 	job := &protocol.RestoreJob{
 		ID: id(r), Name: r.Namespace + "/" + r.Name, UID: string(r.UID), Into: string(r.Spec.Into), Replace: r.Spec.Replace, Exact: r.Spec.Exact,
+		SkipUnsupported: r.Spec.SkipUnsupported,
 	}
 	job.Cluster.User = protocol.RestoreUserPrefix + job.ID
 	for _, name := range r.Spec.Databases {

@@ -41,14 +41,18 @@ func (p *primary) precheckExact(ctx context.Context) error {
 			unsupported = append(unsupported, name.String()+" "+r[2])
 		}
 	}
-	return refuseInexact(unsupported)
+	return refuseUnsupported(&p.job, unsupported)
 }
 
-// refuseInexact returns the failure for tables that an exact restore would have to leave out, or nil without any.
-func refuseInexact(tables []string) error {
+// refuseUnsupported returns the failure for tables that a restore would have to leave out, or nil without any.
+func refuseUnsupported(job *protocol.RestoreJob, tables []string) error {
 	if len(tables) == 0 {
 		return nil
 	}
-	return protocol.Failf(protocol.CauseTableUnsupported, "a Restore cannot copy every table exactly: %s; remove exact to restore the others, or %s",
-		shortlist.Of(tables), useRecovery)
+	remedy := "set spec.skipUnsupported: true (--skip-unsupported)"
+	if job.Exact {
+		remedy = "remove exact and " + remedy
+	}
+	return protocol.Failf(protocol.CauseTableUnsupported, "a Restore cannot copy every table exactly: %s; to restore the others, %s; to get all, %s",
+		shortlist.Of(tables), remedy, useRecovery)
 }

@@ -155,11 +155,14 @@ func (o *origin) read(ctx context.Context, job *protocol.RestoreJob) (*selected,
 			leftOut, s.leftOut = append(leftOut, t.Name.String()+" "+why), append(s.leftOut, t.Name)
 		}
 	}
+	if !job.SkipUnsupported && len(leftOut) > 0 {
+		return nil, refuseUnsupported(job, leftOut)
+	}
 	x.Tables = usable
 	s.warning = sentences(warn(leftOut, "Tables that a Restore cannot copy exactly were left out: %s. To get them, "+useRecovery+"."),
 		warn(doubts, "Check these definitions: %s."))
 	if job.Exact {
-		return s, cmp.Or(refuseInexact(leftOut), o.readExact(ctx, s, job.Databases))
+		return s, o.readExact(ctx, s, job.Databases)
 	}
 	return s, nil
 }

@@ -124,7 +124,13 @@ func databaseReturnsWithItsPrograms(t *testing.T, w *world) {
 			"CREATE SEQUENCE seq START WITH 10 NOCACHE", "CREATE TABLE numbered (id int PRIMARY KEY DEFAULT NEXTVAL(seq))", "INSERT INTO numbered VALUES ()")
 	}
 	w.live.do(t, "DROP DATABASE app")
-	result := w.restore(t, protocol.RestoreJob{Databases: []string{"app"}, Into: "copy"})
+	if before := w.live.state(t); !mysqltest.IsMySQL(t) {
+		_, err := w.restorer(t, w.job(t, protocol.RestoreJob{Databases: []string{"app"}, Into: "copy"})).run(t.Context())
+		g.Expect(protocol.CauseOf(err)).To(Equal(protocol.CauseTableUnsupported), "%v", err)
+		g.Expect(err).To(MatchError(And(ContainSubstring("`old` is system-versioned"), ContainSubstring("spec.skipUnsupported: true"))))
+		g.Expect(w.live.state(t)).To(Equal(before))
+	}
+	result := w.restore(t, protocol.RestoreJob{Databases: []string{"app"}, Into: "copy", SkipUnsupported: true})
 	g.Expect(result.Warning).NotTo(ContainSubstring("`z_inner`"))
 	for _, name := range warned {
 		g.Expect(result.Warning).To(ContainSubstring(name))
