@@ -76,7 +76,7 @@ test-alerts: ## Test the alert rules with promtool
 	@promtool=$$(.ci/tool promtool); CNMSQL_PROMTOOL=$$promtool $(GO_TEST) ./config/internal/tests -run '^TestAlertsInPrometheus$$'
 
 # The schedules are deterministic, so they run again only if the simulator, this file or a variable has changed.
-test-sim: bin/sim ## Run a short simulation of the profile and both replication modes
+test-sim: bin/sim ## Run a short simulation of the defaults and both replication modes
 	@inputs=$$(cat bin/sim .ci/make/tests.mk - <<<'$(sim-flags)' | cksum); \
 	if [ -z "$(CNMSQL_TEST_ALL)$(filter -count=%,$(GOFLAGS))" ] && grep -sqx "$$inputs" bin/sim.passed; then echo "ok (cached)"; exit; fi; \
 	bin/sim $(sim-flags) -mode async -flavor mysql -schedules 200 -duration 20s && \
@@ -170,10 +170,11 @@ test-scaffold: ## Add a kind with kubebuilder in a copy, and run its operator
 sim-flags = -flavor $(FLAVOR) -seed $(SEED) $(if $(REPLAY),-replay) $(if $(FILE),-file $(FILE)) $(if $(PAIRS),-pairs) $(if $(LASTING),-lasting) \
   $(if $(RAISING),-raising) $(if $(REVOKING),-revoking) $(if $(ROLLING),-rolling) $(if $(FLUSHING),-flushing) $(if $(REWINDING),-rewinding) $(if $(RESUMING),-resuming) \
   $(if $(RECLONING),-recloning) $(if $(LISTING),-listing) $(if $(FOLLOWING),-following) $(if $(UPGRADING),-upgrading) \
+  $(if $(PROFILE),-profile) $(if $(THREE),-three) $(if $(TWO),-two) \
   $(if $(RANDOM),-random) $(if $(STOPPING),-stopping) $(if $(LIMITING),-limiting) $(if $(SURGING),-surging) $(if $(READING),-reading) $(if $(RETURNING),-returning) \
   $(if $(MOVING),-moving) $(if $(RECREATING),-recreating) $(if $(ACCEPTING),-accepting) $(if $(CANCELLING),-cancelling) \
   $(if $(BACKGROUND),-background) $(if $(MUTANT),-mutant "$(MUTANT)")
-sim: bin/sim ## Simulate faults under the production profile (SEED= SCHEDULES= DURATION=)
+sim: bin/sim ## Simulate faults under the profile and the smallest manifests (SEED= SCHEDULES= DURATION=)
 	@bin/sim $(sim-flags) -mode $(MODE) -schedules $(SCHEDULES) -duration $(DURATION)
 
 sim-all: bin/sim ## Run every generator on each flavor (SEED= SERIES= PERCENT=)

@@ -130,7 +130,7 @@ const (
 	ReasonForeignObject = "ForeignObject"
 	// ReasonApplyFailed: the API server rejected an object or was unreachable; the operator retries.
 	ReasonApplyFailed = "ApplyFailed"
-	// ReasonSemiSyncOff: the primary commits without acknowledgements, so a failover can lose writes.
+	// ReasonSemiSyncOff: the primary commits without acknowledgements, so it may have the only copy of some writes.
 	ReasonSemiSyncOff = "SemiSyncOff"
 	// ReasonSemiSyncStalled: commits are blocked waiting for semi-sync acknowledgements.
 	ReasonSemiSyncStalled = "SemiSyncStalled"

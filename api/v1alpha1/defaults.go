@@ -231,44 +231,6 @@ func (c *Cluster) MaintenanceInProgress() bool {
 	return c.Spec.NodeMaintenanceWindow != nil && c.Spec.NodeMaintenanceWindow.InProgress
 }
 
-// SemiSyncEnabled reports whether commits wait for acknowledgements.
-func (c *Cluster) SemiSyncEnabled() bool { return c.Spec.semiSyncEnabled() }
-
-func (s *ClusterSpec) semiSyncEnabled() bool {
-	return s.MySQL.SemiSync != nil && s.MySQL.SemiSync.Enabled && s.MinSyncReplicas > 0
-}
-
-// AckCount is how many acknowledgements a primary starts with, and the fewest it may fall back to: the count that the
-// operator has published or announced. Until there is one, it is minSyncReplicas with dataDurability required, and
-// otherwise 1, which the operator raises later.
-func (c *Cluster) AckCount() int {
-	if n := max(c.Status.Acknowledgements(), int(c.Status.AcksRaise().To)); n > 0 {
-		return n
-	}
-	if s := c.Spec.MySQL.SemiSync; s != nil && s.DataDurability == DurabilityRequired {
-		return max(1, int(c.SyncReplicas()))
-	}
-	return 1
-}
-
-// SyncReplicas is spec.minSyncReplicas as far as the server can enforce it: MariaDB waits for one acknowledgement.
-func (c *Cluster) SyncReplicas() int32 {
-	if c.Spec.Flavor == FlavorMariaDB {
-		return min(c.Spec.MinSyncReplicas, 1)
-	}
-	return c.Spec.MinSyncReplicas
-}
-
-// AcksBeginWith is how many replicas must be ready before commits first wait for acknowledgements; 0 once they have.
-// Waiting for replicas that are still being cloned would block writes on a single instance that is scaling up, whose
-// clients were never promised more than one copy.
-func (c *Cluster) AcksBeginWith() int {
-	if c.Status.AcksBegan() {
-		return 0
-	}
-	return c.AckCount()
-}
-
 // HeartbeatEnabled reports whether the primary writes the heartbeat.
 func (c *Cluster) HeartbeatEnabled() bool {
 	h := c.Spec.Replication.Heartbeat

@@ -140,9 +140,9 @@ const DefaultAutoReinitAfter = 5 * time.Minute
 
 // FencesByAcknowledgements reports whether a failover may revoke the primary's acknowledgements instead of waiting for
 // its lease.
-func (s *ClusterSpec) FencesByAcknowledgements() bool {
-	f := s.FailoverPolicy
-	return f != nil && f.Fencing == FencingAcknowledgements && s.semiSyncEnabled()
+func (c *Cluster) FencesByAcknowledgements() bool {
+	f := c.Spec.FailoverPolicy
+	return f != nil && f.Fencing == FencingAcknowledgements && c.SemiSyncEnabled()
 }
 
 // FailureTimeout is failoverPolicy.failureTimeout or its default, clamped to its bounds.

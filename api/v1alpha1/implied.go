@@ -11,6 +11,7 @@ func (c *Cluster) WithImplied() *Cluster {
 
 func (c *Cluster) imply() {
 	c.expandProfile()
+	c.implyBackgroundFlush()
 }
 
 // ProtocolSafeDefaults is the first version of the control protocol whose managers apply the settings that are implied

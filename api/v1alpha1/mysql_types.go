@@ -76,9 +76,11 @@ const (
 // SemiSyncConfiguration configures semi-synchronous replication: a commit returns only after minSyncReplicas replicas
 // have written it to their relay logs.
 type SemiSyncConfiguration struct {
-	// Enabled turns semi-synchronous replication on. Default: false.
+	// Enabled true makes commits block while no replica can acknowledge. False is asynchronous replication, where a
+	// failover can lose writes. Default: commits wait while a replica can acknowledge; otherwise the primary goes on
+	// alone, and no replica is promoted. Setting sync_binlog or innodb_flush_log_at_trx_commit to other than 1 means false.
 	// +optional
-	Enabled bool `json:"enabled,omitempty"`
+	Enabled *bool `json:"enabled,omitempty"`
 
 	// TimeoutMillis is how long a commit waits for acknowledgements before the primary falls back to asynchronous
 	// replication, after which a failover can lose committed writes. Default: 4294967295 (49 days, MySQL's maximum), so
@@ -89,11 +91,9 @@ type SemiSyncConfiguration struct {
 	TimeoutMillis int64 `json:"timeoutMillis,omitempty"`
 
 	// DataDurability chooses between availability and durability when replicas are missing. With "preferred", commits
-	// wait for as many of minSyncReplicas as can acknowledge, but at least one. A failover proceeds, and reports the
-	// risk, even if an acknowledged commit may exist only on unreachable replicas. With "required", commits wait for
-	// all of minSyncReplicas, up to timeoutMillis, and a failover is blocked until enough replicas are reachable.
-	// Commits after timeoutMillis have no such guarantee: a replica that is known to lack some is not promoted, but
-	// those of the last seconds may be lost. Default: preferred.
+	// wait for as many of minSyncReplicas as can acknowledge, but at least one. With "required", they wait for all of
+	// minSyncReplicas, up to timeoutMillis. A failover that may lose an acknowledged commit is blocked, unless this is
+	// "preferred" and timeoutMillis or a loss limit of failoverPolicy is set. Default: preferred.
 	// +kubebuilder:validation:Enum=preferred;required
 	// +optional
 	DataDurability DataDurability `json:"dataDurability,omitempty"`
@@ -120,15 +120,14 @@ const (
 	FlushEveryEvent RelayLogFlush = "everyEvent"
 )
 
-// DataDurability chooses between availability and durability when a failover could lose an acknowledged commit.
+// DataDurability chooses between availability and durability when replicas are missing.
 type DataDurability string
 
 // The kinds of durability.
 const (
-	// DurabilityPreferred promotes the best reachable instance.
+	// DurabilityPreferred lowers the number of acknowledgements to what the replicas can give.
 	DurabilityPreferred DataDurability = "preferred"
-	// DurabilityRequired blocks a failover that may lose an acknowledged commit, or is known to lose an unacknowledged
-	// one.
+	// DurabilityRequired keeps that number.
 	DurabilityRequired DataDurability = "required"
 )
 

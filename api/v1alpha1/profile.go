@@ -22,7 +22,7 @@ func (c *Cluster) expandProfile() {
 	s.MySQL.LoadTimeZones = true
 	orDefault(&s.PasswordGracePeriod, &metav1.Duration{Duration: 15 * time.Minute})
 	c.productionPods()
-	// With two instances, semi-sync would stop writes whenever one restarts.
+	// Two instances keep the default semi-sync, because blocking commits would stop writes whenever one restarts.
 	redundant := s.Instances >= 3
 	if c.UsesLease() && (redundant || s.MinSyncReplicas > 0) {
 		s.productionSemiSync()
@@ -59,7 +59,7 @@ func (c *Cluster) productionPods() {
 func (s *ClusterSpec) productionSemiSync() {
 	orDefault(&s.MinSyncReplicas, 1)
 	orDefault(&s.MySQL.SemiSync, &SemiSyncConfiguration{})
-	s.MySQL.SemiSync.Enabled = true
+	s.MySQL.SemiSync.Enabled = new(true)
 	orDefault(&s.MySQL.SemiSync.DataDurability, DurabilityRequired)
 	orDefault(&s.MySQL.SemiSync.RelayLogFlush, FlushBackground)
 	fencing := FencingAcknowledgements

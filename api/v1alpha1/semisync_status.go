@@ -1,6 +1,7 @@
 package v1alpha1
 
-// AcksBegan reports whether commits have waited for acknowledgements since semi-sync was enabled.
+// AcksBegan reports whether a replica has every commit, which has been so since semi-sync was enabled or the primary was
+// last alone.
 func (s *ClusterStatus) AcksBegan() bool { return s.Acknowledgements() > 0 }
 
 // Acknowledgements is how many replicas have every commit that returned to a client; 0 if there is no such guarantee.
@@ -24,7 +25,7 @@ type SemiSyncStatus struct {
 	// Configured is spec.minSyncReplicas.
 	Configured int32 `json:"configured"`
 	// Effective is how many replicas have every acknowledged commit, unless lapse is set. The primary never waits for
-	// fewer.
+	// fewer. At 0 it may commit alone, so a failover needs it to come back.
 	Effective int32 `json:"effective"`
 	// Raise announces a higher acknowledgement count. It becomes effective once that many replicas have all earlier
 	// commits.

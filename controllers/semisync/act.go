@@ -28,7 +28,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, d Decision) (ctrl.
 	key := client.ObjectKeyFromObject(c)
 	if later := status.Moving(c, time.Now(), d.unreachableSince); later > 0 && d.onlyInformational(c.Status.SemiSync) {
 		r.remember(key, d.Memory)
-		if pause := d.pause(); pause > 0 {
+		if pause := d.Pause(); pause > 0 {
 			later = min(later, pause)
 		}
 		return ctrl.Result{RequeueAfter: later}, nil
@@ -43,6 +43,9 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, d Decision) (ctrl.
 	if newLoss {
 		r.Events.Eventf(c, nil, corev1.EventTypeWarning, api.EventRelayLogLost, "CheckReplicas", "%s", d.Condition.Message)
 	}
+	if c.Status.AcksBegan() && d.Status != nil && d.Status.Effective == 0 && c.MayGoAlone() {
+		ctrl.LoggerFrom(ctx).Info("no replica can acknowledge, so the primary goes on alone", "primary", d.Primary)
+	}
 	r.remember(key, d.Memory)
 	if d.Settings != nil {
 		call, cancel := context.WithTimeout(ctx, SetTimeout)
@@ -53,12 +56,12 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, d Decision) (ctrl.
 		r.remember(key, d.Granted())
 		r.reportRequest(ctx, c, d)
 	}
-	return ctrl.Result{RequeueAfter: d.pause()}, nil
+	return ctrl.Result{RequeueAfter: d.Pause()}, nil
 }
 
-// pause is the requeue delay; zero to wait for the next change. Polling is needed because under load the replicas'
+// Pause is the requeue delay; zero to wait for the next change. Polling is needed because under load the replicas'
 // reports change constantly and no single change ends a wait, and without load they may not change at all.
-func (d Decision) pause() time.Duration {
+func (d Decision) Pause() time.Duration {
 	switch {
 	case d.Presses:
 		return AskTimeout

@@ -15,15 +15,20 @@ const AskTimeout = protocol.StalledAfter
 // absence lists the replicas that are excluded because they did not respond or are partitioned from the primary.
 type absence struct{ instances []string }
 
+func (f Facts) isAbsent(name string) bool {
+	return f.absent != nil && slices.Contains(f.absent.instances, name)
+}
+
 // Doubted returns the instances that must be queried before their last report is trusted. That is the primary before a
-// higher count is published, since its report may predate a request for another count, and the doubtedReplicas.
+// higher count is published, since its report may predate a request for another count, and before it goes on alone. It is
+// also the doubtedReplicas.
 func (f Facts) Doubted() []string {
 	primary := f.primary()
 	if primary == nil || !f.Cluster.SemiSyncEnabled() {
 		return nil
 	}
 	doubted := f.doubtedReplicas(primary)
-	if f.raising != nil {
+	if f.raising != nil || f.lacksAckers(primary) {
 		doubted = append(doubted, f.Cluster.Status.CurrentPrimary)
 	}
 	return doubted
@@ -40,10 +45,7 @@ func (f Facts) doubtedReplicas(primary *protocol.Report) []string {
 	if primary.MySQL.SemiSync.Stalled {
 		return ackers
 	}
-	if f.absent == nil {
-		return nil
-	}
-	return slices.DeleteFunc(ackers, func(name string) bool { return !slices.Contains(f.absent.instances, name) })
+	return slices.DeleteFunc(ackers, func(name string) bool { return !f.isAbsent(name) })
 }
 
 // Answered excludes the doubted replicas that did not respond in time or are partitioned from the primary. A replica

@@ -18,8 +18,12 @@ func newCondition(is metav1.ConditionStatus, reason, format string, args ...any)
 }
 
 // offCondition is the condition of a Cluster without semi-sync.
-func offCondition(primary *protocol.Report) metav1.Condition {
-	if primary != nil && primary.MySQL.SemiSync.SourceEnabled {
+func offCondition(c *api.Cluster, primary *protocol.Report) metav1.Condition {
+	switch {
+	case c.DefaultsToSemiSync():
+		return newCondition(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "commits do not wait for a replica, so a failover can "+
+			"lose writes: the instance managers are too old for the default semi-sync; run kubectl cnmsql restart %s", c.Name)
+	case primary != nil && primary.MySQL.SemiSync.SourceEnabled:
 		return newCondition(metav1.ConditionFalse, api.ReasonConfigurationNotApplied,
 			"semi-sync is disabled in the spec but still enabled on the primary")
 	}
@@ -62,6 +66,9 @@ func (f Facts) primaryCondition(primary *protocol.Report, ackers []string, want 
 	case s.SourceMissing:
 		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncOff, "the semi-sync plugin is not loaded on %s; to load it, "+
 			"run kubectl cnmsql restart %s", primary.Instance, c.Name)
+	case want == 0:
+		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncOff, "%s commits alone until a replica has caught up; "+
+			"replicas that can acknowledge: %s", primary.Instance, listOrNone(f.staying()))
 	case !s.SourceEnabled && !c.Status.AcksBegan():
 		return newCondition(metav1.ConditionFalse, api.ReasonSemiSyncOff, "%s commits without acknowledgements until enough "+
 			"replicas are ready; replicas that can acknowledge: %s", primary.Instance, listOrNone(ackers))
@@ -151,10 +158,10 @@ func (f Facts) lostRelayLogs() []string {
 
 // externalAckersEffect describes the effect of external replicas' acknowledgements on a failover.
 func (f Facts) externalAckersEffect() string {
-	if f.prefersAvailability() {
+	if f.Cluster.AcceptsLoss() {
 		return "commits that no instance has received are lost"
 	}
-	return "dataDurability required blocks the failover"
+	return "the failover is blocked"
 }
 
 // listOrNone lists instances for a message.

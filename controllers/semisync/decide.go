@@ -36,8 +36,8 @@ type Decision struct {
 	Cloning []string
 	Memory
 	// Waits is true if the reconciler must poll, because no event may wake it. It polls after protocol.WatchHeartbeat.
-	// Presses is true while commits may be waiting for a replica that could be excluded; it then polls after
-	// AskTimeout.
+	// Presses is true while commits may be waiting for a replica that could be excluded, or a failover for the first
+	// acknowledgement; it then polls after AskTimeout.
 	Waits, Presses bool
 }
 
@@ -47,14 +47,37 @@ func Decide(f Facts) Decision {
 	d := Decision{Primary: c.Status.CurrentPrimary, Memory: Memory{absent: f.absent}}
 	primary := f.primary()
 	if !c.SemiSyncEnabled() {
-		d.Condition = offCondition(primary)
+		d.Condition = offCondition(c, primary)
 		return d
 	}
 	if f.suspended() {
 		return f.whileSuspended()
 	}
 	ackers := f.ackers()
-	want := f.configured()
+	want := d.wanted(f, primary, ackers)
+	now := &api.SemiSyncStatus{Configured: c.MinSyncReplicas(), Ackers: ackers}
+	if before := c.Status.SemiSync; before != nil {
+		now.Effective, now.Active, now.Lapse = min(before.Effective, want), before.Active, before.Lapse
+	}
+	d.Status = now
+	if primary != nil {
+		d.direct(f, primary, ackers, want)
+	} else {
+		now.Lapse = cmp.Or(f.lapseOnVolume(), now.Lapse)
+		if d.unreachableSince = f.unreachableSince; d.unreachableSince.IsZero() {
+			d.unreachableSince = f.Now
+		}
+	}
+	d.Condition = f.condition(primary, ackers, int(want))
+	return d
+}
+
+// wanted returns how many acknowledgements commits are to wait for. primary may be nil.
+func (d *Decision) wanted(f Facts, primary *protocol.Report, ackers []string) int32 {
+	if d.goesAlone(f, primary) {
+		return 0
+	}
+	c, want := f.Cluster, f.configured()
 	if f.prefersAvailability() {
 		want = min(want, d.availableAcks(f, primary, ackers, want))
 	}
@@ -63,34 +86,32 @@ func Decide(f Facts) Decision {
 		// The replicas have stopped on purpose. A lower count would let the remaining ones acknowledge alone.
 		want = max(want, int32(c.Status.Acknowledgements())) // #nosec G115 -- from an int32
 	}
-	now := &api.SemiSyncStatus{Configured: c.Spec.MinSyncReplicas, Ackers: ackers}
-	if before := c.Status.SemiSync; before != nil {
-		now.Effective, now.Active, now.Lapse = min(before.Effective, want), before.Active, before.Lapse
-	}
-	d.Status = now
-	if primary != nil {
-		s := primary.MySQL.SemiSync
-		now.Active = s.SourceEnabled && s.SourceActive
-		now.Effective = min(now.Effective, published(s))
-		now.Lapse = f.lapse(primary)
-		if s.SourceEnabled && s.WaitFor != int(want) {
+	return want
+}
+
+// direct records what a reachable primary does, and takes the next step towards the wanted count.
+func (d *Decision) direct(f Facts, primary *protocol.Report, ackers []string, want int32) {
+	s, now := primary.MySQL.SemiSync, d.Status
+	now.Active = s.SourceEnabled && s.SourceActive
+	now.Effective = min(now.Effective, published(s))
+	now.Lapse = f.lapse(primary)
+	switch {
+	case want == 0:
+	case s.SourceEnabled:
+		if s.WaitFor != int(want) {
 			d.Settings = f.settings(want)
 		}
-		if s.SourceEnabled && d.announce(f, want) {
+		if d.announce(f, want) {
 			d.raise(f, primary, ackers, want)
 		}
-		d.Waits = now.Raise != nil || d.raising != nil || d.compared != nil || d.absent != nil || s.Stalled || now.Lapse != nil
-		d.Presses = s.Stalled && f.mayLower() && len(ackers) > 1
-		d.releaseCommits(f, primary)
+	case now.Effective == 0 && f.Cluster.MayGoAlone():
+		now.Raise = new(f.announcement(1)) // its manager then enables the source side
 	}
-	if primary == nil {
-		now.Lapse = cmp.Or(f.lapseOnVolume(), now.Lapse)
-		if d.unreachableSince = f.unreachableSince; d.unreachableSince.IsZero() {
-			d.unreachableSince = f.Now
-		}
-	}
-	d.Condition = f.condition(primary, ackers, int(want))
-	return d
+	d.Waits = now.Raise != nil || d.raising != nil || d.compared != nil || d.absent != nil || s.Stalled || now.Lapse != nil
+	mayLoseAcker := s.Stalled && f.mayLower() && len(ackers) > 1 || !d.unacked.IsZero()
+	regainsFailover := now.Effective == 0 && d.raising != nil && len(ackers) > 0
+	d.Presses = mayLoseAcker || regainsFailover
+	d.releaseCommits(f, primary)
 }
 
 // lapse records the primary's executed GTID set while commits may not have reached any instance. That is the case once
@@ -185,15 +206,20 @@ func (d *Decision) availableAcks(f Facts, primary *protocol.Report, ackers []str
 	if n <= has {
 		return n
 	}
+	return min(n, max(has, d.caughtUp(f, primary, ackers, n)))
+}
+
+// caughtUp counts the ackers that have nearly caught up. If they are fewer than wanted, it keeps what they must hold.
+func (d *Decision) caughtUp(f Facts, primary *protocol.Report, ackers []string, wanted int32) int32 {
 	s := f.sample(primary)
-	close := max(has, f.holding(ackers, s.executed))
-	if close < n {
+	n := f.holding(ackers, s.executed)
+	if n < wanted {
 		d.compared = s
 		if f.Now.Sub(s.at) >= maxReceiveLag {
 			d.compared = f.fresh(primary)
 		}
 	}
-	return min(n, close)
+	return n
 }
 
 // sample returns what the primary had executed a moment ago. Under load, no replica holds the primary's latest reported
@@ -250,13 +276,7 @@ func (f Facts) primary() *protocol.Report {
 // ackers are the replicas that acknowledge the current primary's commits. Readiness does not matter: a replica that
 // lags too far to serve reads still acknowledges. A fenced replica is excluded at once, so that no commit waits for it
 // when it stops.
-func (f Facts) ackers() []string {
-	names := f.receiving()
-	if f.absent != nil {
-		names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(f.absent.instances, name) })
-	}
-	return names
-}
+func (f Facts) ackers() []string { return slices.DeleteFunc(f.receiving(), f.isAbsent) }
 
 // receiving returns the replicas that acknowledge according to their last report.
 func (f Facts) receiving() []string {

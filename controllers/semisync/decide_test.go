@@ -31,7 +31,7 @@ func healthy(t *testing.T) Facts {
 	t.Helper()
 	c := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1", UID: "uid-of-c1"}}
 	c.Spec.Instances, c.Spec.MinSyncReplicas = 3, 1
-	c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+	c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true)}
 	c.Default()
 	c.Status.InstanceNames = []string{"c1-1", "c1-2", "c1-3"}
 	c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration = "c1-1", 3
@@ -441,7 +441,7 @@ func TestAFenceWakesTheReconciler(t *testing.T) {
 
 func TestClusterWithoutSemiSyncIsComparedToo(t *testing.T) {
 	f := healthy(t)
-	f.Cluster.Spec.MySQL.SemiSync.Enabled = false
+	f.Cluster.Spec.MySQL.SemiSync.Enabled = new(false)
 	if d := Decide(f); d.Status != nil || d.Settings != nil || d.Condition.Status != metav1.ConditionFalse {
 		t.Errorf("still on at the server: %+v", d)
 	}
@@ -527,7 +527,7 @@ func TestCommitsThatBlockACloneAreReleased(t *testing.T) {
 		"the volume is full":                 func(f *Facts) { f.Reports["c1-1"].Volumes = []protocol.Volume{{Name: "data", ReadOnly: true}} },
 		"another count is requested":         func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.WaitFor = 2 },
 		"they have not waited for long":      func(f *Facts) { f.stuck = begin.Add(-releaseAfter + time.Second) },
-		"semi-sync is disabled":              func(f *Facts) { f.Cluster.Spec.MySQL.SemiSync.Enabled = false },
+		"semi-sync is disabled":              func(f *Facts) { f.Cluster.Spec.MySQL.SemiSync.Enabled = new(false) },
 		"the primary is unreachable":         func(f *Facts) { delete(f.Reports, "c1-1") },
 		"it is another generation's primary": func(f *Facts) { f.Reports["c1-1"].Role.Generation = 2 },
 	} {

@@ -14,6 +14,8 @@
 // with semi-sync active, Ready or not. The count is raised for a replica once it has nearly caught up: it acknowledges
 // nothing new until it has received what it missed.
 //
+// If the spec does not ask for semi-sync, the count falls to 0 while no replica can acknowledge; see alone.go.
+//
 // The count exceeds the configured one while that lets a failover do without replicas that are down; see outnumbering.
 //
 // A replica that is partitioned or hangs would still count for seconds, because of its last report. So when the primary

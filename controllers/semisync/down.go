@@ -13,7 +13,7 @@ import (
 // unaccounted returns the replicas that are down and would block an election or a revocation.
 func (f Facts) unaccounted() []string {
 	s := &f.Cluster.Status
-	if f.prefersAvailability() && !f.Cluster.Spec.FencesByAcknowledgements() {
+	if f.Cluster.AcceptsLoss() && !f.Cluster.FencesByAcknowledgements() {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(s.DownInstances), func(name string) bool { return s.Excluded(name) || s.NonAcker(name).Fault != "" })

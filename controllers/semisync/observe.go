@@ -44,6 +44,8 @@ type Memory struct {
 	// absent lists the replicas that were excluded as unresponsive or partitioned while commits waited for them; nil
 	// for none.
 	absent *absence
+	// unacked is since when a primary that may go on alone has lacked ackers; zero if it does not.
+	unacked time.Time
 	// stuck is when a clone and commits began to deadlock; zero if they do not.
 	stuck time.Time
 	// unreachableSince is when the primary's server became unreachable; zero while it is reachable.

@@ -13,14 +13,10 @@ import (
 // order, and reads the status before it lowers the count. Its current count proves nothing, since it may be about to
 // lower it.
 func (d *Decision) announce(f Facts, want int32) bool {
-	if want <= max(d.Status.Effective, 1) { // no server waits for fewer than one
+	if want <= d.Status.Effective {
 		return true
 	}
-	announced := f.Cluster.Status.AcksRaise()
-	if announced.To != want {
-		// Only one write can follow a resourceVersion, so every announcement has a unique ID.
-		announced = api.SemiSyncRaise{To: want, ID: f.Cluster.ResourceVersion}
-	}
+	announced := f.announcement(want)
 	d.Status.Raise = &announced
 	if f.granted != announced {
 		d.Settings = f.settings(want)
@@ -28,6 +24,15 @@ func (d *Decision) announce(f Facts, want int32) bool {
 	}
 	d.granted = announced
 	return true
+}
+
+// announcement returns the stored announcement of a count, or a new one.
+func (f Facts) announcement(count int32) api.SemiSyncRaise {
+	if stored := f.Cluster.Status.AcksRaise(); stored.To == count {
+		return stored
+	}
+	// Only one write can follow a resourceVersion, so every announcement has a unique ID.
+	return api.SemiSyncRaise{To: count, ID: f.Cluster.ResourceVersion}
 }
 
 // Granted is the Memory to store once the primary has accepted the Settings.

@@ -73,6 +73,7 @@ func watchedStatus(s *api.ClusterStatus) any {
 	return []any{
 		s.CurrentPrimary, s.CurrentPrimaryGeneration, s.InstanceNames, s.DivergedInstances, s.FencedInstances,
 		s.Acknowledgements(), s.AcksRaise(), hibernationReason(s), s.ReadOnly(), s.FollowsSource(), s.DownInstances, s.NeverPromote,
+		s.LeavingInstance, s.ManagerProtocol, s.PendingTransition() != nil,
 	}
 }
 

@@ -30,12 +30,9 @@ func (f Facts) whileSuspended() Decision {
 		}
 		want = min(want, max(available, 1))
 	}
-	status := &api.SemiSyncStatus{Configured: c.Spec.MinSyncReplicas, Ackers: ackers}
-	if want > 1 {
-		if announced.To != want {
-			announced = api.SemiSyncRaise{To: want, ID: c.ResourceVersion}
-		}
-		status.Raise = &announced
+	status := &api.SemiSyncStatus{Configured: c.MinSyncReplicas(), Ackers: ackers}
+	if want > 1 || c.MayGoAlone() && len(ackers) > 0 {
+		status.Raise = new(f.announcement(want))
 	}
 	return Decision{Primary: c.Status.CurrentPrimary, Status: status, Condition: readOnlyCondition(api.ReasonFollowing)}
 }

@@ -218,7 +218,7 @@ func (r *Reconciler) follow(ctx context.Context, c *api.Cluster, pods map[string
 			continue
 		}
 		t := observer.Target{Instance: name, PodUID: string(pod.UID), PodIP: pod.Status.PodIP, Node: pod.Spec.NodeName}
-		if name == c.Status.CurrentPrimary && c.Spec.FencesByAcknowledgements() {
+		if name == c.Status.CurrentPrimary && c.FencesByAcknowledgements() {
 			t.Primary = observer.Primary{Generation: c.Status.CurrentPrimaryGeneration, FailureTimeout: c.Spec.FailureTimeout()}
 		}
 		targets = append(targets, t)

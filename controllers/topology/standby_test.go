@@ -18,7 +18,7 @@ func TestStandbyFollowsInstancesAndWritesNothing(t *testing.T) {
 	} {
 		c := aCluster()
 		c.Spec.MinSyncReplicas, c.Spec.MaxSyncReplicas = 1, 1
-		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true)}
 		c.Spec.FailoverPolicy = &api.FailoverPolicy{Fencing: fencing}
 		c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration = "c1-1", 3
 		b := newBench(t, c, aPod("c1-1"), aPod("c1-2"))

@@ -15,7 +15,7 @@ import (
 
 func TestAZoneIsSharedOnlyIfAnotherIsKnown(t *testing.T) {
 	g, c := NewWithT(t), aCluster()
-	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 	c.Status.CurrentPrimary, c.Status.InstanceNames = "c1-1", []string{"c1-1", "c1-2", "c1-3"}
 	// Each letter is the zone of a node, or - for none. The first three nodes have the instances.
 	for zones, want := range map[string]*snapshot.SharedZone{

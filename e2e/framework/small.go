@@ -53,7 +53,7 @@ func (f Flavor) SmallCluster(key client.ObjectKey, instances int32) *api.Cluster
 	}
 	if instances > 1 {
 		c.Spec.MinSyncReplicas = 1
-		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true)}
 	}
 	return c
 }

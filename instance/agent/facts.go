@@ -30,6 +30,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 		Fenced:         slices.Contains(s.FencedInstances, instance),
 		FenceAsked:     slices.Contains(api.ParseFencing(c.Annotations[api.AnnotationFencing]), instance),
 		AckCount:       c.AckCount(),
+		Alone:          c.PrimaryIsAlone(),
 		Ackers:         role.AckersOf(c, instance),
 		RolledBack:     role.RolledBack(s),
 		NonAcker:       s.NonAcker(instance).Generation,
@@ -50,7 +51,7 @@ func intentOf(c *api.Cluster, instance string) role.Intent {
 	}
 	pending := s.PendingTransition()
 	i.PrimaryFailing = failoverWaits(c) || pending != nil && pending.Cause == api.CauseUnreachable
-	if c.Spec.FencesByAcknowledgements() {
+	if c.FencesByAcknowledgements() {
 		i.SpecGeneration = c.Generation
 	}
 	// A MariaDB primary has an empty position until the first write.

@@ -51,7 +51,7 @@ func TestCommitsWaitOnlyOnceAReplicaCanAcknowledge(t *testing.T) {
 	} {
 		c := &api.Cluster{Status: api.ClusterStatus{SemiSync: &api.SemiSyncStatus{Effective: tc.effective}}}
 		c.Spec.MinSyncReplicas = 2
-		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true, DataDurability: tc.durability}
+		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true), DataDurability: tc.durability}
 		i := intentOf(c, "c1-1")
 		if i.AcksBeginWith != tc.want {
 			t.Errorf("%s: %d, want %d", tc.name, i.AcksBeginWith, tc.want)

@@ -188,7 +188,7 @@ const readAheadMaxAge = time.Second
 // readAhead starts an uncached read after the last step before the server is made writable. It runs in parallel with
 // the read of mysqld, because clients wait for both. It returns nil after any other step.
 func (l *Loop) readAhead(ctx context.Context, m *moment, d role.Decision) <-chan live {
-	if d.Step.Kind != role.SourceSemiSync && (d.Step.Kind != role.Claim || m.facts.SemiSync) {
+	if d.Step.Kind != role.SourceSemiSync && (d.Step.Kind != role.Claim || role.CommitsWait(m.facts, m.intent)) {
 		return nil
 	}
 	read, begun := make(chan live, 1), l.o.Clock.Now()

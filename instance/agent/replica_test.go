@@ -84,7 +84,7 @@ func TestFormerPrimaryFollowsWithoutSemiSyncPlugin(t *testing.T) {
 		w := newWorld(t)
 		w.replica()
 		w.api.StoredCluster.Spec.MinSyncReplicas = 1
-		w.api.StoredCluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+		w.api.StoredCluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true)}
 		w.server.alter(func(m *protocol.MySQL) {
 			m.Replication = nil
 			m.SemiSync.SourceEnabled, m.SemiSync.ReplicaMissing = true, true

@@ -17,11 +17,12 @@ func (l *Loop) semiSync(ctx context.Context, m *moment, step role.StepKind) erro
 	case role.TuneSemiSync:
 		return s.TuneSemiSync(ctx, time.Duration(m.intent.AckTimeoutMillis)*time.Millisecond, !m.intent.RelayLogChosen)
 	case role.SourceSemiSync:
-		if !m.facts.SemiSync && l.o.Watcher.Cluster().SemiSyncEnabled() {
+		waits := role.CommitsWait(m.facts, m.intent)
+		if c := l.o.Watcher.Cluster(); !waits && c.SemiSyncEnabled() && !c.PrimaryIsAlone() {
 			// SetSemiSync may have accepted an acknowledgement count since this was decided.
 			return fmt.Errorf("%w: semi-sync was enabled again", errStale)
 		}
-		return s.SetSemiSync(ctx, m.facts.SemiSync, false, role.WaitFor(m.facts, m.intent))
+		return s.SetSemiSync(ctx, waits, false, role.WaitFor(m.facts, m.intent))
 	case role.EndWait:
 		return s.SetSemiSync(ctx, false, now.ReplicaEnabled, 0)
 	case role.Acknowledge:

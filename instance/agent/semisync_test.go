@@ -43,10 +43,10 @@ func TestPrimaryEnablesSemiSyncDespiteLateWatch(t *testing.T) {
 		w := newWorld(t)
 		w.acknowledgedPrimary()
 		w.api.StoredCluster.Status.InstanceNames = []string{w.api.StoredCluster.Status.CurrentPrimary}
-		w.api.StoredCluster.Spec.MySQL.SemiSync.Enabled = false
+		w.api.StoredCluster.Spec.MySQL.SemiSync.Enabled = new(false)
 		w.start()
 		w.wantSteps("open writes")
-		w.api.Unwatched(func(c *api.Cluster) { c.Spec.MySQL.SemiSync.Enabled = true })
+		w.api.Unwatched(func(c *api.Cluster) { c.Spec.MySQL.SemiSync.Enabled = new(true) })
 		w.server.alter(closeByHand)
 		w.wantWaitingFor(1)
 		w.wantSteps("open writes", "semi-sync", "open writes")

@@ -509,7 +509,7 @@ func (w *world) transition(kind api.TransitionKind, from, to string) {
 // acknowledgedPrimary is a primary whose commits wait for one replica.
 func (w *world) acknowledgedPrimary() {
 	w.api.StoredCluster.Spec.MinSyncReplicas = 1
-	w.api.StoredCluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+	w.api.StoredCluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true)}
 	w.api.StoredCluster.Status.SemiSync = &api.SemiSyncStatus{Configured: 1, Effective: 1}
 	w.primary()
 }

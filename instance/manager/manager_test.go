@@ -90,7 +90,7 @@ func (c *cluster) namespace() string { return namespace(c.number) }
 
 func enableSemiSync(s *api.ClusterSpec) {
 	s.MinSyncReplicas = 1
-	s.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+	s.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true)}
 }
 
 func (c *cluster) must(err error) {

@@ -53,7 +53,7 @@ func newPoweredPair(t *testing.T) *poweredPair {
 func (p *poweredPair) setFlush(flush api.RelayLogFlush) {
 	p.t.Helper()
 	p.api.Change(func(o *api.Cluster) {
-		o.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true, RelayLogFlush: flush}
+		o.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true), RelayLogFlush: flush}
 	})
 	p.awaitFlush(flush == api.FlushBackground)
 }

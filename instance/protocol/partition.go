@@ -17,7 +17,7 @@ type Partition struct {
 
 // PartitionTimeout is how long a replica tries to connect to the primary before it reports a Partition.
 func PartitionTimeout(c *api.Cluster) time.Duration {
-	if c.Spec.FencesByAcknowledgements() {
+	if c.FencesByAcknowledgements() {
 		return c.Spec.FailureTimeout()
 	}
 	return 5 * time.Second

@@ -153,11 +153,12 @@ type SemiSync struct {
 	// RelayLogNeverSynced is true if sync_relay_log is 0. It is only available locally.
 	RelayLogNeverSynced bool `json:"-"`
 	// Waiting is how many sessions are waiting for an acknowledgement. Stalled is true if some have waited for
-	// StalledAfter without any acknowledgement. Only a primary that waits for more than one replica checks that.
+	// StalledAfter without any acknowledgement. A primary that waits for one replica reports that up to two reads later,
+	// and only if it reports Blocked too.
 	Waiting int  `json:"waiting"`
 	Stalled bool `json:"stalled,omitempty"`
 	// Blocked is true if a writable primary has gone without acknowledgements for BlockedAfter. It is reported only with
-	// fencing by acknowledgements.
+	// fencing by acknowledgements, or if the primary may go on alone.
 	Blocked bool `json:"blocked,omitempty"`
 	// Done is how many commits have finished waiting. On MariaDB it omits the unacknowledged ones while SourceActive is
 	// true. It is only available locally.

@@ -22,9 +22,14 @@ func AcksRefused(instance string, semiSync bool, i Intent, want protocol.SemiSyn
 		return fmt.Sprintf("failover relies on each commit reaching %d replicas, as the Cluster status states", i.AckCount)
 	case !semiSync:
 		return "semi-synchronous replication is not configured"
+	case i.Alone:
+		return "the Cluster status announces no acknowledgements"
 	}
 	return ""
 }
+
+// CommitsWait reports whether the step SourceSemiSync enables the source side.
+func CommitsWait(f Facts, i Intent) bool { return f.SemiSync && !i.Alone }
 
 // WaitFor returns the acknowledgement count that the step SourceSemiSync sets. A writable server lowers its count only
 // on a live intent. A read-only server needs no such check, because the intent is reread before it becomes writable.

@@ -19,7 +19,8 @@ import (
 // Ackers lists the replicas on which a failover relies for the primary's commits.
 type Ackers struct {
 	Replicas []Acker
-	// Required is true with dataDurability: required.
+	// Required is true if the wait for them has no time limit: with dataDurability: required, or if the operator ends
+	// it by recording that the primary is alone.
 	Required bool
 }
 
@@ -54,7 +55,8 @@ func AckersOf(c *api.Cluster, instance string) *Ackers {
 	if s.CurrentPrimary != instance || !c.SemiSyncEnabled() || !s.AcksBegan() || len(s.InstanceNames) < 2 {
 		return nil
 	}
-	ackers, former := &Ackers{Required: c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired}, predecessor(s)
+	required := c.MayGoAlone() || c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired
+	ackers, former := &Ackers{Required: required}, predecessor(s)
 	for _, name := range s.InstanceNames {
 		if name == instance || s.Leaves(name) || s.NonAcker(name).Generation != 0 {
 			continue

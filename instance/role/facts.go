@@ -276,6 +276,8 @@ type Intent struct {
 	// AcksBeginWith is how many replicas must be able to acknowledge before a writable primary first enables semi-sync.
 	// It is 0 once commits have waited for acknowledgements; from then on they always wait.
 	AcksBeginWith int
+	// Alone is true if the status lets the primary commit without acknowledgements, although semi-sync is configured.
+	Alone bool `json:",omitzero"`
 	// Ackers must hold the primary's transactions before it admits clients. It is nil if none must; see AckersOf.
 	Ackers *Ackers `json:",omitempty"`
 	// Timeline interprets the GTID sets of this Cluster. The sets in Facts and Intent are resolved by it.

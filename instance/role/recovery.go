@@ -61,7 +61,7 @@ type Crash struct {
 	// Tenures are ordered from the oldest to the newest.
 	Tenures  []Tenure
 	SemiSync bool
-	// Alone and FailoverDelayed report whether the Cluster has one instance, and whether failoverDelay is set.
+	// Alone reports whether no replica can replace the primary, and FailoverDelayed whether failoverDelay is set.
 	Alone, FailoverDelayed bool
 	// RewindOff reports whether failoverPolicy.rewind forbids truncating.
 	RewindOff bool
@@ -82,7 +82,8 @@ func (c Crash) WithCluster(cluster *api.Cluster) Crash {
 	}
 	s := &cluster.Status
 	c.CurrentPrimary, c.Generation, c.Target = s.CurrentPrimary, s.CurrentPrimaryGeneration, ""
-	c.SemiSync, c.Alone, c.FailoverDelayed = cluster.SemiSyncEnabled() && !s.FollowsSource(), len(s.InstanceNames) < 2, cluster.Spec.FailoverDelay > 0
+	c.SemiSync, c.FailoverDelayed = cluster.SemiSyncEnabled() && !s.FollowsSource(), cluster.Spec.FailoverDelay > 0
+	c.Alone = len(s.InstanceNames) < 2 || c.SemiSync && !s.AcksBegan() && !cluster.AcceptsLoss()
 	c.RewindOff, c.Failover = !cluster.Spec.RewindEnabled(), progressOf(cluster)
 	c.Recalled = false
 	kept := s.PromotionGTIDExecuted

@@ -62,9 +62,9 @@ func openWrites(f Facts, i Intent) Decision {
 	if d, due := tuneSemiSync(f, i, Replica); due {
 		return d
 	}
-	if s := m.SemiSync; f.SemiSync && (!s.SourceEnabled || s.ReplicaEnabled || s.WaitFor != i.AckCount) {
+	if s, waits := m.SemiSync, CommitsWait(f, i); waits && (!s.SourceEnabled || s.ReplicaEnabled || s.WaitFor != i.AckCount) {
 		return do(Replica, SourceSemiSync, "enabling the semi-sync source")
-	} else if !f.SemiSync && s.SourceEnabled {
+	} else if !waits && s.SourceEnabled {
 		return do(Replica, SourceSemiSync, "disabling the semi-sync source")
 	}
 	if !i.Live {
@@ -102,7 +102,7 @@ func unresumable(f Facts, i Intent) string {
 	if why := cmp.Or(lostHistory(f.MySQL.Executed, i), belowFloor(f, i.Replica)); why != "" {
 		return why
 	}
-	if f.SemiSync && f.MySQL.SemiSync.SourceMissing {
+	if CommitsWait(f, i) && f.MySQL.SemiSync.SourceMissing {
 		return "its commits would not wait for semi-sync acknowledgements: " + notLoaded("source")
 	}
 	if f.Refusal.ofResume(i.Generation) {
@@ -159,7 +159,7 @@ func keepPrimary(f Facts, i Intent) Decision {
 	if f.MySQL.Offline {
 		return admitClients(f, i)
 	}
-	if !f.SemiSync && s.SourceEnabled {
+	if !CommitsWait(f, i) && s.SourceEnabled {
 		return disableSourceWhenConfirmed(i) // after everything that clients wait for, because it needs the API server
 	}
 	if replicationLeftOver(f) && s.CanAcknowledge() {
@@ -188,7 +188,7 @@ func replicationLeftOver(f Facts) bool {
 func enableSourceWhenReady(f Facts, i Intent) (Decision, bool) {
 	s := f.MySQL.SemiSync
 	switch {
-	case !f.SemiSync || s.SourceEnabled || s.SourceMissing || s.Clients < i.AcksBeginWith:
+	case !CommitsWait(f, i) || s.SourceEnabled || s.SourceMissing || s.Clients < i.AcksBeginWith:
 		return Decision{}, false
 	case i.AcksBeginWith > 0 && f.Peers == nil:
 		return do(Primary, AskPeers, "checking that the replicas have caught up before enabling semi-sync"), true
@@ -200,8 +200,8 @@ func enableSourceWhenReady(f Facts, i Intent) (Decision, bool) {
 	return do(Primary, SourceSemiSync, "enabling the semi-sync source"), true
 }
 
-// disableSourceWhenConfirmed disables the semi-sync source, but only on a live intent. A watch may be stale, and semi-sync may have
-// been requested again.
+// disableSourceWhenConfirmed disables the semi-sync source, but only on a live intent. A watch may be stale, and the status may
+// rely on acknowledgements again.
 func disableSourceWhenConfirmed(i Intent) Decision {
 	if !i.Live {
 		return do(Primary, Confirm, "rereading the Cluster before disabling semi-sync")

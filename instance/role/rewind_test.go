@@ -24,7 +24,7 @@ func written(t *testing.T, numbers string) gtid.Set {
 // rewindable is a semi-sync Cluster whose primary is a, in generation 2.
 func rewindable() *api.Cluster {
 	c := &api.Cluster{}
-	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 	c.Spec.FailoverPolicy = &api.FailoverPolicy{Rewind: new(true)}
 	c.Status = api.ClusterStatus{
 		InstanceNames: []string{"a", "b", "c"}, CurrentPrimary: "a", CurrentPrimaryGeneration: 2,

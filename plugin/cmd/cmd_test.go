@@ -261,7 +261,7 @@ func TestPromoteWarnsOfMaintenanceRisks(t *testing.T) {
 	} {
 		for _, wait := range []string{"--wait", "--wait=false"} {
 			c, pods := cluster("a", "c1"), []*corev1.Pod{aPod("c1-1", "x"), primaryPod("c1-2"), aPod("c1-3", "x")}
-			c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+			c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 			pods[0].Spec.NodeName, pods[1].Spec.NodeName, pods[2].Spec.NodeName = "n1", "n2", "n3"
 			tc.change(c, pods)
 			w := newWorld(t, c, pods[0], pods[1], pods[2])

@@ -11,7 +11,7 @@ import (
 // acknowledgedBy is a semi-sync Cluster in which these replicas acknowledge commits.
 func acknowledgedBy(replicas ...string) *api.Cluster {
 	c := cluster("a", "c1")
-	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 	c.Status.SemiSync = &api.SemiSyncStatus{Configured: 1, Effective: 1, Active: true, Ackers: replicas}
 	return c
 }

@@ -230,7 +230,7 @@ func ackerWarning(c *api.Cluster, primary string) string {
 	if c.SemiSyncEnabled() && c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired {
 		needed = int(c.SyncReplicas())
 	}
-	if !c.SemiSyncEnabled() || c.Status.FollowsSource() || len(can)+len(cannot) == 0 || len(can) > needed {
+	if !c.SemiSyncEnabled() || c.MayGoAlone() || c.Status.FollowsSource() || len(can)+len(cannot) == 0 || len(can) > needed {
 		return ""
 	}
 	text := fmt.Sprintf("commits will block if %s goes down: no other replica can acknowledge them", strings.Join(can, " or "))

@@ -39,7 +39,7 @@ func healthy() Input {
 		ObjectMeta: metav1.ObjectMeta{Namespace: "demo", Name: "c1", Generation: 2},
 		Spec: api.ClusterSpec{
 			Instances: 3, MinSyncReplicas: 1,
-			MySQL: api.MySQLConfiguration{SemiSync: &api.SemiSyncConfiguration{Enabled: true}},
+			MySQL: api.MySQLConfiguration{SemiSync: &api.SemiSyncConfiguration{Enabled: new(true)}},
 		},
 		Status: api.ClusterStatus{
 			ObservedGeneration: 2, Phase: api.PhaseReady,

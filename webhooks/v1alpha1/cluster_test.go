@@ -36,7 +36,7 @@ func established(c *api.Cluster) { c.Status.CurrentPrimary = "c1-1" }
 func rootEverywhere(c *api.Cluster) { c.Spec.EnableSuperuserAccess = true }
 
 func acknowledged(c *api.Cluster) {
-	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 }
 
 func parameter(key, value string) func(*api.Cluster) {

@@ -84,17 +84,18 @@ func NewAdvice(before, after *api.Cluster) []string {
 	return slices.Concat(all, keptRelayLogFlush(before, after), demotion(before, after), removedKey(before, after), storageMove(before, after))
 }
 
+// unacknowledged names the parameter that turns the default semi-sync off.
 func unacknowledged(c *api.Cluster) string {
-	if c.Spec.Instances < 2 || c.SemiSyncEnabled() || c.UsesGroup() || c.Spec.Profile != "" {
+	if c.Spec.Instances < 2 || c.UsesGroup() || c.Spec.MySQL.SemiSync.Enabled != nil || !c.Spec.MySQL.RelaxesFlush() {
 		return ""
 	}
-	return "spec.mysql.semiSync: is not enabled, so a failover may lose the last committed transactions. To make each " +
-		"commit wait for a replica, set minSyncReplicas to 1 and mysql.semiSync.enabled to true"
+	return "spec.mysql: sync_binlog or innodb_flush_log_at_trx_commit is not 1, which rules out semi-sync, so a crash or a failover " +
+		"may lose the last committed transactions. Remove the setting"
 }
 
 func everyReplicaNeeded(c *api.Cluster) string {
 	needed := c.SyncReplicas()
-	if !c.SemiSyncEnabled() || c.Spec.Instances < 2 || needed < c.Spec.Instances-1 {
+	if !c.SemiSyncEnabled() || c.MayGoAlone() || c.Spec.Instances < 2 || needed < c.Spec.Instances-1 {
 		return ""
 	}
 	if s := c.Spec.MySQL.SemiSync; s.DataDurability != api.DurabilityRequired {

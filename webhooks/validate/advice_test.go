@@ -21,7 +21,7 @@ func TestSurprisingSettingsWarnOnce(t *testing.T) {
 		{"a single instance", func(s *api.ClusterSpec) { s.Instances, s.MinSyncReplicas, s.MySQL.SemiSync = 1, 0, nil }, ""},
 		{"commits that only the primary has", func(s *api.ClusterSpec) { s.MinSyncReplicas, s.MySQL.SemiSync = 0, nil }, "spec.mysql.semiSync: "},
 		{"commits that need the only replica", func(s *api.ClusterSpec) {
-			s.Instances, s.MinSyncReplicas, s.MySQL.SemiSync = 2, 1, &api.SemiSyncConfiguration{Enabled: true}
+			s.Instances, s.MinSyncReplicas, s.MySQL.SemiSync = 2, 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 		}, "spec.minSyncReplicas: "},
 		{"commits that need every replica", func(s *api.ClusterSpec) {
 			s.MinSyncReplicas, s.MySQL.SemiSync.DataDurability = 2, api.DurabilityRequired
@@ -65,7 +65,7 @@ func TestSurprisingSettingsWarnOnce(t *testing.T) {
 		{"maintenance in progress", func(s *api.ClusterSpec) { s.NodeMaintenanceWindow = &api.NodeMaintenanceWindow{InProgress: true} }, "spec.nodeMaintenanceWindow.inProgress: "},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			before := &api.Cluster{Spec: api.ClusterSpec{Instances: 3, MinSyncReplicas: 1, Storage: api.StorageConfiguration{Size: resource.MustParse("1Gi")}, MySQL: api.MySQLConfiguration{SemiSync: &api.SemiSyncConfiguration{Enabled: true}}}}
+			before := &api.Cluster{Spec: api.ClusterSpec{Instances: 3, MinSyncReplicas: 1, Storage: api.StorageConfiguration{Size: resource.MustParse("1Gi")}, MySQL: api.MySQLConfiguration{SemiSync: &api.SemiSyncConfiguration{Enabled: new(true)}}}}
 			after := before.DeepCopy()
 			tc.change(&after.Spec)
 			said := validate.NewAdvice(before, after)

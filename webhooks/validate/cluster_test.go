@@ -30,7 +30,7 @@ func TestValidClusterPasses(t *testing.T) {
 		"defaulted": func(c *api.Cluster) { c.Default() },
 		"semi-sync": func(c *api.Cluster) {
 			c.Spec.MinSyncReplicas = 1
-			c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+			c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true)}
 		},
 		"parameters":   func(c *api.Cluster) { c.Spec.MySQL.Parameters = map[string]string{"max_connections": "500"} },
 		"longest name": func(c *api.Cluster) { c.Name = strings.Repeat("a", api.MaxClusterNameLength) },
@@ -130,10 +130,10 @@ func TestInvalidClusterIsRefusedWithTheField(t *testing.T) {
 		{"several instances without the primary lease", func(c *api.Cluster) { c.Spec.EnablePrimaryLease = new(false) }, "spec.enablePrimaryLease", "instances to 1"},
 		{"a window that discards volumes", func(c *api.Cluster) { c.Spec.NodeMaintenanceWindow = &api.NodeMaintenanceWindow{ReusePVC: new(false)} }, "spec.nodeMaintenanceWindow.reusePVC", "kubectl cnmsql reinit"},
 		{"min above max", func(c *api.Cluster) { c.Spec.MinSyncReplicas, c.Spec.MaxSyncReplicas = 2, 1 }, "spec.minSyncReplicas", "maxSyncReplicas"},
-		{"semi-sync without a number", func(c *api.Cluster) { c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true} }, "spec.mysql.semiSync.enabled", "minSyncReplicas"},
+		{"semi-sync without a number", func(c *api.Cluster) { c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true)} }, "spec.mysql.semiSync.enabled", "minSyncReplicas"},
 		{"an unknown durability", func(c *api.Cluster) {
 			c.Spec.MinSyncReplicas = 1
-			c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true, DataDurability: "always"}
+			c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true), DataDurability: "always"}
 		}, "spec.mysql.semiSync.dataDurability", "required"},
 		{"a negative loss", func(c *api.Cluster) {
 			c.Spec.FailoverPolicy = &api.FailoverPolicy{MaxTransactionsBehind: new(int64(-1))}

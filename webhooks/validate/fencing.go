@@ -41,7 +41,7 @@ func failureTimeout(c *api.Cluster) field.ErrorList {
 }
 
 func ignoredFailureTimeout(c *api.Cluster) string {
-	if c.Spec.FailoverPolicy.FailureTimeout == nil || c.Spec.FencesByAcknowledgements() || c.UsesGroup() {
+	if c.Spec.FailoverPolicy.FailureTimeout == nil || c.FencesByAcknowledgements() || c.UsesGroup() {
 		return ""
 	}
 	remedy := "Set failoverPolicy.fencing to acknowledgements, or remove it"
@@ -53,7 +53,7 @@ func ignoredFailureTimeout(c *api.Cluster) string {
 
 // weakFencing warns that MariaDB can report success for a commit without its acknowledgement.
 func weakFencing(c *api.Cluster) string {
-	if !isMariaDB(c) || !c.Spec.FencesByAcknowledgements() {
+	if !isMariaDB(c) || !c.FencesByAcknowledgements() {
 		return ""
 	}
 	return "spec.failoverPolicy.fencing: on MariaDB, KILL of a session that waits for its acknowledgement makes a replaced primary " +

@@ -14,7 +14,7 @@ import (
 func mariadb(t *testing.T, spec string) *api.Cluster {
 	t.Helper()
 	c := valid()
-	c.Spec.Flavor, c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = api.FlavorMariaDB, 1, &api.SemiSyncConfiguration{Enabled: true}
+	c.Spec.Flavor, c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = api.FlavorMariaDB, 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 	if err := yaml.UnmarshalStrict([]byte("{"+spec+"}"), &c.Spec); err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/utils/ptr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
@@ -44,7 +45,7 @@ func groupReplication(c *api.Cluster) field.ErrorList {
 	const semiSyncOnly = "is for semi-synchronous replication, not for Group Replication: remove it"
 	refuse(s.Instances > api.MaxGroupMembers, spec.Child("instances"), s.Instances,
 		fmt.Sprintf("a replication group has at most %[1]d members: use %[1]d or fewer", api.MaxGroupMembers))
-	refuse(s.MySQL.SemiSync.Enabled, spec.Child("mysql", "semiSync", "enabled"), true,
+	refuse(ptr.Deref(s.MySQL.SemiSync.Enabled, false), spec.Child("mysql", "semiSync", "enabled"), true,
 		"does not work with Group Replication, where a majority receives every commit: remove mysql.semiSync")
 	refuse(s.MinSyncReplicas != 0, spec.Child("minSyncReplicas"), s.MinSyncReplicas, semiSyncOnly)
 	// It defaults to minSyncReplicas.

@@ -64,7 +64,7 @@ func noSpareAcker(c *api.Cluster) string {
 			ackers--
 		}
 	}
-	if !c.SemiSyncEnabled() || ackers == c.Spec.Instances-1 {
+	if !c.SemiSyncEnabled() || c.MayGoAlone() || ackers == c.Spec.Instances-1 {
 		return ""
 	}
 	if c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired {

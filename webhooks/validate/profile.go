@@ -32,18 +32,12 @@ func profileChange(before, after *api.Cluster) field.ErrorList {
 		"the profile would delete this Cluster's backups after 30 days: set 30d to confirm that, or the period that you need")}
 }
 
-// profileInstances names the guarantee that fewer than three instances give up.
+// profileInstances names the guarantee that a single instance gives up.
 func profileInstances(c *api.Cluster) string {
-	switch n := c.Spec.Instances; {
-	case c.Spec.Profile == "" || n >= 3 || c.SemiSyncEnabled():
+	if c.Spec.Profile == "" || c.Spec.Instances > 1 {
 		return ""
-	case n == 1:
-		return "spec.instances: one instance has no failover, and the loss of its volume loses all that is not backed up. Use 3 or more"
-	case c.UsesGroup():
-		return "" // see evenGroup
 	}
-	return "spec.instances: with two, the profile leaves semi-sync off, because writes would stop whenever one is down. " +
-		"A failover may lose the last commits, and re-clones are manual. Use 3 or more"
+	return "spec.instances: one instance has no failover, and the loss of its volume loses all that is not backed up. Use 3 or more"
 }
 
 func profileBackups(c *api.Cluster) string {

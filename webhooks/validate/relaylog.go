@@ -28,12 +28,13 @@ func keptRelayLogFlush(before, after *api.Cluster) []string {
 		return c.SemiSyncEnabled() && c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired
 	}
 	switch m := after.Spec.MySQL; {
-	case !after.SemiSyncEnabled():
+	case !after.SemiSyncEnabled() || after.DefaultsToSemiSync():
 	case !required(before) && required(after) && !flushesEveryEvent(after):
 		return []string{"spec.mysql.semiSync.dataDurability: is required, and relay logs are flushed in the background. If the primary " +
 			"is lost while a replica's node crashes, the failover is blocked. To avoid that, set mysql.semiSync.relayLogFlush to " +
 			"everyEvent and remove any sync_relay_log parameter"}
-	case !before.SemiSyncEnabled() && m.SemiSync.RelayLogFlush == "" && !mycnf.Sets(m.Parameters, m.AdditionalConfigFiles, "sync_relay_log"):
+	case (!before.SemiSyncEnabled() || before.DefaultsToSemiSync()) && m.SemiSync.RelayLogFlush == "" &&
+		!mycnf.Sets(m.Parameters, m.AdditionalConfigFiles, "sync_relay_log"):
 		return []string{"spec.mysql.semiSync.relayLogFlush: is absent, which" + everyEventCost + "set it to background"}
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 
 func flushing(flush api.RelayLogFlush, parameter string) *api.Cluster {
 	c := valid()
-	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true, RelayLogFlush: flush}
+	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true), RelayLogFlush: flush}
 	if parameter != "" {
 		c.Spec.MySQL.Parameters = map[string]string{"sync-relay-log": parameter}
 	}

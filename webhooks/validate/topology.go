@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/utils/ptr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 )
@@ -96,7 +97,7 @@ func semiSync(c *api.Cluster) field.ErrorList {
 	s := c.Spec.MySQL.SemiSync
 	path := spec.Child("mysql", "semiSync")
 	var errs field.ErrorList
-	if s.Enabled && c.Spec.MinSyncReplicas < 1 && !c.UsesGroup() {
+	if ptr.Deref(s.Enabled, false) && c.Spec.MinSyncReplicas < 1 && !c.UsesGroup() {
 		errs = append(errs, field.Invalid(path.Child("enabled"), true,
 			"needs minSyncReplicas of at least 1, the number of replicas that must acknowledge each commit: set it"))
 	}

@@ -10,7 +10,7 @@ import (
 // describeLease adds the lease and, with fencing by acknowledgements, whether a failover would wait for it.
 func describeLease(p *plan.Plan, e *Explanation) {
 	e.Lease = p.Snapshot.Lease.String()
-	if !p.Cluster.Spec.FencesByAcknowledgements() || p.Status.CurrentPrimary == "" {
+	if !p.Cluster.FencesByAcknowledgements() || p.Status.CurrentPrimary == "" {
 		return
 	}
 	if !p.MayRevoke() {

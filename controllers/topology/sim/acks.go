@@ -34,7 +34,8 @@ func concernsAcks(a, b *api.Cluster) bool {
 	return a.SemiSyncEnabled() != b.SemiSyncEnabled() || s.CurrentPrimary != t.CurrentPrimary || s.CurrentPrimaryGeneration != t.CurrentPrimaryGeneration ||
 		len(s.InstanceNames) != len(t.InstanceNames) || len(s.DivergedInstances) != len(t.DivergedInstances) ||
 		len(s.FencedInstances) != len(t.FencedInstances) || s.Acknowledgements() != t.Acknowledgements() || s.AcksRaise() != t.AcksRaise() ||
-		!slices.Equal(s.DownInstances, t.DownInstances) || !slices.Equal(s.NeverPromote, t.NeverPromote)
+		!slices.Equal(s.DownInstances, t.DownInstances) || !slices.Equal(s.NeverPromote, t.NeverPromote) ||
+		s.LeavingInstance != t.LeavingInstance || (s.PendingTransition() == nil) != (t.PendingTransition() == nil)
 }
 
 // keepAcks is one pass: it observes, queries the instances if any is in doubt, and decides.
@@ -113,11 +114,7 @@ func (o *operator) settleAcks(read *stored, d semisync.Decision, stale func()) {
 	}
 	end := func() {
 		o.acks.pause = 0
-		if d.Waits {
-			o.acks.rest(protocol.WatchHeartbeat)
-		} else {
-			o.acks.rest(0)
-		}
+		o.acks.rest(d.Pause())
 	}
 	switch {
 	case sameAcks(read.c.Status.SemiSync, d.Status):

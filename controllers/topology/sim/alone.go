@@ -1,6 +1,11 @@
 package sim
 
-import "time"
+import (
+	"time"
+
+	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/instance/protocol"
+)
 
 // A primary commits without acknowledgements if they timed out, if it does not wait for them yet, or if its server has
 // no semi-sync plugin. The operator records those commits in the status, and promotes no instance that lacks one. Only
@@ -11,9 +16,13 @@ const recordedWithin = 10 * time.Second
 
 // answeredAlone handles a commit that returned success although no replica acknowledged it.
 //
-// I2: if commits must wait, and the manager has had a second to configure that, the commit counts as acknowledged.
+// I2: with the default semi-sync, or if commits must wait, and the manager has had a second to configure that, the commit counts as acknowledged.
 func (w *World) answeredAlone(s *server, id txn) {
 	m := s.pod.mgr
+	if w.cfg.Implied {
+		w.acknowledged(s, id) // the default has no excuse
+		return
+	}
 	waits := m.cluster != nil && m.cluster.waits() && !m.p.paused && w.t-max(m.waitsFrom, m.p.resumed, s.p.resumed) >= time.Second
 	if w.cfg.SemiSync == 0 || !s.lapsed && !s.bare && waits {
 		w.acknowledged(s, id)
@@ -64,4 +73,35 @@ func (w *World) recordable() bool {
 	slow := n.slow[n.operator]+n.tardy[n.operator] > 0 || n.lossy[n.operator]+n.twice[n.operator] > 0
 	return o.p.alive && !o.p.paused && !o.stale && !slow && n.both(n.operator, n.api) &&
 		i.streams() && !i.mgr.stale && !w.cutFromAPI(i.n) && i.srv.accepting() && w.api.cluster.c.SemiSyncEnabled()
+}
+
+// watchLastAcker publishes a report when the regular reads of a primary that may go on alone show a change in how long its
+// commits have waited.
+func (m *manager) watchLastAcker() {
+	s := m.srv()
+	if m.watching || s.waiting == 0 && !m.stalled {
+		return
+	}
+	m.watching = true
+	m.w.after(m.p, m.w.between(pace.FactsEvery, 2*pace.FactsEvery), func() {
+		m.watching = false
+		waited := s.blockedFor()
+		if stalled, blocked := waited >= pace.FactsEvery, waited >= protocol.BlockedAfter; stalled != m.stalled || blocked != m.blocked {
+			m.stalled, m.blocked = stalled, blocked
+			m.publish(m.decision)
+		}
+		m.watchLastAcker()
+	})
+}
+
+// needsPrimary reports whether only the primary can show what it has committed, because the status says that it may be alone.
+func (w *World) needsPrimary() bool {
+	c := w.api.cluster.c
+	return !w.cfg.Preferred && c.SemiSyncEnabled() && !c.Status.AcksBegan() && !c.Status.FollowsSource()
+}
+
+// lostAlone reports whether such a primary can neither resume nor be read.
+func (w *World) lostAlone() bool {
+	n := w.primaryNow()
+	return w.needsPrimary() && (w.dead(n) || w.cutOff(n) || w.ruined(n) || w.refuses(n))
 }

@@ -10,6 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
 )
 
@@ -116,7 +117,7 @@ func (a *apiServer) init(w *World) {
 		st.GTIDExecutedByInstance[name(i)] = start
 	}
 	at := metav1.NewTime(epoch)
-	st.EstablishedAt, st.GTIDExecutedUpdatedAt = &at, &at
+	st.EstablishedAt, st.GTIDExecutedUpdatedAt, st.ManagerProtocol = &at, &at, protocol.Version
 	if n := int32(w.cfg.SemiSync); n > 0 && !w.cfg.Unwaited { // #nosec G115 -- at most five
 		st.SemiSync = &api.SemiSyncStatus{Configured: n, Effective: n, Active: true, Ackers: names[1:w.cfg.Instances]}
 	}

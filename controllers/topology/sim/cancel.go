@@ -205,7 +205,7 @@ func (m *manager) reportedLapse() *protocol.Lapse {
 	}
 	c := m.cluster.c
 	follows := s.readOnly && s.connected > 0 && name(s.source) == c.Status.CurrentPrimary && !slices.Contains(c.Status.DivergedInstances, m.me())
-	waived := c.Status.CurrentPrimary == m.me() && !s.readOnly && !s.sourceOn && !c.SemiSyncEnabled()
+	waived := c.Status.CurrentPrimary == m.me() && !s.readOnly && !s.sourceOn && (!c.SemiSyncEnabled() || c.PrimaryIsAlone())
 	if follows || waived {
 		s.storedLapse = nil
 	}

@@ -128,6 +128,10 @@ func (s *server) stalls() bool {
 // watchCommits publishes a report when acknowledgements stop, and when they resume.
 func (m *manager) watchCommits() {
 	s := m.srv()
+	if m.w.cfg.Implied {
+		m.watchLastAcker()
+		return
+	}
 	if m.watching || s.waitFor < 2 || s.waiting == 0 && !m.stalled {
 		return
 	}

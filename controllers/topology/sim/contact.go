@@ -50,7 +50,7 @@ func (i *instance) answersProbe(from int, timeout time.Duration) bool {
 func (m *manager) probePrimary() {
 	c, p := m.cluster.c, &m.probe
 	primary, generation := ordinal(c.Status.CurrentPrimary), c.Status.CurrentPrimaryGeneration
-	if primary == m.n || !c.Spec.FencesByAcknowledgements() {
+	if primary == m.n || !c.FencesByAcknowledgements() {
 		generation = 0
 	}
 	timeout := c.Spec.FailureTimeout()
@@ -99,7 +99,7 @@ func (m *manager) noteBlocked() {
 		return
 	}
 	k, c, waited := &m.leaseHolder, m.cluster.c, m.srv().blockedFor()
-	if blocked := c.Spec.FencesByAcknowledgements() && m.unacknowledgedFor() >= c.Spec.FailureTimeout()+blockedNoticed; blocked != k.state.Blocked() {
+	if blocked := c.FencesByAcknowledgements() && m.unacknowledgedFor() >= c.Spec.FailureTimeout()+blockedNoticed; blocked != k.state.Blocked() {
 		k.state = k.state.WithBlocked(m.now(), blocked)
 		m.w.after(m.p, 0, k.tick)
 	}

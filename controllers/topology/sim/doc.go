@@ -23,7 +23,7 @@
 //     from 3 s before the election on. I6 compares each deleted volume with the commits that clients saw succeed, and
 //     requires that its successor has data.
 //   - I7: Writes resume, and replicas stop reporting a lost relay log, within 150 s of the last repair, unless no safe
-//     candidate exists. preferred may add its ten-minute wait, and recreate its waits for a lost node. A replica
+//     candidate exists. A spec that accepts a loss may add its ten-minute wait, and recreate its waits for a lost node. A replica
 //     cluster catches up, and completes its promotion or demotion, unless it has diverged from its source. With
 //     autoReinit, diverged and damaged replicas are re-cloned.
 //   - A1: No holder of a disowned transaction is elected.
@@ -47,7 +47,7 @@
 //     lose a commit that it holds only if the election counts the commit and names the replica, or cannot read it.
 //   - N4: With required, no election discards a commit that a client saw succeed and that a reachable listed replica
 //     holds, unless it timed out just after the timeout was removed.
-//   - P1: With the profile, the server that was last made writable has every commit that a client saw succeed. This
+//   - P1: With the profile or the default semi-sync, the server that was last made writable has every commit that a client saw succeed. This
 //     check has no excuse, and reads no status.
 //   - R1: A rollout takes down no serving instance until the previous one is back, or is listed as down on a lost node.
 //     recreate is exempt.

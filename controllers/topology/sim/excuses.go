@@ -47,6 +47,7 @@ const (
 	unknownPeer
 	ackersHidden
 	shutdownAwaited
+	aloneAwaited
 	bootAwaited
 	stopAwaited
 	timeoutRepeats
@@ -94,7 +95,7 @@ var limits = [excuseCount]limit{
 	cancelledBeforeLimit: {"a commit is lost that was cancelled while a replica answered or the manager did not run", mariadbPage, "or while a replica answers"},
 	cancelUnnoticed:      {"a cancelled commit is discarded before its manager noticed it", guaranteesPage, "unless it crashes before its manager has noticed them"},
 	externalAcker:        {"a commit that an external replica acknowledged is lost", guaranteesPage, "An [external replica]"},
-	lossReported:         {"dataDurability is preferred, and a failover reported the loss", guaranteesPage, "fails over and reports a possible loss"},
+	lossReported:         {"the spec accepts a loss, and a failover reported it", guaranteesPage, "fails over and reports a possible loss"},
 	userAcceptedLoss:     {"the user accepted the loss of a commit", failoverPage, "## Accept a loss"},
 	promotionForced:      {"a commit is lost in a forced promotion", guaranteesPage, "unless you force the promotion"},
 	clockHidesLag:        {"a fast clock of the operator hides lag from maxReplicationLag", failoverPage, "clock gains time during the failover"},
@@ -114,8 +115,9 @@ var limits = [excuseCount]limit{
 	commitLost:      {"no instance that could take over holds every commit that may have been acknowledged", failoverPage, "`NoSafeCandidate`"},
 	commitsStranded: {"the old primary cannot resume, and shows transactions that no replica received", guaranteesPage, "answers the elected replica"},
 	unknownPeer:     {"the instances that could take over are newer than the last contact with the lease holder", guaranteesPage, "unknown to the lost primary"},
-	ackersHidden:    {"dataDurability is required, and too many potential ackers cannot be read", failoverPage, "## Unreachable ackers"},
-	shutdownAwaited: {"dataDurability is required, and the primary is lost after a SHUTDOWN", guaranteesPage, "and mysqld does not return"},
+	ackersHidden:    {"too many potential ackers cannot be read", failoverPage, "## Unreachable ackers"},
+	shutdownAwaited: {"the primary is lost after a SHUTDOWN", guaranteesPage, "and mysqld does not return"},
+	aloneAwaited:    {"the primary is lost while it may commit alone", guaranteesPage, "is lost while it is [alone]"},
 	bootAwaited:     {"an election waits for nodes that may be booting", failoverPage, "10 minutes after a power failure"},
 	stopAwaited:     {"a restart of all instances waits for a node that has failed", updatesPage, "not back within ten minutes"},
 	timeoutRepeats:  {"a primary without ackers waits for the semi-sync timeout twice", failoverPage, "The first commit then waits as long again"},

@@ -317,9 +317,9 @@ func (w *World) switchAcksOff() (repair func()) {
 	if !w.api.cluster.c.SemiSyncEnabled() {
 		return nil
 	}
-	w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.Enabled = false })
+	w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.Enabled = new(false) })
 	w.led.withdraw(semiSyncTurnedOff)
-	return func() { w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.Enabled = true }) }
+	return func() { w.specifyAcks(func(s *api.SemiSyncConfiguration) { s.Enabled = new(true) }) }
 }
 
 // hurryCommits lowers the acknowledgement timeout to one second, also for commits that already wait. The repair

@@ -11,7 +11,7 @@ import (
 
 // Violation is a violated invariant, and the time of the violation.
 type Violation struct {
-	// Invariant is the name: I1 to I7, A1 for the archive, B1 and B2 for the loss limits, F1 and F2 for fencing, L1 for lasting faults, T1 for the model, N1 to N4 for neverPromote, P1 for the profile,
+	// Invariant is the name: I1 to I7, A1 for the archive, B1 and B2 for the loss limits, F1 and F2 for fencing, L1 for lasting faults, T1 for the model, N1 to N4 for neverPromote, P1 for the defaults and the profile,
 	// M1 for moves, M2 for accepted losses, S1 to S6 for replica clusters, R1 to R4 for rollouts, V1 for stale reads, W1 and W2 for rewinds, X1 for execs, or C1 to C7 for a contract.
 	Invariant string
 	At        time.Duration
@@ -67,7 +67,7 @@ func (w *World) check() {
 	w.record()
 	w.checkReaders()
 	w.noteReadable()
-	if w.cfg.Profile {
+	if w.cfg.leftToProduct() {
 		w.checkSuccesses()
 	}
 	if writer >= 0 && w.api.cluster.c.Status.CurrentPrimary != name(writer) {

@@ -119,7 +119,7 @@ const seenWithin = 3 * time.Second
 // client tries to write to every instance, and repeats that after a random delay.
 func (w *World) client() {
 	for _, i := range w.all {
-		if i.srv.accepting() && !i.srv.offline && !w.onlyReads(i) && (w.cfg.Profile || !w.waking(i.n)) {
+		if i.srv.accepting() && !i.srv.offline && !w.onlyReads(i) && (w.cfg.leftToProduct() || !w.waking(i.n)) {
 			w.after(i.srv.p, 0, func() {
 				if i.srv.accepting() && i.srv.waiting < 3 {
 					i.srv.write()

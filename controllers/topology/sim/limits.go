@@ -24,6 +24,7 @@ func Limiting(seed uint64, rules *Rules) Plan {
 	if seed%3 != 1 {
 		c.MaxLag = 1 + r.IntN(10)
 	}
+	c.Preferred = c.Preferred && c.LosesUnder != 1 // a limit of zero accepts no loss
 	if r.IntN(2) == 0 {
 		c.SemiSync, c.Preferred, c.Rewind, c.Revoking = 0, false, false, false
 	}
@@ -37,6 +38,9 @@ func Limiting(seed uint64, rules *Rules) Plan {
 }
 
 func withLimits(c *api.Cluster, cfg Config) {
+	if cfg.Preferred && cfg.LosesUnder == 0 {
+		cfg.LosesUnder = maxTxns
+	}
 	if cfg.LosesUnder > 0 {
 		c.Spec.FailoverPolicy = cmp.Or(c.Spec.FailoverPolicy, &api.FailoverPolicy{})
 		c.Spec.FailoverPolicy.MaxTransactionsBehind = new(int64(cfg.LosesUnder - 1))

@@ -35,6 +35,7 @@ func (w *World) stallExcuse() excuse {
 		{countStays, func(int) bool { return !w.cannotLowerCount() }},
 		{commitLost, w.holdsAcknowledged},
 		{commitLost, func(n int) bool { return !w.shutdownUnread() && !w.beyondLimits(n) }},
+		{aloneAwaited, func(n int) bool { return n == current || !w.needsPrimary() || !w.lostAlone() && w.net.both(n, current) }},
 		{commitsStranded, func(n int) bool { return !w.strandedOnPrimary(n) }},
 		{unknownPeer, func(n int) bool { return !w.unknownToHolder(n) }},
 		{ackersHidden, func(n int) bool {
@@ -109,7 +110,7 @@ func (w *World) operatorCanMove(to int) bool {
 func (w *World) cannotLowerCount() bool {
 	n := w.primaryNow()
 	s := w.inst[n].srv
-	return w.cutOff(n) && s.accepting() && s.waitFor > max(w.clean(n), 1) &&
+	return w.cutOff(n) && s.accepting() && s.waitFor > max(w.clean(n), oneIf(!w.cfg.Implied)) &&
 		!slices.ContainsFunc(w.inst, func(i *instance) bool { return w.isClean(i.n) && !w.listed(i.n) && !w.net.both(n, i.n) })
 }
 

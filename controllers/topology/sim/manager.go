@@ -323,7 +323,7 @@ func (m *manager) intentOf(c *stored) role.Intent {
 		Known: true, CurrentPrimary: s.CurrentPrimary, Generation: s.CurrentPrimaryGeneration,
 		Diverged: slices.Contains(s.DivergedInstances, m.me()), Leaving: s.Leaves(m.me()), Fenced: slices.Contains(s.FencedInstances, m.me()), AckCount: c.c.AckCount(),
 		NonAcker: s.NonAcker(m.me()).Generation, Replica: c.replica, Ackers: role.AckersOf(c.c, m.me()), RolledBack: role.RolledBack(s),
-		Unrecorded: role.Unrecorded(s, m.me()),
+		Unrecorded: role.Unrecorded(s, m.me()), Alone: c.c.PrimaryIsAlone(),
 	}
 	if s := c.c.Spec.MySQL.SemiSync; s != nil {
 		i.AckTimeoutMillis, i.AcksBeginWith = s.TimeoutMillis, c.c.AcksBeginWith()
@@ -333,7 +333,7 @@ func (m *manager) intentOf(c *stored) role.Intent {
 		i.Transition = &role.Transition{Attempt: t.Attempt, Kind: role.Kind(t.Kind), From: t.From, To: t.To, Generation: t.Generation, Unserved: t.Unserved(), Elected: t.ElectedGTIDSet}
 		i.Transition.Revocation = ptr.Deref(t.Revocation, api.Revocation{})
 	}
-	if c.c.Spec.FencesByAcknowledgements() {
+	if c.c.FencesByAcknowledgements() {
 		i.SpecGeneration = c.c.Generation
 	}
 	i.PromotionExecuted, i.Timeline = c.promoted, c.timeline

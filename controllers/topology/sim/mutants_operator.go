@@ -328,6 +328,8 @@ func withDurability(c *api.Cluster, d api.DataDurability) *api.Cluster {
 func ignoreMissingAckers(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
 		s.Cluster = withDurability(s.Cluster, api.DurabilityPreferred)
+		s.Cluster.Spec.FailoverPolicy = s.Cluster.Spec.FailoverPolicy.DeepCopy()
+		withLimits(s.Cluster, Config{Preferred: true})
 		return core.Decide(longAway(s))
 	}
 }

@@ -23,30 +23,32 @@ func (c Config) leftToProfile() Config {
 	return c
 }
 
+// leftToProduct reports whether the spec leaves the settings of semi-sync to the product.
+func (c Config) leftToProduct() bool { return c.Profile || c.Implied }
+
 // withProfile sets spec.profile if the configuration has it, and adds the defaults that admission stores.
 func withProfile(c *api.Cluster, cfg Config) {
-	if !cfg.Profile {
-		return
+	if cfg.Profile {
+		c.Spec.Profile = api.ProfileProduction
 	}
-	c.Spec.Profile = api.ProfileProduction
-	if cfg.SemiSync > 1 || cfg.Instances < profileInstances {
+	if cfg.Profile && !cfg.Implied && (cfg.SemiSync > 1 || cfg.Instances < profileInstances) {
 		c.Spec.MinSyncReplicas = int32(cfg.SemiSync) // #nosec G115 -- at most five
 	}
-	c.DefaultStored(nil)
+	if cfg.leftToProduct() {
+		c.DefaultStored(nil)
+	}
 }
 
-// expanded returns the configuration with the settings that the product derives from the profile. The model's servers
-// start with them.
+// expanded returns the configuration with the settings that the product derives. The model's servers start with them.
 func (c Config) expanded() Config {
-	if !c.Profile {
+	if !c.leftToProduct() {
 		return c
 	}
 	cluster := specOf(c)
-	semiSync, policy := cluster.Spec.MySQL.SemiSync, cluster.Spec.FailoverPolicy
+	policy := cluster.Spec.FailoverPolicy
 	c = c.leftToProfile()
-	c.SemiSync = int(cluster.Spec.MinSyncReplicas)
-	c.Preferred = semiSync.Enabled && semiSync.DataDurability == api.DurabilityPreferred
-	c.Background = semiSync.Enabled && inBackground(cluster)
+	c.SemiSync = int(cluster.MinSyncReplicas())
+	c.Background = inBackground(cluster)
 	c.Revoking = policy.Fencing == api.FencingAcknowledgements
 	c.Rewind = !c.MariaDB && policy.Rewind != nil && *policy.Rewind
 	for _, rule := range policy.AutoReinit {
@@ -55,7 +57,7 @@ func (c Config) expanded() Config {
 	return c
 }
 
-// checkSuccesses runs after every event of a Cluster with the profile.
+// checkSuccesses runs after every event of a Cluster that leaves semi-sync to the product.
 //
 // P1: the server that was last made writable has in its binary log every commit that a client saw succeed, on any server.
 // Its only excuse is a cancel that gets through on MariaDB. It reads nothing that the operator or a manager has concluded.

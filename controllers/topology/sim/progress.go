@@ -71,6 +71,8 @@ func (w *World) needed(primary int) int {
 	switch {
 	case ackTimeout(w.api.cluster.c) < progressTimeout/2:
 		return 0
+	case w.cfg.Implied && !w.cutOff(primary):
+		return 0
 	case w.cfg.Preferred && !w.cutOff(primary):
 		return min(w.cfg.SemiSync, 1)
 	}
@@ -207,6 +209,8 @@ func (w *World) outageExcuse() excuse {
 		return ackersHidden
 	case w.shutdownUnread():
 		return shutdownAwaited
+	case w.lostAlone():
+		return aloneAwaited
 	}
 	kept := w.keptBack()
 	for n, i := range w.inst {

@@ -61,7 +61,7 @@ func (w *World) awaitsAckers(n int) bool {
 // refuses clients for that long, and its first commit waits as long again.
 func (w *World) mayTimeOutTwice() bool {
 	n := w.primaryNow()
-	return !w.cfg.Preferred && w.inst[n].srv.accepting() && w.needed(n) == 0 && w.clean(n) < w.cfg.SemiSync
+	return !w.cfg.Preferred && !w.cfg.Implied && w.inst[n].srv.accepting() && w.needed(n) == 0 && w.clean(n) < w.cfg.SemiSync
 }
 
 var readableMutants = []Mutant{

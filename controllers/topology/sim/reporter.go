@@ -34,7 +34,7 @@ type outline struct {
 	errantSaved, shutDown         bool
 	damaged                       bool
 	lapse                         *protocol.Lapse
-	cloneFailed                   bool
+	cloneFailed, stopping         bool
 	// These are set only with fencing by acknowledgements.
 	revoked                      api.RevocationID
 	specGeneration, silentMillis int64
@@ -108,7 +108,7 @@ func (m *manager) draft() protocol.Report {
 	m.sequence++
 	s, d := m.srv(), m.decision
 	r := protocol.Report{
-		Instance: m.me(), PodUID: m.pod.uid, ClusterUID: "cluster", Boot: m.bootID(), Sequence: m.sequence,
+		Instance: m.me(), PodUID: m.pod.uid, ClusterUID: "cluster", Boot: m.bootID(), Sequence: m.sequence, Protocol: protocol.Version,
 		Role: protocol.Role{
 			Name: d.Role, Doing: d.Why, ResumeRefused: d.ResumeRefused, PromotionRefused: d.PromotionRefused,
 			PromotionRefusedAttempt: d.PromotionRefusedAttempt, Errant: d.Errant, Revoked: d.Revoked, SpecGeneration: d.SpecGeneration,
@@ -136,7 +136,7 @@ func (m *manager) draft() protocol.Report {
 	r.Partition, r.ReadAt = m.partition.report, m.w.date(m.p)
 	m.reportFollowing(&r)
 	m.reportConfiguration(&r)
-	if m.w.cfg.Profile {
+	if m.w.cfg.leftToProduct() {
 		r.Capabilities = profileCapabilities
 	}
 	s.reportDamage(&r.Server)
@@ -154,7 +154,7 @@ func outlineOf(r *protocol.Report) outline {
 		following: followingOutlineOf(r), hang: r.Server.Hang, partition: r.Partition, errantSaved: r.ErrantCopy != nil, shutDown: r.Server.ShutDown,
 	}
 	o.cloneFailed, o.damaged = r.Provision == cloneFails, r.Server.DamagedExits > 0
-	o.lapse = r.Lapse
+	o.lapse, o.stopping = r.Lapse, r.Stopping
 	if c := r.PrimaryContact; c != nil {
 		o.silentMillis = c.SilentMillis
 	}

@@ -22,7 +22,7 @@ func (w *World) scaleDown() (repair func()) {
 		c.Spec.Instances += by
 		w.api.store(&c)
 	}
-	if w.spareInstances() <= 0 || w.cfg.Profile && w.api.cluster.c.Spec.Instances <= profileInstances {
+	if w.spareInstances() <= 0 || w.cfg.Profile && !w.cfg.Implied && w.api.cluster.c.Spec.Instances <= profileInstances {
 		return nil
 	}
 	scale(-1)

@@ -73,7 +73,8 @@ type option struct {
 // durabilityOptions returns the options that follow the number of acknowledgements, in their order.
 func (c *Config) durabilityOptions() []option {
 	return []option{
-		{"MariaDB", &c.MariaDB}, {"profile production", &c.Profile}, {"durability preferred", &c.Preferred},
+		{"MariaDB", &c.MariaDB}, {"profile production", &c.Profile}, {"semi-sync by default", &c.Implied},
+		{"durability preferred", &c.Preferred},
 		{"background flush", &c.Background}, {"fencing by acknowledgements", &c.Revoking}, {"not waiting yet", &c.Unwaited},
 		{"only readers when cut off", &c.Readers},
 	}

@@ -96,7 +96,7 @@ func (s *server) take(mo *moment, step role.StepKind) {
 		s.timeout = time.Duration(mo.intent.AckTimeoutMillis) * time.Millisecond
 		s.skipsFlush = s.skipsFlush && mo.intent.RelayLogChosen
 	case role.SourceSemiSync:
-		s.setSemiSync(mo.facts.SemiSync, false, role.WaitFor(mo.facts, mo.intent))
+		s.setSemiSync(role.CommitsWait(mo.facts, mo.intent), false, role.WaitFor(mo.facts, mo.intent))
 	case role.EndWait:
 		s.lapse()
 		s.setSemiSync(false, s.replicaOn, 0)

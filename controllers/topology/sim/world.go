@@ -22,6 +22,8 @@ type Config struct {
 	// Profile sets spec.profile to production. The product then chooses what Preferred, Background, Revoking, Unwaited,
 	// AckTimeout, Rewind and ReinitAfter describe, so their values are ignored. SemiSync is minSyncReplicas.
 	Profile bool
+	// Implied writes no semi-sync field, so that the product chooses as it does for Profile. The primary may go on alone.
+	Implied bool
 	// Kept disables lease renewals. It is for a single instance.
 	Kept bool
 	// grows lets ScaleUp add to a single instance.
@@ -29,7 +31,7 @@ type Config struct {
 	// SemiSync makes commits wait for that many acknowledgements; 0 is asynchronous replication.
 	SemiSync int
 	// Preferred is dataDurability: preferred. Commits wait for fewer acknowledgements while there are fewer replicas,
-	// and a failover that may lose an acknowledged commit proceeds and reports that.
+	// and a loss limit that no run reaches lets a failover that may lose an acknowledged commit proceed.
 	Preferred bool
 	// Background starts with relayLogFlush: background.
 	Background bool
@@ -319,11 +321,14 @@ func specOf(cfg Config) *api.Cluster {
 	c.Spec.FailoverDelay = cfg.FailoverDelay
 	c.Spec.MaxSwitchoverDelay = cfg.SwitchoverDelay
 	c.Spec.EnablePrimaryLease = new(!cfg.Kept)
-	if cfg.Profile {
+	switch {
+	case cfg.leftToProduct():
 		cfg = cfg.leftToProfile()
-	} else if cfg.SemiSync > 0 {
+	case cfg.SemiSync == 0:
+		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(false)}
+	default:
 		c.Spec.MinSyncReplicas = int32(cfg.SemiSync) // #nosec G115 -- at most five
-		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true, DataDurability: api.DurabilityRequired}
+		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true), DataDurability: api.DurabilityRequired}
 		c.Spec.MySQL.SemiSync.TimeoutMillis = int64(cfg.AckTimeout) * 1000
 		if cfg.Background {
 			c.Spec.MySQL.SemiSync.RelayLogFlush = api.FlushBackground

@@ -66,7 +66,7 @@ func TestSemiSyncIsEnabledWithoutRestart(t *testing.T) {
 	c := newConfigurer(t, func() *api.Cluster { return cluster })
 	c.started(c.Configuration().Wanted)
 	cluster.ResourceVersion, cluster.Spec.MinSyncReplicas = "2", 1
-	cluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+	cluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true)}
 	if now := c.Configuration(); now.Running != now.Wanted {
 		t.Errorf("a restart is asked for: %+v", now)
 	}

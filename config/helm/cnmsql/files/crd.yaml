@@ -3343,18 +3343,18 @@ spec:
                       dataDurability:
                         description: |-
                           DataDurability chooses between availability and durability when replicas are missing. With "preferred", commits
-                          wait for as many of minSyncReplicas as can acknowledge, but at least one. A failover proceeds, and reports the
-                          risk, even if an acknowledged commit may exist only on unreachable replicas. With "required", commits wait for
-                          all of minSyncReplicas, up to timeoutMillis, and a failover is blocked until enough replicas are reachable.
-                          Commits after timeoutMillis have no such guarantee: a replica that is known to lack some is not promoted, but
-                          those of the last seconds may be lost. Default: preferred.
+                          wait for as many of minSyncReplicas as can acknowledge, but at least one. With "required", they wait for all of
+                          minSyncReplicas, up to timeoutMillis. A failover that may lose an acknowledged commit is blocked, unless this is
+                          "preferred" and timeoutMillis or a loss limit of failoverPolicy is set. Default: preferred.
                         enum:
                         - preferred
                         - required
                         type: string
                       enabled:
-                        description: 'Enabled turns semi-synchronous replication on.
-                          Default: false.'
+                        description: |-
+                          Enabled true makes commits block while no replica can acknowledge. False is asynchronous replication, where a
+                          failover can lose writes. Default: commits wait while a replica can acknowledge; otherwise the primary goes on
+                          alone, and no replica is promoted. Setting sync_binlog or innodb_flush_log_at_trx_commit to other than 1 means false.
                         type: boolean
                       relayLogFlush:
                         description: |-

@@ -89,7 +89,7 @@ func TestFirstPrimaryIsNotRoutedUntilItHasAnAcker(t *testing.T) {
 	w := Healthy()
 	w.Cluster.Status.EstablishedAt = nil
 	w.Cluster.Spec.MinSyncReplicas = 1
-	w.Cluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true}
+	w.Cluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true)}
 	pod, semi := w.Inst(1).Pod, &w.Inst(1).Report.MySQL.SemiSync
 	pod.Role, pod.Routable = "", false
 	*semi = protocol.SemiSync{SourceEnabled: true, SourceActive: true, WaitFor: 1}

@@ -34,6 +34,7 @@ func LossOf(s *snapshot.Snapshot, to string) (l durability.Loss, problem string)
 func (m mode) observe(s *snapshot.Snapshot) *plan.Plan {
 	p := plan.New(s)
 	record.CorrectTimes(p)
+	record.ManagerProtocol(p)
 	p.Judge = m.judge(p)
 	for n := range s.Instances {
 		lifecycle.CancelUnsafeReinit(p, &s.Instances[n])

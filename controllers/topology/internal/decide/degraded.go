@@ -51,7 +51,9 @@ func staleReads(p *plan.Plan) string {
 	if len(p.Status.StaleReplicas) == 0 {
 		return ""
 	}
-	serving := p.Names(func(i *snapshot.Instance) bool { return i.Pod != nil && i.Pod.Routable && i.Pod.Role == api.RoleReplica })
+	serving := p.Names(func(i *snapshot.Instance) bool {
+		return i.Pod != nil && i.Pod.Routable && i.Pod.Role == api.RoleReplica
+	})
 	current := func(name string) bool { return !slices.Contains(p.Status.StaleReplicas, name) }
 	if len(serving) == 0 || slices.ContainsFunc(serving, current) {
 		return ""

@@ -22,6 +22,8 @@ func explainRollout(p *plan.Plan) {
 		p.Outcome.Phase = api.PhaseWaitingForUser
 	case r.State == api.RolloutProgressing && (healthy || allAreAway(p, r.Step)):
 		p.Outcome.Phase = api.PhaseUpgrading
+	case r.State == api.RolloutProgressing && p.Outcome.Reason == api.ReasonSemiSyncOff:
+		p.Outcome.Phase, p.Outcome.Reason = api.PhaseUpgrading, api.ReasonRollingOut
 	case r.State == api.RolloutProgressing && onlyStepIsAway(p, r.Step):
 		p.Outcome.Phase, p.Outcome.Reason, p.Outcome.Message = api.PhaseUpgrading, api.ReasonRollingOut, ""
 	}

@@ -45,6 +45,7 @@ func summarize(p *plan.Plan) {
 	}
 	explainWithheld(p)
 	explainBlockedWrites(p)
+	explainAlone(p)
 	if p.Outcome.Phase == api.PhaseReady && complete && st.EstablishedAt == nil {
 		now := metav1.NewTime(p.Snapshot.Now)
 		st.EstablishedAt = &now

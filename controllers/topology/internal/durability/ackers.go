@@ -37,15 +37,16 @@ func acknowledging(p *plan.Plan, names []string) int {
 }
 
 // Required reports whether the spec forbids promoting an instance that may lack an acknowledged commit.
-func Required(view *plan.View) bool {
-	s := view.Cluster.Spec.MySQL.SemiSync
-	return s != nil && s.DataDurability == api.DurabilityRequired
-}
+func Required(view *plan.View) bool { return !view.Cluster.AcceptsLoss() }
 
-// MinAckers is the number of acknowledging replicas below which commits block.
+// Alone reports whether the status names no number of replicas that have every commit, although semi-sync is configured.
+// The primary may then be committing alone at this moment, whatever it last reported.
+func Alone(view *plan.View) bool { return view.SemiSync() && !view.Status.AcksBegan() }
+
+// MinAckers is the number of acknowledging replicas below which commits block, although the operator reaches the primary.
 func MinAckers(c *api.Cluster) int {
 	switch {
-	case !c.SemiSyncEnabled() || c.Status.FollowsSource():
+	case !c.SemiSyncEnabled() || c.Status.FollowsSource() || c.MayGoAlone():
 		return 0
 	case c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired:
 		return max(int(c.SyncReplicas()), 1)

@@ -28,6 +28,8 @@ type PossibleLoss struct {
 	// external replicas acknowledged, so no record of the primary is recent enough. InLapse: semi-sync has lapsed, and the
 	// winner lacks known transactions.
 	InShutdown, External, InLapse bool
+	// Alone is set if any of the primary's last commits may have waited for no acker, so that no record of them is complete.
+	Alone bool
 	// Unreplicated is set if the primary is known to have committed without ackers: semi-sync is off, or has lapsed.
 	Unreplicated bool
 	// Risk is the summary that a decision carries.
@@ -44,9 +46,10 @@ func (a *Assessment) LossWith(winner string) PossibleLoss {
 	}
 	l.Acknowledged, l.Doubt = a.TooManyUnread(), a.Doubt
 	l.InShutdown = a.lacksShutdown(winner)
+	l.Alone = Alone(view)
 	l.External = externalAckers(view)
 	l.InLapse = inLapse(view) && a.Missing(winner) > 0
-	l.Risk = plan.Risk{UnreadAckers: l.Acknowledged, Unacknowledged: l.InShutdown || inLapse(view)}
+	l.Risk = plan.Risk{UnreadAckers: l.Acknowledged, Unacknowledged: l.InShutdown || l.Alone || inLapse(view)}
 	return l
 }
 

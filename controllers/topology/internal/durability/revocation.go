@@ -88,7 +88,7 @@ func semiSyncUnknown(view *plan.View, r *protocol.Report) string {
 		return "was not last seen as a writable primary"
 	case l.Kept || l.Holder != "" && (l.Holder != api.LeaseHolder(r.Instance, r.PodUID) || l.Boot != r.Boot):
 		return "was not last seen as the holder of this lease"
-	case !view.Cluster.Spec.FencesByAcknowledgements() || r.Role.SpecGeneration != view.Cluster.Generation:
+	case !view.Cluster.FencesByAcknowledgements() || r.Role.SpecGeneration != view.Cluster.Generation:
 		return "was not seen to apply the current spec"
 	case !r.MySQL.SemiSync.SourceEnabled || !view.Status.AcksBegan() || r.MySQL.SemiSync.WaitFor < AckCount(view):
 		return "does not wait for acknowledgements yet"

@@ -63,20 +63,24 @@ var Holdbacks = []HoldbackRule{
 	},
 	{
 		"Has a primary that was [shut down outside the operator](../topics/replication.md#blocked-commits) been read since?",
-		"waits up to 45 s; then FailoverBlocked with `dataDurability: required`",
+		"waits up to 45 s; then FailoverBlocked, unless the spec [accepts a loss](../topics/failover.md#limit-data-loss)",
 		[]string{api.ReasonWitnessesAwaited, api.ReasonWitnessesMissing}, "the primary's return; the timeout; or [accept a loss](../topics/failover.md#accept-a-loss)", shutDownReturns,
 	},
 	{
-		"With `dataDurability: required`: are the primary's last commits known, although external replicas acknowledged them?",
-		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; set `preferred`; or [accept a loss](../topics/failover.md#accept-a-loss)", externalAckers,
+		"Unless the spec accepts a loss: is it certain that the primary did not [commit alone](../topics/replication.md#a-primary-that-goes-on-alone)?",
+		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; or [accept a loss](../topics/failover.md#accept-a-loss)", committedAlone,
 	},
 	{
-		"With `required`: does it have everything that the primary committed [without acknowledgements](../topics/replication.md#blocked-commits)?",
-		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; set `preferred`; or [accept a loss](../topics/failover.md#accept-a-loss)", lapseLost,
+		"Unless the spec accepts a loss: are the primary's last commits known, although external replicas acknowledged them?",
+		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; or [accept a loss](../topics/failover.md#accept-a-loss)", externalAckers,
 	},
 	{
-		"With `required`: are enough acknowledging replicas reachable that one of them has every acknowledged commit?",
-		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; bring back as many instances as the message says; set `preferred`; or [accept a loss](../topics/failover.md#accept-a-loss)", ackersRequired,
+		"Unless the spec accepts a loss: does it have everything that the primary committed [without acknowledgements](../topics/replication.md#blocked-commits)?",
+		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; or [accept a loss](../topics/failover.md#accept-a-loss)", lapseLost,
+	},
+	{
+		"Unless the spec accepts a loss: are enough acknowledging replicas reachable that one of them has every acknowledged commit?",
+		"FailoverBlocked", []string{api.ReasonWitnessesMissing}, "the primary's return; bring back as many instances as the message says; or [accept a loss](../topics/failover.md#accept-a-loss)", ackersRequired,
 	},
 	{
 		"Does it have all of the primary's transactions, or is every commit confirmed to a client certain to be on a reachable instance?",
@@ -84,7 +88,7 @@ var Holdbacks = []HoldbackRule{
 		[]string{api.ReasonWitnessesAwaited, api.ReasonWitnessesMissing}, "the primary's return (unfence it); the timeout; or [accept a loss](../topics/failover.md#accept-a-loss)", primaryHasMore,
 	},
 	{
-		"With `preferred`: are enough acknowledging replicas reachable?",
+		"If the spec accepts a loss: are enough acknowledging replicas reachable?",
 		"waits 45 s for those that are expected back, and for the primary if a replica [may have lost its relay log](../topics/failover.md#a-replica-that-may-have-lost-commits); then proceeds. Waits 10 minutes if the candidate started after the primary was lost, since all may have gone down together", []string{api.ReasonWitnessesAwaited}, "their return; or the timeout", ackersReturn,
 	},
 }
@@ -106,6 +110,17 @@ func shutDownReturns(view *plan.View, e *Result, c *candidate) *holdback {
 		"%s; it must come back before %s is promoted; otherwise accept the loss with %s", doubt, c.name, view.AcceptLossCommand(c.name))}
 }
 
+// committedAlone blocks every replica while the primary may have commits that waited for none of them.
+func committedAlone(view *plan.View, e *Result, c *candidate) *holdback {
+	if !durability.Required(view) || !e.loss.Alone {
+		return nil
+	}
+	old := view.Status.CurrentPrimary
+	return &holdback{reason: api.ReasonWitnessesMissing, awaiting: old, verdict: fmt.Sprintf(
+		"%s may have committed while no replica acknowledged; it must come back before %s is promoted; otherwise accept the loss with %s",
+		old, c.name, view.AcceptLossCommand(c.name))}
+}
+
 // externalAckers blocks a candidate that may lack the primary's last commits because external replicas acknowledged
 // them. No record of the primary is recent enough to rule that out.
 func externalAckers(view *plan.View, e *Result, c *candidate) *holdback {
@@ -114,7 +129,7 @@ func externalAckers(view *plan.View, e *Result, c *candidate) *holdback {
 	}
 	old := view.Status.CurrentPrimary
 	return &holdback{reason: api.ReasonWitnessesMissing, awaiting: old, verdict: fmt.Sprintf(
-		"%s accepted acknowledgements from external replicas, and %s may be missing its last commits; %s must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred, or accept the loss with %s",
+		"%s accepted acknowledgements from external replicas, and %s may be missing its last commits; %s must come back before %s is promoted; otherwise accept the loss with %s",
 		old, c.name, old, c.name, view.AcceptLossCommand(c.name))}
 }
 
@@ -125,8 +140,8 @@ func lapseLost(view *plan.View, e *Result, c *candidate) *holdback {
 	}
 	old := view.Status.CurrentPrimary
 	return &holdback{reason: api.ReasonWitnessesMissing, awaiting: old, verdict: fmt.Sprintf(
-		"%s committed without acknowledgements, and %s is missing %d of its transactions; %s must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred",
-		old, c.name, c.missing, old, c.name)}
+		"%s committed without acknowledgements, and %s is missing %d of its transactions; %s must come back before %s is promoted; otherwise accept the loss with %s",
+		old, c.name, c.missing, old, c.name, view.AcceptLossCommand(c.name))}
 }
 
 // ackersRequired waits until enough potential semi-sync ackers are reachable to cover every acknowledged commit.
@@ -138,12 +153,12 @@ func ackersRequired(view *plan.View, e *Result, c *candidate) *holdback {
 	if lost := e.acks.RelayLogLost; len(lost) > 0 {
 		old := view.Status.CurrentPrimary
 		return &holdback{reason: api.ReasonWitnessesMissing, awaiting: old, verdict: fmt.Sprintf(
-			"an acknowledged commit may exist only on %s, because %s; %s must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred, or accept the loss with %s",
+			"an acknowledged commit may exist only on %s, because %s; %s must come back before %s is promoted; otherwise accept the loss with %s",
 			old, describeAckers(view, e), old, c.name, view.AcceptLossCommand(c.name))}
 	}
 	return &holdback{reason: api.ReasonWitnessesMissing, awaiting: listNames(view, unread), verdict: fmt.Sprintf(
-		"an acknowledged commit may exist only on unreachable instances (%s); %s of them must come back before %s is promoted; otherwise set mysql.semiSync.dataDurability to preferred",
-		listNames(view, unread), atLeast(e.acks.MustReturn()), c.name)}
+		"an acknowledged commit may exist only on unreachable instances (%s); %s of them must come back before %s is promoted; otherwise accept the loss with %s",
+		listNames(view, unread), atLeast(e.acks.MustReturn()), c.name, view.AcceptLossCommand(c.name))}
 }
 
 // ackersReturn waits for potential semi-sync ackers that are expected back.

@@ -24,7 +24,7 @@ func afterNodeCrash(t *testing.T) *snapshot.Snapshot {
 		t.Fatal(err)
 	}
 	c := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c"}}
-	c.Spec.Instances, c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 3, 1, &api.SemiSyncConfiguration{Enabled: true}
+	c.Spec.Instances, c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 3, 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 	c.Default()
 	c.Status = api.ClusterStatus{
 		CurrentPrimary: "c-1", CurrentPrimaryServerUUID: uuid(1), PromotionGTIDExecuted: executed.String(),

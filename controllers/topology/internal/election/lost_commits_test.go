@@ -134,7 +134,7 @@ func TestDataDurabilityDecidesAFailoverThatMayLoseACommit(t *testing.T) {
 		}, "", blocked("(c1-3)")},
 		{"it was switched off a moment ago, and the primary still waited", func() *World {
 			w := FailedPrimary().SemiSync(1, api.DurabilityRequired).Unreachable(3)
-			w.Cluster.Spec.MySQL.SemiSync.Enabled = false
+			w.Cluster.Spec.MySQL.SemiSync.Enabled = new(false)
 			return w
 		}, "", blocked("(c1-3)")},
 		{"the primary committed without acknowledgements, required", func() *World {
@@ -164,7 +164,7 @@ func TestDataDurabilityDecidesAFailoverThatMayLoseACommit(t *testing.T) {
 		}, "c1-2", lossless},
 		{"semi-sync is off, and lapsed earlier", func() *World {
 			w := FailedPrimary().SemiSync(1, api.DurabilityRequired).Lapse(3, "1:1-117")
-			w.Cluster.Spec.MySQL.SemiSync.Enabled = false
+			w.Cluster.Spec.MySQL.SemiSync.Enabled = new(false)
 			return w
 		}, "c1-2", lossless},
 		{"the lapse's GTID set is unreadable", func() *World {

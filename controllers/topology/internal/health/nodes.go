@@ -48,8 +48,7 @@ func ExclusionNote(view *plan.View, name string) string {
 	if !view.Status.Down(name) || !view.SemiSync() {
 		return ""
 	}
-	spec := &view.Cluster.Spec
-	matters := durability.Required(view) || spec.FencesByAcknowledgements()
+	matters := durability.Required(view) || view.Cluster.FencesByAcknowledgements()
 	counted := slices.DeleteFunc(slices.Clone(view.Status.DownInstances), view.Status.Excluded)
 	nodes, _ := LiveNodes(view, name)
 	if !matters || len(counted) < durability.AckCount(view) || len(nodes) == 0 || view.Status.Excluded(name) || view.Status.NonAcker(name).Fault != "" {

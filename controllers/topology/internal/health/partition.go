@@ -51,7 +51,7 @@ func WouldHaveAckers(view *plan.View, name string) bool {
 	if receives && !partitioned(view, next) && !view.Cluster.Spec.NeverPromotes(primary) {
 		ackers++
 	}
-	return ackers >= max(durability.MinAckers(view.Cluster), 1)
+	return ackers >= durability.MinAckers(view.Cluster)
 }
 
 // linked reports whether two replicas reach each other. That is assumed if both reach the primary, since they then do not

@@ -48,7 +48,7 @@ func AckRemedy(c *api.Cluster) string {
 	if c.Spec.Profile != "" {
 		return scale + "set spec.mysql.semiSync.timeoutMillis to 60000, so that commits continue unacknowledged after a minute"
 	}
-	return scale + "set spec.mysql.semiSync.enabled to false"
+	return scale + "remove enabled and dataDurability from spec.mysql.semiSync, so that the primary goes on alone"
 }
 
 // AckNote is the AckWarning for an instance, to append to a message.

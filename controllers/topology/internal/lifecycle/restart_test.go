@@ -175,7 +175,7 @@ func TestWhatARestartWaitsFor(t *testing.T) {
 		}, "c1-2", api.ReasonRestarting, "c1-2, c1-3, c1-1"},
 		{"another does not acknowledge yet", func() *World {
 			w := Healthy().Annotate(api.AnnotationRestart, RestartOrder)
-			w.Cluster.Spec.MinSyncReplicas, w.Cluster.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+			w.Cluster.Spec.MinSyncReplicas, w.Cluster.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 			w.Inst(2).Report.MySQL.SemiSync.ReplicaActive = true
 			return w
 		}, "", api.ReasonRestartWaits, "waiting: c1-3 is not back yet"},

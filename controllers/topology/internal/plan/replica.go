@@ -25,7 +25,7 @@ func (view *View) SemiSync() bool {
 // MayRevoke reports whether a failover may fence the primary by acknowledgements. A primary that follows a source needs
 // none, so it would keep applying.
 func (view *View) MayRevoke() bool {
-	return view.Cluster.Spec.FencesByAcknowledgements() && !view.Status.FollowsSource()
+	return view.Cluster.FencesByAcknowledgements() && !view.Status.FollowsSource()
 }
 
 // ParseOrEmpty reads a GTID set from the status. It is empty if it cannot be parsed.

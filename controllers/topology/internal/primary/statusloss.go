@@ -141,14 +141,16 @@ func evidentPrimary(p *plan.Plan, names []string) (to, problem string) {
 	case all == "":
 		return "", strings.Join(barred, "; ")
 	case last != "" && !slices.Contains(names, last) && mayLackAcknowledged(p, names):
-		return "", "the last primary " + last + " is gone, and a replica may have lost acknowledged commits from its relay log"
+		return "", "the last primary " + last + " is gone, and the replicas may lack commits that it confirmed"
 	}
 	return all, ""
 }
 
-// mayLackAcknowledged reports whether one of these running instances may have lost commits that it acknowledged.
+// mayLackAcknowledged reports whether the primary may have been alone, or one of these running instances may have lost
+// commits that it acknowledged.
 func mayLackAcknowledged(p *plan.Plan, names []string) bool {
-	return p.SemiSync() && slices.ContainsFunc(names, func(name string) bool { return durability.LostRelayLog(p.View, p.Instance(name)) })
+	lostRelayLog := func(name string) bool { return durability.LostRelayLog(p.View, p.Instance(name)) }
+	return p.SemiSync() && (p.Cluster.MayGoAlone() || slices.ContainsFunc(names, lostRelayLog))
 }
 
 // notComparable returns why an instance's transactions cannot be compared with those of the others yet, or "".

@@ -27,7 +27,7 @@ func MariaDB() *World {
 	w := Healthy()
 	c := w.Cluster
 	c.Spec.Flavor, c.Spec.MinSyncReplicas = api.FlavorMariaDB, 2
-	c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true, DataDurability: api.DurabilityRequired, TimeoutMillis: api.DefaultSemiSyncTimeout}
+	c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true), DataDurability: api.DurabilityRequired, TimeoutMillis: api.DefaultSemiSyncTimeout}
 	c.Status.SemiSync = &api.SemiSyncStatus{Configured: 2, Effective: 1, Active: true}
 	c.Status.CurrentPrimaryServerUUID, c.Status.PromotionGTIDExecuted = "1", "0-2-50"
 	c.Status.MariaDBTimeline = []api.TimelineEntry{{Generation: 2, Instance: "c1-2", ServerID: 2, Handoff: "0-3-10"}}

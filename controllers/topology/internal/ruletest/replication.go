@@ -80,7 +80,7 @@ func (w *World) Archive(covered, disowned string) *World {
 // SemiSync makes commits wait for this many replicas, with this data durability.
 func (w *World) SemiSync(effective int32, durability api.DataDurability) *World {
 	w.Cluster.Spec.MinSyncReplicas = max(effective, 1)
-	w.Cluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true, DataDurability: durability}
+	w.Cluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true), DataDurability: durability}
 	w.Cluster.Status.SemiSync = &api.SemiSyncStatus{Configured: effective, Effective: effective}
 	if i := w.Instance(w.Cluster.Status.CurrentPrimary); i.Running() {
 		i.Report.MySQL.SemiSync.SourceEnabled, i.Report.MySQL.SemiSync.SourceActive = true, true

@@ -15,7 +15,7 @@ import (
 
 // The number of schedules in each series of a full run.
 const (
-	profileSchedules   = 100_000
+	defaultSchedules   = 100_000
 	generatorSchedules = 20_000
 	groupSchedules     = 2_000
 )
@@ -29,7 +29,7 @@ type stage struct {
 	worker func() schedule
 }
 
-// allStages returns the profile on each flavor, then every other generator, then those of groups.
+// allStages returns every generator on each flavor, then those of groups.
 func allStages() []stage {
 	var all []stage
 	add := func(name, variable string, schedules int, plan func(uint64) sim.Plan) {
@@ -38,9 +38,12 @@ func allStages() []stage {
 			all = append(all, stage{name + "/" + flavor, schedules, again, func() schedule { return asynchronous(plan, &sim.Totals{}) }})
 		}
 	}
-	add("profile", "", profileSchedules, drawnBy(sim.Production, nil))
-	for _, g := range generators {
-		add(g.flag, " "+strings.ToUpper(g.flag)+"=1", generatorSchedules, drawnBy(g.draw, nil))
+	for n, g := range generators {
+		schedules := generatorSchedules
+		if n < defaultGenerators {
+			schedules = defaultSchedules
+		}
+		add(g.flag, " "+strings.ToUpper(g.flag)+"=1", schedules, drawnBy(g.draw, nil))
 	}
 	addGroup := func(name, variable string, plan func(uint64) groupsim.Plan) {
 		all = append(all, stage{name + "/group", groupSchedules, groupReplayCommand + variable, func() schedule { return grouped(plan, &groupsim.Totals{}) }})

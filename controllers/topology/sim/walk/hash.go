@@ -30,7 +30,7 @@ func groupSeries(name string, plan func(uint64) groupsim.Plan) series {
 
 func allSeries() []series {
 	var all []series
-	for _, g := range slices.Concat([]generator{{flag: "profile", draw: sim.Production}}, generators) {
+	for _, g := range generators {
 		all = append(all, asyncSeries(g.flag+"/mysql", drawnBy(g.draw, nil)),
 			asyncSeries(g.flag+"/mariadb", func(seed uint64) sim.Plan { return g.draw(seed, nil).OnMariaDB() }))
 	}

@@ -1,4 +1,4 @@
-// Walk runs many schedules of the production profile or of another generator, or every pair of faults, against the shipped rules. It can also replay one schedule,
+// Walk runs many schedules of the profile and the smallest manifests or of another generator, or every pair of faults, against the shipped rules. It can also replay one schedule,
 // from a seed or a file, and print its story.
 package main
 
@@ -78,7 +78,13 @@ type generator struct {
 	usage string
 }
 
+// defaultGenerators is how many of the first generators make up the default run.
+const defaultGenerators = 3
+
 var generators = []generator{
+	{"profile", sim.Production, "run only the production profile"},
+	{"three", sim.SmallestOfThree, "run only the smallest manifest with three instances"},
+	{"two", sim.SmallestOfTwo, "run only two instances, with the smallest manifest or the profile"},
 	{"random", sim.Random, "draw the settings too, and faults that waive the guarantees of the profile"},
 	{"lasting", sim.Lasting, "leave one fault, such as a partition, unrepaired in each schedule"},
 	{"raising", sim.Raising, "lower and raise the number of acknowledgements in each schedule"},
@@ -131,7 +137,7 @@ const replayCommand = "make sim SEED=%d REPLAY=1"
 // withMutant returns the plans, the rules and the command that replays a plan, for a mutant or, without a name, for none.
 func withMutant(name string) (func(uint64) sim.Plan, *sim.Rules, string) {
 	if name == "" {
-		return func(seed uint64) sim.Plan { return sim.Production(seed, nil) }, nil, replayCommand
+		return func(seed uint64) sim.Plan { return sim.Defaults(seed, nil) }, nil, replayCommand
 	}
 	m, ok := sim.FindMutant(name)
 	if !ok {

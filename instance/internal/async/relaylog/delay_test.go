@@ -23,7 +23,7 @@ func waitsOutAPartition(t *testing.T, crash role.Crash) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := &api.Cluster{Status: api.ClusterStatus{InstanceNames: []string{"c-1", "c-2"}, CurrentPrimary: "c-1", CurrentPrimaryGeneration: 1}}
 		cluster.Spec.FailoverPolicy = &api.FailoverPolicy{Rewind: new(true)}
-		cluster.Spec.MinSyncReplicas, cluster.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+		cluster.Spec.MinSyncReplicas, cluster.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 		heals := time.Now().Add(time.Hour)
 		var g *Guard
 		g = NewGuard(Options{Live: func(context.Context) (*api.Cluster, error) {
@@ -56,7 +56,7 @@ func TestARecalledPrimaryStartsWithoutWaitingForItsNextPoll(t *testing.T) {
 		cached := func() *api.Cluster {
 			c := &api.Cluster{Status: api.ClusterStatus{InstanceNames: []string{"c-1", "c-2"}, CurrentPrimary: "c-1", CurrentPrimaryGeneration: 1}}
 			c.Spec.FailoverPolicy = &api.FailoverPolicy{Rewind: new(true)}
-			c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+			c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 			c.Status.PrimaryTransition = &api.PrimaryTransition{From: "c-1", To: "c-2", Generation: 2, Recalled: time.Now().After(recall)}
 			return c
 		}

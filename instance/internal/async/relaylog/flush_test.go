@@ -151,7 +151,7 @@ func TestParameterWinsOverRelayLogFlush(t *testing.T) {
 		{api.FlushEveryEvent, "0", Policy{SemiSync: true}},
 	} {
 		c := &api.Cluster{Spec: api.ClusterSpec{Instances: 3, MinSyncReplicas: 1}}
-		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: true, RelayLogFlush: tc.flush}
+		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true), RelayLogFlush: tc.flush}
 		if tc.parameter != "" {
 			c.Spec.MySQL.Parameters = map[string]string{"sync_relay_log": tc.parameter}
 		}

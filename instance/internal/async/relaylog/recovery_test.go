@@ -28,7 +28,7 @@ func failOver(t *testing.T, primary, replica *instance, lossless bool, waiting .
 		},
 	}}
 	primary.cluster.Spec.Flavor = api.FlavorMariaDB
-	primary.cluster.Spec.MinSyncReplicas, primary.cluster.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+	primary.cluster.Spec.MinSyncReplicas, primary.cluster.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 	check(t, replica.SQL.OpenWrites(t.Context()))
 	replica.insert(t, 2)
 }

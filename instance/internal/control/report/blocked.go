@@ -20,7 +20,7 @@ func (r *Reporter) Blocked() bool {
 	c := r.o.Watcher.Cluster()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return c != nil && c.Spec.FencesByAcknowledgements() && r.facts != nil && (r.unacknowledged || r.blockedFor >= c.Spec.FailureTimeout())
+	return c != nil && c.FencesByAcknowledgements() && r.facts != nil && (r.unacknowledged || r.blockedFor >= c.Spec.FailureTimeout())
 }
 
 // watchBlocked polls the semi-sync counters of a primary that can be revoked. The server's facts are read too rarely for
@@ -56,7 +56,7 @@ func (r *Reporter) watchBlocked(ctx context.Context) {
 // revocable returns the failure timeout, and whether this server is a writable primary that its replicas can revoke.
 func (r *Reporter) revocable() (time.Duration, bool) {
 	c := r.o.Watcher.Cluster()
-	if c == nil || !c.Spec.FencesByAcknowledgements() {
+	if c == nil || !c.FencesByAcknowledgements() {
 		return 0, false
 	}
 	r.mu.Lock()
@@ -70,12 +70,12 @@ func (r *Reporter) setUnacknowledged(is bool) {
 	r.unacknowledged = is
 }
 
-// withBlocked sets SemiSync.Blocked. The caller holds the lock.
+// withBlocked sets SemiSync.Stalled and SemiSync.Blocked from the regular reads. The caller holds the lock.
 func (r *Reporter) withBlocked(m *protocol.MySQL) *protocol.MySQL {
-	if m == nil || r.blockedFor < protocol.BlockedAfter {
+	if m == nil || r.blockedFor < protocol.StalledAfter {
 		return m
 	}
 	out := *m
-	out.SemiSync.Blocked = true
+	out.SemiSync.Stalled, out.SemiSync.Blocked = true, r.blockedFor >= protocol.BlockedAfter
 	return &out
 }

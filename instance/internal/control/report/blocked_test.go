@@ -27,7 +27,7 @@ func TestBlockedMeansNoAcknowledgementForAWhile(t *testing.T) {
 		"fencing by lease":        {api.FencingLease, api.DefaultFailureTimeout, 0, false, false},
 	} {
 		now, c := agenttest.NewClock(), &api.Cluster{}
-		c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+		c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 		c.Spec.FailoverPolicy = &api.FailoverPolicy{Fencing: tc.fencing}
 		w := kube.NewWatcher(nil, now, nil, func() {}, logr.Discard())
 		w.Accept(c, 0)

@@ -12,7 +12,7 @@ import (
 )
 
 // watchCommits reports promptly when semi-sync acknowledgements stop arriving, until ctx is done. It polls only while
-// commits wait for several replicas, because the operator cannot lower the count below one.
+// commits wait for several replicas. The loss of the last one is less urgent, and is left to withBlocked.
 func (r *Reporter) watchCommits(ctx context.Context) {
 	s := clock.Stall{}
 	for r.o.Acknowledgements != nil && ctx.Err() == nil {

@@ -190,9 +190,9 @@ func (r *Reporter) semiSyncOff() bool {
 	return c != nil && !c.SemiSyncEnabled()
 }
 
-// lapsed records that commits may have returned without an acknowledgement.
+// lapsed records that commits may have returned without an acknowledgement, unless the status already says so.
 func (r *Reporter) lapsed() {
-	if c := r.o.Watcher.Cluster(); c != nil {
+	if c := r.o.Watcher.Cluster(); c != nil && !c.PrimaryIsAlone() {
 		r.lapse = &lapse{generation: c.Status.CurrentPrimaryGeneration, at: r.o.Clock.Now()}
 	}
 }
@@ -363,7 +363,7 @@ func (r *Reporter) Report() protocol.Report {
 			r.lapse = nil
 		}
 		out.MySQL = withAcknowledgements(r.timeouts.InForce(r.facts), r.stalled, r.lapse != nil || out.Lapse != nil)
-		if cluster != nil && cluster.Spec.FencesByAcknowledgements() {
+		if cluster != nil && (cluster.FencesByAcknowledgements() || cluster.MayGoAlone()) {
 			out.MySQL = r.withBlocked(out.MySQL)
 		}
 	}

@@ -25,7 +25,7 @@ func newPrimary(t *testing.T) *primary {
 		Promotions: []api.Promotion{{Generation: 1, Instance: "c-1"}},
 	}}}
 	p.cluster.Spec.FailoverPolicy = &api.FailoverPolicy{Rewind: new(true)}
-	p.cluster.Spec.MinSyncReplicas, p.cluster.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+	p.cluster.Spec.MinSyncReplicas, p.cluster.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 	p.Rewinder = New(Options{
 		Instance: "c-1", Volume: newVolume(t, t.TempDir(), crashed...), StateDir: t.TempDir(), Cluster: func() *api.Cluster { return p.cluster },
 	})

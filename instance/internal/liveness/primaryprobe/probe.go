@@ -60,7 +60,7 @@ type target struct {
 
 func (p *Probe) target() target {
 	c := p.o.Cluster()
-	if c == nil || !c.Spec.FencesByAcknowledgements() || c.Status.CurrentPrimary == "" || c.Status.CurrentPrimary == p.o.Instance {
+	if c == nil || !c.FencesByAcknowledgements() || c.Status.CurrentPrimary == "" || c.Status.CurrentPrimary == p.o.Instance {
 		return target{}
 	}
 	return target{c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration, c.Spec.FailureTimeout()}

@@ -59,7 +59,7 @@ type port struct {
 
 func fencingCluster() *api.Cluster {
 	c := &api.Cluster{}
-	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 	c.Spec.FailoverPolicy = &api.FailoverPolicy{Fencing: api.FencingAcknowledgements}
 	c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration = "demo-1", 3
 	return c

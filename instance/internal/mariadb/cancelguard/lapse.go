@@ -121,14 +121,14 @@ func (g *Guard) recordPosition(ctx context.Context) {
 }
 
 // settled reports whether a lapse of this server no longer matters. That is so if it replicates from another primary,
-// which it does only without errant transactions, or if it is the primary and the user has disabled semi-sync.
+// which it does only without errant transactions, or if it is the primary and no failover relies on acknowledgements.
 func (g *Guard) settled(m *protocol.MySQL) bool {
 	c, instance := g.o.Contact.Cluster(), g.o.Contact.Instance
 	switch {
 	case c == nil:
 		return false
 	case c.Status.CurrentPrimary == instance:
-		return m.Writable() && !m.SemiSync.SourceEnabled && !c.SemiSyncEnabled()
+		return m.Writable() && !m.SemiSync.SourceEnabled && (!c.SemiSyncEnabled() || c.PrimaryIsAlone())
 	}
 	return m.Closed() && receivesFrom(m, c.Status.CurrentPrimary) && !slices.Contains(c.Status.DivergedInstances, instance)
 }

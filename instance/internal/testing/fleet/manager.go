@@ -141,7 +141,7 @@ func (m *manager) heartbeat() *protocol.Heartbeat {
 
 func (m *manager) primaryContact() *protocol.PrimaryContact {
 	c := m.asReplica()
-	if c == nil || !c.Spec.FencesByAcknowledgements() {
+	if c == nil || !c.FencesByAcknowledgements() {
 		return nil
 	}
 	silence, timeout := m.server.set.silence(c.Status.CurrentPrimary), c.Spec.FailureTimeout()

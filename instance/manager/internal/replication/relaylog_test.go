@@ -10,7 +10,7 @@ func TestThePolicyIsComputedOnceForEachVersionOfTheCluster(t *testing.T) {
 	var policies policyCache
 	c := &api.Cluster{}
 	policies.of(c)
-	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 	if policies.of(c).SemiSync {
 		t.Error("the same version was evaluated again")
 	}

@@ -146,7 +146,7 @@ func TestWhichSlowSwitchoversEnd(t *testing.T) {
 
 func TestSwitchoverWaitsForAnAckerOnlyIfCommitsWouldBlock(t *testing.T) {
 	forEachCause(t, func(g Gomega, c *cluster, cause api.TransitionCause) {
-		c.Cluster.Spec.MinSyncReplicas, c.Cluster.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: true}
+		c.Cluster.Spec.MinSyncReplicas, c.Cluster.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 		for _, n := range []int{2, 3} {
 			c.server(n).SemiSync.ReplicaEnabled, c.server(n).SemiSync.ReplicaActive = true, true
 		}

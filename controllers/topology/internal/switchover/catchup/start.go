@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/internal/durability"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/flavor"
@@ -59,11 +58,11 @@ func continues(c *api.CatchUpStatus, cause api.TransitionCause, to string) bool 
 // ackersBehind names the other replicas whose backlog would block the commits of the new primary, or returns "". MySQL
 // acknowledges while it applies. MariaDB must apply its relay log before it follows another source.
 func ackersBehind(view *plan.View, cause api.TransitionCause, to *snapshot.Instance, set gtid.Set) string {
-	if !view.Cluster.SemiSyncEnabled() {
+	if !view.Cluster.SemiSyncEnabled() || view.Cluster.PrimaryIsAlone() {
 		return ""
 	}
 	needed := 1
-	if durability.Required(view) {
+	if view.Cluster.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired {
 		needed = view.Cluster.AckCount()
 	}
 	if leaves := cause == api.CauseCordoned || cause == api.CauseRestart || cause == api.CauseStopping; !leaves && !view.Cluster.Spec.NeverPromotes(view.Status.CurrentPrimary) {
