@@ -35,7 +35,7 @@ func drawn(t *rapid.T) *api.Cluster {
 	s.Instances, s.MinSyncReplicas, s.MaxSyncReplicas = number.Draw(t, "n"), number.Draw(t, "min"), number.Draw(t, "max")
 	s.MySQL.BinlogFormat, s.Replication.Mode = text.Draw(t, "format"), api.ReplicationMode(text.Draw(t, "mode"))
 	if yes.Draw(t, "semi-sync") {
-		s.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: yes.Draw(t, "enabled"), TimeoutMillis: long.Draw(t, "timeout")}
+		s.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: rapid.Ptr(yes, true).Draw(t, "enabled"), TimeoutMillis: long.Draw(t, "timeout")}
 	}
 	if yes.Draw(t, "bootstrap") {
 		s.Bootstrap = &api.BootstrapConfiguration{}
@@ -159,16 +159,16 @@ func TestRelayLogFlushIsStoredInNewClustersOnly(t *testing.T) {
 		before, after *api.Cluster
 		want          api.RelayLogFlush
 	}{
-		"new":                      {nil, with(&semiSync{Enabled: true}), api.FlushBackground},
+		"new":                      {nil, with(&semiSync{Enabled: new(true)}), api.FlushBackground},
 		"new, without semi-sync":   {nil, with(nil), api.FlushBackground},
-		"new, required":            {nil, with(&semiSync{Enabled: true, DataDurability: api.DurabilityRequired}), api.FlushEveryEvent},
+		"new, required":            {nil, with(&semiSync{Enabled: new(true), DataDurability: api.DurabilityRequired}), api.FlushEveryEvent},
 		"new, chosen":              {nil, with(&semiSync{RelayLogFlush: api.FlushEveryEvent}), api.FlushEveryEvent},
 		"new group":                {nil, group, ""},
-		"old, replaced":            {with(&semiSync{Enabled: true}), with(&semiSync{Enabled: true}), ""},
-		"old, enables semi-sync":   {with(nil), with(&semiSync{Enabled: true}), ""},
+		"old, replaced":            {with(&semiSync{Enabled: new(true)}), with(&semiSync{Enabled: new(true)}), ""},
+		"old, enables semi-sync":   {with(nil), with(&semiSync{Enabled: new(true)}), ""},
 		"old, opts in":             {with(&semiSync{}), with(&semiSync{RelayLogFlush: api.FlushBackground}), api.FlushBackground},
 		"replaced without a block": {with(&semiSync{RelayLogFlush: api.FlushBackground}), with(nil), api.FlushBackground},
-		"replaced without a value": {with(&semiSync{RelayLogFlush: api.FlushEveryEvent}), with(&semiSync{Enabled: true}), api.FlushEveryEvent},
+		"replaced without a value": {with(&semiSync{RelayLogFlush: api.FlushEveryEvent}), with(&semiSync{Enabled: new(true)}), api.FlushEveryEvent},
 	} {
 		tc.after.DefaultStored(tc.before)
 		tc.after.Default()

@@ -63,7 +63,7 @@ func TestStaleDecisionDoesNotDisableSemiSync(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, enabled := range []bool{false, true} {
-			w.api.Specify(func(s *api.ClusterSpec) { s.MySQL.SemiSync.Enabled = enabled })
+			w.api.Specify(func(s *api.ClusterSpec) { s.MySQL.SemiSync.Enabled = new(enabled) })
 			w.settle()
 		}
 		w.loop.runner.Unlock()

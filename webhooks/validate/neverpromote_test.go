@@ -27,7 +27,7 @@ func TestNeverPromoteLeavesACandidateAndAckers(t *testing.T) {
 		c := &api.Cluster{}
 		c.Name, c.Status.CurrentPrimary = "c1", tc.primary
 		c.Spec.Instances, c.Spec.MinSyncReplicas = tc.instances, tc.ackers
-		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: tc.ackers > 0}
+		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(tc.ackers > 0)}
 		c.Spec.FailoverPolicy = &api.FailoverPolicy{NeverPromote: tc.listed, PreferredPrimary: []string{"c1-5"}}
 		var fields []string
 		for _, err := range neverPromote(c) {
@@ -65,7 +65,7 @@ func TestNeverPromoteWarnsIfCommitsNeedEveryAcker(t *testing.T) {
 	} {
 		c := &api.Cluster{}
 		c.Name, c.Spec.Instances, c.Spec.MinSyncReplicas = "c1", tc.instances, tc.ackers
-		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: tc.ackers > 0, DataDurability: tc.durability}
+		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(tc.ackers > 0), DataDurability: tc.durability}
 		listed := c.DeepCopy()
 		listed.Spec.FailoverPolicy = &api.FailoverPolicy{NeverPromote: []string{"c1-3"}}
 		if warnings := NewAdvice(c, listed); (len(warnings) > 0) != tc.warns {

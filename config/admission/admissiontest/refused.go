@@ -16,6 +16,7 @@ var Fields = map[string]string{
 	"flavor":                     `percona`,
 	"image":                      `"mysql:8.4"`,
 	"serverVersion":              `"8.4.0"`,
+	"managerProtocol":            `1`,
 	"instances":                  `2`,
 	"readyInstances":             `2`,
 	"labelSelector":              `app=web`,

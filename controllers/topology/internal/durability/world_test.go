@@ -139,7 +139,7 @@ func (w *world) view() (view *plan.View, isolatedNames []string) {
 
 func (w *world) cluster() *api.Cluster {
 	c, recorded := &api.Cluster{}, commits(w.recorded).String()
-	c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: w.mode != asynchronous}
+	c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(w.mode != asynchronous)}
 	if w.required {
 		c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
 	}

@@ -118,7 +118,7 @@ func TestFencedPrimaryIsNotReplacedWithALossWhileAnAckerIsMissing(t *testing.T) 
 	}
 	// If commits did not wait for acknowledgements, only the primary may have them, even if every replica is reachable.
 	for name, change := range map[string]func(*World){
-		"semi-sync is off": func(w *World) { w.Cluster.Spec.MySQL.SemiSync.Enabled, w.Cluster.Status.SemiSync = false, nil },
+		"semi-sync is off": func(w *World) { w.Cluster.Spec.MySQL.SemiSync.Enabled, w.Cluster.Status.SemiSync = new(false), nil },
 		"acknowledgements lapsed": func(w *World) {
 			w.Cluster.Status.SemiSync.Lapse = &api.SemiSyncLapse{Generation: 3, Executed: GTIDs("1:1-100").String()}
 		},

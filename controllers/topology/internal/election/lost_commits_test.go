@@ -119,7 +119,7 @@ func TestDataDurabilityDecidesAFailoverThatMayLoseACommit(t *testing.T) {
 		{"two acknowledge, one is unreachable, required", func() *World { return FailedPrimary().SemiSync(2, api.DurabilityRequired).Unreachable(3) }, "c1-2", All(lossless, IsUnread("c1-3"), HasVerdict("c1-3"))},
 		{"semi-sync is off, required", func() *World {
 			w := FailedPrimary().SemiSync(1, api.DurabilityRequired).Unreachable(3)
-			w.Cluster.Spec.MySQL.SemiSync.Enabled, w.Cluster.Status.SemiSync = false, nil
+			w.Cluster.Spec.MySQL.SemiSync.Enabled, w.Cluster.Status.SemiSync = new(false), nil
 			return w
 		}, "c1-2", All(IsUnread("c1-3"), HasVerdict("c1-3"))},
 		{"the primary's acknowledgement count is not known yet", func() *World {
