@@ -62,18 +62,16 @@ func (c *Cluster) implyBackgroundFlush() {
 }
 
 // flushOption matches a line that sets sync_binlog or innodb_flush_log_at_trx_commit in any spelling that a server
-// accepts. It captures a prefix that overrides the value, and the value.
-var flushOption = regexp.MustCompile(`(?m)^[ \t]*(?:loose[-_])?((?:[a-z]+[-_])*?)` +
-	`(?:sync[-_]b[a-z]*|innodb[-_]flush[-_]log[-_]at[-_]tr[a-z_-]*)[ \t]*(?:=([^#\n]*))?`)
+// accepts, and captures the name and the value.
+var flushOption = regexp.MustCompile(`(?m)^[ \t]*(?:loose[-_])?((?:[a-z]+[-_])*?` +
+	`(?:sync[-_]b[a-z]*|innodb[-_]flush[-_]log[-_]at[-_]tr[a-z_-]*))[ \t]*(?:=([^#\n]*))?`)
 
-// RelaxesFlush reports whether a parameter or an option file lets a commit return before it is on disk. Semi-sync
+// RelaxesFlush reports whether a parameter or an option file may let a commit return before it is on disk. Semi-sync
 // refuses such a setting.
 func (m *MySQLConfiguration) RelaxesFlush() bool {
 	for key, value := range m.Parameters {
-		if strings.Contains(key, "sync") || strings.Contains(key, "flush") {
-			if relaxesFlush(key + "=" + value) {
-				return true
-			}
+		if relaxesFlush(key + "=" + value) {
+			return true
 		}
 	}
 	for _, text := range m.AdditionalConfigFiles {
@@ -86,7 +84,8 @@ func (m *MySQLConfiguration) RelaxesFlush() bool {
 
 func relaxesFlush(optionFile string) bool {
 	for _, line := range flushOption.FindAllStringSubmatch(optionFile, -1) {
-		if prefix, value := line[1], strings.Trim(line[2], " \t\r\"'"); prefix != "" || value != "1" {
+		name, value := strings.ReplaceAll(line[1], "-", "_"), strings.Trim(line[2], " \t\r\"'")
+		if plain := name == "sync_binlog" || name == "innodb_flush_log_at_trx_commit"; !plain || value != "1" {
 			return true
 		}
 	}

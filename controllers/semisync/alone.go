@@ -74,8 +74,9 @@ func (f Facts) expectsAcker() bool {
 
 // ackerCaughtUp reports whether a connected replica has nearly caught up, so that commits can wait for it.
 func (d *Decision) ackerCaughtUp(f Facts, primary *protocol.Report) bool {
-	ackers := f.staying()
-	if len(ackers) == 0 || primary.MySQL.SemiSync.Clients == 0 || primary.MySQL.SemiSync.SourceMissing {
+	ackers, s := f.staying(), primary.MySQL.SemiSync
+	stillWaits := s.Stalled || s.Blocked || primary.MySQL.Offline // it has yet to read the record
+	if len(ackers) == 0 || s.Clients == 0 || s.SourceMissing || stillWaits {
 		return false
 	}
 	return d.caughtUp(f, primary, ackers, 1) > 0

@@ -128,7 +128,10 @@ func TestDecide(t *testing.T) {
 		},
 		{
 			"an external replica also acknowledges",
-			func(f *Facts) { f.Reports["c1-1"].MySQL.SemiSync.Outsiders = []string{"dr@10.0.0.9"} },
+			func(f *Facts) {
+				f.Cluster.Spec.FailoverPolicy.MaxTransactionsBehind = new(int64(100))
+				f.Reports["c1-1"].MySQL.SemiSync.Outsiders = []string{"dr@10.0.0.9"}
+			},
 			expect{metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "dr@10.0.0.9; if the primary fails, commits that no instance has received are lost", 1, both, true, 0},
 		},
 		{
@@ -137,7 +140,7 @@ func TestDecide(t *testing.T) {
 				f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
 				f.Reports["c1-1"].MySQL.SemiSync.Outsiders = []string{"dr@10.0.0.9"}
 			},
-			expect{metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "dataDurability required blocks the failover", 1, both, true, 0},
+			expect{metav1.ConditionFalse, api.ReasonOutsidersAcknowledge, "the failover is blocked", 1, both, true, 0},
 		},
 		{
 			"the external replica stalls like all others",

@@ -17,7 +17,10 @@ func TestAcknowledgementsOutnumberTheReplicasThatAreDown(t *testing.T) {
 		want  int
 	}{
 		"one is down":    {func(*Facts) {}, 2},
-		"preferred":      {func(f *Facts) { f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityPreferred }, 1},
+		"preferred":      {func(f *Facts) { f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityPreferred }, 2},
+		"a loss is accepted": {func(f *Facts) {
+			f.Cluster.Spec.MySQL.SemiSync.DataDurability, f.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = api.DurabilityPreferred, 1000
+		}, 1},
 		"MariaDB":        {func(f *Facts) { f.Cluster.Spec.Flavor = api.FlavorMariaDB }, 1},
 		"a single acker": {func(f *Facts) { delete(f.Reports, "c1-3") }, 1},
 		"an acker lags":  {func(f *Facts) { f.Reports["c1-3"].MySQL.Replication.Received = set(t, "91") }, 1},

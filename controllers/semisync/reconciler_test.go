@@ -207,7 +207,7 @@ func oldReport(t *testing.T) {
 	if got := ackers(); !slices.Equal(got, []string{"c1-2", "c1-3"}) {
 		t.Errorf("ackers %v", got)
 	}
-	m.age = 10 * protocol.WatchHeartbeat
+	m.age, m.calls = 10*protocol.WatchHeartbeat, nil
 	m.reports["c1-1"].MySQL.SemiSync.WaitFor = 2
 	if got := ackers(); len(got) != 0 || len(m.calls) != 0 {
 		t.Errorf("ackers %v, calls %v", got, m.calls)

@@ -67,7 +67,7 @@ func TestClientsAreAdmittedOnceAckersHoldWhatTheyCouldRead(t *testing.T) {
 			justPromoted(s)
 			c.Status.PrimaryTransition = &api.PrimaryTransition{From: "b", To: "b", Generation: 4}
 		}},
-		{"semi-sync is off", true, func(s *scenario, c *api.Cluster) { s.f.SemiSync, c.Spec.MySQL.SemiSync.Enabled = new(false), false }},
+		{"semi-sync is off", true, func(s *scenario, c *api.Cluster) { s.f.SemiSync, c.Spec.MySQL.SemiSync.Enabled = false, new(false) }},
 		{"commits have never waited", true, func(_ *scenario, c *api.Cluster) { c.Status.SemiSync = nil }},
 		{"it is the only instance", true, func(_ *scenario, c *api.Cluster) { c.Status.InstanceNames = []string{"b"} }},
 		{"required has waited for an hour", false, func(s *scenario, _ *api.Cluster) { s.f.OfflineFor = time.Hour }},

@@ -83,7 +83,7 @@ func (c Crash) WithCluster(cluster *api.Cluster) Crash {
 	s := &cluster.Status
 	c.CurrentPrimary, c.Generation, c.Target = s.CurrentPrimary, s.CurrentPrimaryGeneration, ""
 	c.SemiSync, c.FailoverDelayed = cluster.SemiSyncEnabled() && !s.FollowsSource(), cluster.Spec.FailoverDelay > 0
-	c.Alone = len(s.InstanceNames) < 2 || c.SemiSync && !s.AcksBegan() && !cluster.AcceptsLoss()
+	c.Alone = len(s.InstanceNames) < 2 || cluster.PrimaryIsAlone() && !cluster.AcceptsLoss()
 	c.RewindOff, c.Failover = !cluster.Spec.RewindEnabled(), progressOf(cluster)
 	c.Recalled = false
 	kept := s.PromotionGTIDExecuted

@@ -242,7 +242,7 @@ func TestPromoteWarnsOfMaintenanceRisks(t *testing.T) {
 		},
 		"commits do not wait": {
 			func(c *api.Cluster, _ []*corev1.Pod) {
-				c.Status.ReplicationBrokenInstances, c.Spec.MySQL.SemiSync.Enabled = []string{"c1-3"}, false
+				c.Status.ReplicationBrokenInstances, c.Spec.MySQL.SemiSync.Enabled = []string{"c1-3"}, new(false)
 			}, "",
 		},
 		"all have to acknowledge": {

@@ -57,7 +57,7 @@ func clusterCreateCommand(o Options) *cobra.Command {
 	f.StringVar(&s.storage, "storage", "10Gi", "size of each volume")
 	f.StringVar(&s.class, "storage-class", "", "StorageClass of the volumes (default: the default StorageClass)")
 	f.Int32Var(&s.sync, "sync", -1, "replicas that must acknowledge each commit; 0 disables semi-sync (default: 1 with async replicas)")
-	f.BoolVar(&s.required, "required", false, "block a failover that could lose an acknowledged commit (the profile does that anyway)")
+	f.BoolVar(&s.required, "required", false, "block commits while too few replicas acknowledge (the profile does that with three instances)")
 	f.StringVar(&s.database, "database", "", "application database (default: app)")
 	f.StringVar(&s.owner, "owner", "", "application account (default: the database name)")
 	f.StringVar(&s.cpu, "cpu", "", "CPU request per instance, such as 2 or 500m")
@@ -127,8 +127,10 @@ func (s scaffold) replication(c *api.Cluster) error {
 		return fmt.Errorf("--mode %s: expected async or groupReplication", s.mode)
 	case s.required && (s.sync == 0 || s.instances == 1):
 		return errors.New("--required needs semi-sync: use at least 2 instances and --sync 1 or more, or omit --required")
-	case s.sync > 1, s.sync != 0 && s.instances == 2:
-		// The profile alone waits for one acknowledgement, and only with three instances.
+	case s.sync == 0:
+		c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(false)}
+	case s.sync > 1, s.instances == 2 && (s.sync == 1 || s.required):
+		// The profile alone waits for one acknowledgement, and with two instances lets the primary go on without it.
 		c.Spec.MinSyncReplicas = max(s.sync, 1)
 	}
 	return nil

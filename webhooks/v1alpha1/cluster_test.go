@@ -103,7 +103,7 @@ func TestInvalidClusterIsRefusedWithFieldAndRemedy(t *testing.T) {
 		warning       string
 	}{
 		{name: "a good one", after: cluster(acknowledged)},
-		{name: "one with a warning", after: cluster(), warning: "spec.mysql.semiSync: is not enabled"},
+		{name: "one with a warning", after: cluster(func(c *api.Cluster) { c.Spec.MySQL.Parameters = map[string]string{"sync_binlog": "0"} }), warning: "rules out semi-sync"},
 		{name: "a managed parameter", after: cluster(managed), refusal: []string{"spec.mysql.parameters[Gtid-Mode]", "c1"}},
 		{name: "a change to a managed parameter", before: cluster(), after: cluster(managed), refusal: []string{"spec.mysql.parameters[Gtid-Mode]"}},
 		{name: "a volume that shrinks", before: cluster(established), after: cluster(established, func(c *api.Cluster) { c.Spec.Storage.Size = resource.MustParse("512Mi") }), refusal: []string{"spec.storage.size"}},

@@ -36,7 +36,7 @@ func TestWhatTheProductionProfileMeans(t *testing.T) {
 	)
 	for written, added := range map[string]string{
 		`instances: 1`:                  plain,
-		`instances: 2`:                  plain,
+		`instances: 2`: `mysql: {loadTimeZones: true, semiSync: {relayLogFlush: background}}, `,
 		`instances: 3`:                  semiSync + `failoverPolicy: {fencing: acknowledgements, ` + repairs + `}, `,
 		`instances: 5, flavor: mariadb`: semiSync + `failoverPolicy: {fencing: lease, ` + repairs + `}, `,
 		`instances: 3, replication: {mode: groupReplication}`:            plain + `failoverPolicy: {` + repairs + `}, `,

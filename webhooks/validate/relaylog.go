@@ -25,7 +25,8 @@ func slowRelayLogFlush(c *api.Cluster) string {
 // keptRelayLogFlush warns when a change of semi-sync keeps a stored flush setting that a new Cluster would not get.
 func keptRelayLogFlush(before, after *api.Cluster) []string {
 	required := func(c *api.Cluster) bool {
-		return c.SemiSyncEnabled() && c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired
+		s := c.Spec.MySQL.SemiSync
+		return c.SemiSyncEnabled() && s != nil && s.DataDurability == api.DurabilityRequired
 	}
 	switch m := after.Spec.MySQL; {
 	case !after.SemiSyncEnabled() || after.DefaultsToSemiSync():

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"cnmsql.co/operator/instance/pace"
@@ -104,4 +105,11 @@ func (w *World) needsPrimary() bool {
 func (w *World) lostAlone() bool {
 	n := w.primaryNow()
 	return w.needsPrimary() && (w.dead(n) || w.cutOff(n) || w.ruined(n) || w.refuses(n))
+}
+
+// staysAlone reports whether a primary is still recorded as alone, although the operator reaches it and a working replica.
+func (w *World) staysAlone(primary int) bool {
+	return w.cfg.Implied && w.needsPrimary() && !w.cutOff(primary) && !w.dead(primary) && slices.ContainsFunc(w.inst, func(i *instance) bool {
+		return i.n != primary && w.isClean(i.n) && !w.listed(i.n) && !w.cutOff(i.n) && w.net.both(i.n, primary) && !w.refuses(i.n)
+	})
 }

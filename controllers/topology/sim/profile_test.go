@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-func TestSchedulesOfTheProfileViolateNothing(t *testing.T) {
+func TestSchedulesOfTheDefaultRunViolateNothing(t *testing.T) {
 	var plans []Plan
 	for seed := range uint64(schedules / 2) {
-		plans = append(plans, Production(seed, nil), Production(seed, nil).OnMariaDB())
+		plans = append(plans, Defaults(seed, nil), Defaults(seed, nil).OnMariaDB())
 	}
 	harmless(t, plans)
 }

@@ -33,6 +33,8 @@ func (w *World) lacksAlone() string {
 		return "a transition is pending: " + transitionText(st)
 	case w.led.lastAck < w.healedAt && w.clean(n) >= w.needed(n) && !w.dead(n), w.mustResume():
 		return "no transaction was acknowledged although enough replicas could"
+	case w.staysAlone(n):
+		return name(n) + " is still alone, although a replica could acknowledge its commits"
 	case w.indebted(n) != "":
 		return w.indebted(n) + " still reports that it may have lost its relay log"
 	case w.keepsRolledBack(s) != "":

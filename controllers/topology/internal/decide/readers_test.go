@@ -15,6 +15,7 @@ var modeReaders = strings.Fields(`
 	api/v1alpha1/defaults.go
 	api/v1alpha1/group_types.go
 	api/v1alpha1/profile.go
+	api/v1alpha1/semisync.go
 	controllers/internal/backup/start.go
 	controllers/internal/rollout/step.go
 	controllers/internal/volumes/claims/record.go
@@ -46,7 +47,6 @@ var modeReaders = strings.Fields(`
 	webhooks/validate/fencing.go
 	webhooks/validate/group.go
 	webhooks/validate/neverpromote.go
-	webhooks/validate/profile.go
 	webhooks/validate/replica.go
 	webhooks/validate/storage.go
 	webhooks/validate/topology.go

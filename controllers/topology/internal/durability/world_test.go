@@ -142,6 +142,8 @@ func (w *world) cluster() *api.Cluster {
 	c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(w.mode != asynchronous)}
 	if w.required {
 		c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
+	} else {
+		c.Spec.FailoverPolicy = &api.FailoverPolicy{MaxTransactionsBehind: new(int64(1000))}
 	}
 	c.Spec.Instances, c.Spec.MinSyncReplicas = int32(len(w.servers)), int32(w.needed)
 	c.Status = api.ClusterStatus{

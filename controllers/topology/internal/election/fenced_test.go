@@ -166,7 +166,7 @@ func TestFencedPrimaryIsNotReplacedWithALossWhileAnAckerIsMissing(t *testing.T) 
 func TestKilledFencedPrimaryIsNotReplacedWhileAnAckerIsMissing(t *testing.T) {
 	fenced := func() *World {
 		w := Healthy().SemiSync(1, api.DurabilityPreferred).Fence(1, 3).StopFenced(3).StopFenced(1)
-		w.Cluster.Spec.FailoverPolicy, w.Fresh = &api.FailoverPolicy{Rewind: new(true)}, true
+		w.Cluster.Spec.FailoverPolicy.Rewind, w.Fresh = new(true), true
 		return w
 	}
 	if d := fenced().Decide(); d.Status.PrimaryTransition == nil {

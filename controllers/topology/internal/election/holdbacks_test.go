@@ -25,6 +25,7 @@ func afterNodeCrash(t *testing.T) *snapshot.Snapshot {
 	}
 	c := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c"}}
 	c.Spec.Instances, c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 3, 1, &api.SemiSyncConfiguration{Enabled: new(true)}
+	c.Spec.FailoverPolicy = &api.FailoverPolicy{MaxTransactionsBehind: new(int64(1000))} // accepts a loss
 	c.Default()
 	c.Status = api.ClusterStatus{
 		CurrentPrimary: "c-1", CurrentPrimaryServerUUID: uuid(1), PromotionGTIDExecuted: executed.String(),

@@ -112,7 +112,7 @@ func TestDataDurabilityDecidesAFailoverThatMayLoseACommit(t *testing.T) {
 	}{
 		{"all are reachable", func() *World { return FailedPrimary().SemiSync(1, api.DurabilityRequired) }, "c1-2", lossless},
 		{"one acknowledges, one is unreachable, required", func() *World { return FailedPrimary().SemiSync(1, api.DurabilityRequired).Unreachable(3) }, "",
-			blocked("unreachable instances (c1-3)", "before c1-2 is promoted", "mysql.semiSync.dataDurability to preferred")},
+			blocked("unreachable instances (c1-3)", "before c1-2 is promoted", "kubectl cnmsql accept-loss c1")},
 		{"one acknowledges, one has long been unreachable, preferred", func() *World {
 			return FailedPrimary().SemiSync(1, api.DurabilityPreferred).UnreachableFor(3, snapshot.ReturnTimeout)
 		}, "c1-2", HasRisk(core.Risk{UnreadAckers: true})},
@@ -126,7 +126,7 @@ func TestDataDurabilityDecidesAFailoverThatMayLoseACommit(t *testing.T) {
 			w := FailedPrimary().SemiSync(2, api.DurabilityRequired).Unreachable(3)
 			w.Cluster.Status.SemiSync = nil
 			return w
-		}, "", blocked("(c1-3)")},
+		}, "", blocked("may have committed while no replica acknowledged")},
 		{"fewer acknowledge than are configured", func() *World {
 			w := FailedPrimary().SemiSync(2, api.DurabilityRequired).Unreachable(3)
 			w.Cluster.Status.SemiSync.Effective = 1
@@ -139,7 +139,7 @@ func TestDataDurabilityDecidesAFailoverThatMayLoseACommit(t *testing.T) {
 		}, "", blocked("(c1-3)")},
 		{"the primary committed without acknowledgements, required", func() *World {
 			return FailedPrimary().SemiSync(1, api.DurabilityRequired).Lapse(3, "1:1-117")
-		}, "", All(blocked("c1-1 must come back", "mysql.semiSync.dataDurability to preferred"), IsMissing("c1-2", 17))},
+		}, "", All(blocked("c1-1 must come back", "kubectl cnmsql accept-loss c1"), IsMissing("c1-2", 17))},
 		{"the same, preferred", func() *World {
 			return FailedPrimary().SemiSync(1, api.DurabilityPreferred).Lapse(3, "1:1-117")
 		}, "c1-2", All(unacknowledged, IsMissing("c1-2", 17))},
@@ -148,7 +148,7 @@ func TestDataDurabilityDecidesAFailoverThatMayLoseACommit(t *testing.T) {
 		}, "c1-2", All(unacknowledged, IsMissing("c1-2", 0))},
 		{"external replicas acknowledged, required", func() *World {
 			return FailedPrimary().SemiSync(1, api.DurabilityRequired).ExternalAckers()
-		}, "", blocked("external replicas", "c1-1 must come back", "mysql.semiSync.dataDurability to preferred", "accept the loss")},
+		}, "", blocked("external replicas", "c1-1 must come back", "kubectl cnmsql accept-loss c1", "accept the loss")},
 		{"the same, preferred", func() *World {
 			return FailedPrimary().SemiSync(1, api.DurabilityPreferred).ExternalAckers()
 		}, "c1-2", All(unacknowledged, HasVerdict("external replicas"))},

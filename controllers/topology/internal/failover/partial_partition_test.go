@@ -96,7 +96,7 @@ func TestRoleDoesNotReturnAtOnceToAPartitionedPrimary(t *testing.T) {
 func TestStatusNamesTheRemedyIfAnIsolatedPrimaryCannotBeReplaced(t *testing.T) {
 	w := commitsWait(Isolated())
 	w.Inst(3).Report.MySQL.RelayLogLost = true
-	Want(t, w.Decide(), HasCode("PrimaryHealthy"), HasMessage("dataDurability"))
+	Want(t, w.Decide(), HasCode("PrimaryHealthy"), HasMessage("accept-loss"))
 }
 
 func TestIsolatedPrimaryGetsTimeToResumeIfNoSuccessorIsLeft(t *testing.T) {

@@ -21,7 +21,7 @@ func TestAckWarning(t *testing.T) {
 		want          string
 	}{
 		{"the only replica", "c1-2", Pair(), "commits will block while c1-2 is out of service: they need 1 acknowledgement, and only 0 would be available. " +
-			"To keep writing, first add a replica (raise spec.instances) or set spec.mysql.semiSync.enabled to false"},
+			"To keep writing, first add a replica (raise spec.instances) or remove enabled and dataDurability from spec.mysql.semiSync, so that the primary goes on alone"},
 		{"the primary, whose only replica is promoted", "c1-1", Pair(), "commits will block while c1-1"},
 		{"with a timeout", "c1-2", withTimeout, "commits will block for up to 10s, and then continue unacknowledged, while"},
 		{"the other was just fenced", "c1-2", three(1, api.DurabilityPreferred).Annotate(api.AnnotationFencing, "c1-3"), "commits will block"},

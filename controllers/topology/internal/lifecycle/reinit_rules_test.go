@@ -19,7 +19,7 @@ func TestReinitIsRefusedOnlyIfCommitsWouldBlock(t *testing.T) {
 	d = Healthy().OwnPVCs().SemiSync(2, api.DurabilityRequired).Reinit("c1-3").Decide()
 	WantReinit(t, d, api.ReasonReinitRefused, "or lower spec.minSyncReplicas")
 	// Admission refuses minSyncReplicas: 0 with semi-sync.
-	WantReinit(t, Pair().OwnPVCs().Reinit("c1-2").Decide(), api.ReasonReinitRefused, "or set spec.mysql.semiSync.enabled to false")
+	WantReinit(t, Pair().OwnPVCs().Reinit("c1-2").Decide(), api.ReasonReinitRefused, "or remove enabled and dataDurability from spec.mysql.semiSync, so that the primary goes on alone")
 }
 
 func TestReinitRulesDelayOrRefuseARequest(t *testing.T) {

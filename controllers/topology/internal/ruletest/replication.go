@@ -77,10 +77,13 @@ func (w *World) Archive(covered, disowned string) *World {
 	return w
 }
 
-// SemiSync makes commits wait for this many replicas, with this data durability.
+// SemiSync makes commits wait for this many replicas, with this data durability. Preferred comes with AcceptingLoss.
 func (w *World) SemiSync(effective int32, durability api.DataDurability) *World {
 	w.Cluster.Spec.MinSyncReplicas = max(effective, 1)
 	w.Cluster.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(true), DataDurability: durability}
+	if durability == api.DurabilityPreferred {
+		w.AcceptingLoss()
+	}
 	w.Cluster.Status.SemiSync = &api.SemiSyncStatus{Configured: effective, Effective: effective}
 	if i := w.Instance(w.Cluster.Status.CurrentPrimary); i.Running() {
 		i.Report.MySQL.SemiSync.SourceEnabled, i.Report.MySQL.SemiSync.SourceActive = true, true
@@ -118,5 +121,13 @@ func (w *World) Leaves(n int) *World {
 	r.Role.Name, r.MySQL.SemiSync.ReplicaActive = protocol.RoleLeaving, false
 	r.MySQL.Replication.IORunning, r.MySQL.Replication.Connected = false, false
 	w.Inst(1).Report.MySQL.SemiSync.Clients = 1
+	return w
+}
+
+// AcceptingLoss sets a loss limit that no candidate exceeds, unless there is one, so that a failover may lose acknowledged commits.
+func (w *World) AcceptingLoss() *World {
+	if f := w.Cluster.Spec.FailoverPolicy; f.MaxTransactionsBehind == nil {
+		f.MaxTransactionsBehind = new(int64(1_000_000))
+	}
 	return w
 }

@@ -14,6 +14,7 @@ import (
 func Healthy() *World {
 	c := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1", UID: "uid-of-c1", Generation: 2}}
 	c.Spec.Instances = 3
+	c.Spec.MySQL.SemiSync = &api.SemiSyncConfiguration{Enabled: new(false)}
 	c.Default()
 	at := metav1.NewTime(Now.Add(-time.Hour))
 	c.Status = api.ClusterStatus{
