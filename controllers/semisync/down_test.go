@@ -16,8 +16,8 @@ func TestAcknowledgementsOutnumberTheReplicasThatAreDown(t *testing.T) {
 		given func(*Facts)
 		want  int
 	}{
-		"one is down":    {func(*Facts) {}, 2},
-		"preferred":      {func(f *Facts) { f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityPreferred }, 2},
+		"one is down": {func(*Facts) {}, 2},
+		"preferred":   {func(f *Facts) { f.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityPreferred }, 2},
 		"a loss is accepted": {func(f *Facts) {
 			f.Cluster.Spec.MySQL.SemiSync.DataDurability, f.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = api.DurabilityPreferred, 1000
 		}, 1},

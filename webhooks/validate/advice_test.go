@@ -20,8 +20,8 @@ func TestSurprisingSettingsWarnOnce(t *testing.T) {
 		{"nothing is wrong", func(*api.ClusterSpec) {}, ""},
 		{"a single instance", func(s *api.ClusterSpec) { s.Instances, s.MinSyncReplicas, s.MySQL.SemiSync = 1, 0, nil }, ""},
 		{"commits that only the primary has", func(s *api.ClusterSpec) {
- s.MinSyncReplicas, s.MySQL.SemiSync, s.MySQL.Parameters = 0, nil, map[string]string{"sync_binlog": "0"}
- }, "spec.mysql: sync_binlog"},
+			s.MinSyncReplicas, s.MySQL.SemiSync, s.MySQL.Parameters = 0, nil, map[string]string{"sync_binlog": "0"}
+		}, "spec.mysql: sync_binlog"},
 		{"commits that need the only replica", func(s *api.ClusterSpec) {
 			s.Instances, s.MinSyncReplicas, s.MySQL.SemiSync = 2, 1, &api.SemiSyncConfiguration{Enabled: new(true)}
 		}, "spec.minSyncReplicas: "},

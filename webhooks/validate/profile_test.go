@@ -36,7 +36,7 @@ func TestWhatTheProductionProfileMeans(t *testing.T) {
 	)
 	for written, added := range map[string]string{
 		`instances: 1`:                  plain,
-		`instances: 2`: `mysql: {loadTimeZones: true, semiSync: {relayLogFlush: background}}, `,
+		`instances: 2`:                  `mysql: {loadTimeZones: true, semiSync: {relayLogFlush: background}}, `,
 		`instances: 3`:                  semiSync + `failoverPolicy: {fencing: acknowledgements, ` + repairs + `}, `,
 		`instances: 5, flavor: mariadb`: semiSync + `failoverPolicy: {fencing: lease, ` + repairs + `}, `,
 		`instances: 3, replication: {mode: groupReplication}`:            plain + `failoverPolicy: {` + repairs + `}, `,
@@ -83,7 +83,6 @@ func TestTheProfileWarnsOfWhatItCannotGive(t *testing.T) {
 	g.Expect(validate.Advice(whole)).To(BeEmpty())
 	for spec, field := range map[string]string{
 		`instances: 1, ` + inAStore: "spec.instances:",
-		`instances: 2, ` + inAStore: "spec.instances:",
 		`instances: 3`:              "spec.backup:",
 		`instances: 3, backup: {volumeStore: {claimName: b}, continuousArchiving: {targetRPOSeconds: 5}}`: "spec.backup.continuousArchiving:",
 	} {

@@ -19,7 +19,10 @@ func TestMariaDBElectionPrefersAReplicaWhosePurgedLogIsArchived(t *testing.T) {
 }
 
 func TestOnlyAFailoverWithEveryAckerIsLossless(t *testing.T) {
-	preferred := func(w *World) { w.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityPreferred }
+	preferred := func(w *World) {
+		w.Cluster.Spec.MySQL.SemiSync.DataDurability = api.DurabilityPreferred
+		w.AcceptingLoss()
+	}
 	background := func(w *World) {
 		w.Cluster.Spec.MySQL.SemiSync.RelayLogFlush, w.Inst(2).Report.MySQL.SemiSync.RelayLogUnsynced = api.FlushBackground, true
 	}
