@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // ContinuousArchivingStatus is the state of the binary log archive, as the primary last reported it.
 type ContinuousArchivingStatus struct {
-	// Enabled is true while spec.backup.continuousArchiving is enabled.
+	// Enabled is true while archiving is on.
 	// +optional
 	Enabled bool `json:"enabled,omitempty"`
 	// LastArchivedBinlog is the primary's binary log file that was last uploaded from.

@@ -171,9 +171,9 @@ const (
 
 // ContinuousArchiving copies the primary's binary log to the store, the active file included.
 type ContinuousArchiving struct {
-	// Enabled turns archiving on. Default: false.
+	// Enabled turns archiving on. Default: true, unless a server setting rules it out.
 	// +optional
-	Enabled bool `json:"enabled,omitempty"`
+	Enabled *bool `json:"enabled,omitempty"`
 	// TargetRPOSeconds is the longest time that a committed transaction waits before its upload begins. Default: 10.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=86400
@@ -229,17 +229,4 @@ func (c *Cluster) BackupStore() Store {
 		return Store{}
 	}
 	return c.Spec.Backup.Store
-}
-
-// Archiving returns spec.backup.continuousArchiving with every default filled in. Enabled is false without a store.
-func (c *Cluster) Archiving() ContinuousArchiving {
-	var a ContinuousArchiving
-	if b := c.Spec.Backup; b != nil && b.ContinuousArchiving != nil && b.IsSet() {
-		a = *b.ContinuousArchiving
-	}
-	orDefault(&a.TargetRPOSeconds, DefaultTargetRPOSeconds)
-	orDefault(&a.MaxBinlogSizeMB, DefaultMaxBinlogSizeMB)
-	orDefault(&a.BinlogExpireSeconds, new(DefaultBinlogExpireSeconds))
-	orDefault(&a.OnFullVolume, FullVolumePurge)
-	return a
 }

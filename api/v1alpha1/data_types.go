@@ -43,7 +43,7 @@ type BootstrapConfiguration struct {
 	// Recovery restores a backup and replays archived binary logs. It excludes initdb.
 	// +optional
 	Recovery *RecoveryConfiguration `json:"recovery,omitempty"`
-	// RecoverIfExists recovers the newest archive of this name in spec.backup's store. initdb runs only if there is none.
+	// RecoverIfExists recovers the newest archive of this name in spec.backup's store. Default: such an archive blocks.
 	// +optional
 	RecoverIfExists *RecoverIfExists `json:"recoverIfExists,omitempty"`
 }

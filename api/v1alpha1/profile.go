@@ -32,7 +32,7 @@ func (c *Cluster) expandProfile() {
 	}
 	if b := s.Backup; b != nil && b.IsSet() {
 		orDefault(&b.RetentionPolicy, "30d")
-		orDefault(&b.ContinuousArchiving, &ContinuousArchiving{Enabled: true})
+		orDefault(&b.ContinuousArchiving, &ContinuousArchiving{Enabled: new(true)})
 		orDefault(&b.Verification, &BackupVerification{Schedule: weeklySchedule(c)})
 	}
 }

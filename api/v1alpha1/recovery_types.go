@@ -38,7 +38,7 @@ type RecoveryConfiguration struct {
 
 // RecoverIfExists lets one manifest create a Cluster and bring it back after a disaster.
 type RecoverIfExists struct {
-	// Enabled requires continuous archiving. It can be set on a running Cluster.
+	// Enabled true recovers the archive, and needs archiving. false starts anew beside it.
 	Enabled bool `json:"enabled"`
 	// ArchiveID limits the choice to this archive and those recovered from it.
 	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9][A-Za-z0-9_-]*$`
@@ -106,6 +106,13 @@ func (c *Cluster) Recovery() *RecoveryConfiguration {
 func (c *Cluster) RecoversIfExists() bool {
 	b := c.Spec.Bootstrap
 	return b != nil && b.RecoverIfExists != nil && b.RecoverIfExists.Enabled
+}
+
+// NeedsVacantStore reports whether an archive of the Cluster's name blocks its bootstrap. It does while the user has
+// chosen neither to recover it nor to start anew.
+func (c *Cluster) NeedsVacantStore() bool {
+	chosen := c.Spec.Bootstrap != nil && c.Spec.Bootstrap.RecoverIfExists != nil
+	return c.BackupStore().IsSet() && !chosen && !c.Established()
 }
 
 // MayRecover reports whether the first instance gets its data by a recovery, or first looks for an archive.

@@ -21,7 +21,7 @@ func (d *demo) startS3(ctx context.Context) {
 	})
 }
 
-// backUp gives the Cluster a bucket, takes a backup while the application writes, and turns archiving on.
+// backUp gives the Cluster a bucket while the application writes. Archiving and the first backup follow from that.
 func (d *demo) backUp(ctx context.Context) error {
 	err := d.say.step("store: an S3 server in a Pod, with TLS, and a bucket in spec.backup", func() error {
 		err := d.awaitS3()
@@ -39,16 +39,8 @@ func (d *demo) backUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return d.say.step("backup: kubectl cnmsql backup demo --wait, then continuous archiving", func() error {
-		out, err := d.env.Plugin(ctx, d.cluster.Namespace, "backup", d.cluster.Name, "--wait", "--timeout", "10m")
-		d.say.Log(out)
-		if err != nil {
-			return err
-		}
-		if err := d.setBackup(ctx, framework.Archiving(d.bucket.Store())); err != nil {
-			return err
-		}
-		return d.env.AwaitCondition(ctx, d.cluster, api.ConditionContinuousArchiving, "True", 5*time.Minute)
+	return d.say.step("backup: the operator archives, and takes the first backup", func() error {
+		return d.env.AwaitCondition(ctx, d.cluster, api.ConditionRecoverable, "True", 10*time.Minute)
 	})
 }
 

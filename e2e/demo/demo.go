@@ -122,7 +122,7 @@ func (d *demo) install(ctx context.Context) error {
 }
 
 func (d *demo) create(ctx context.Context) error {
-	return d.say.step("cluster: kubectl apply -f "+d.flavor.Sample, func() error {
+	return d.say.step("cluster: "+d.flavor.Sample+", without its profile and semi-sync settings", func() error {
 		if err := d.env.LoadServer(ctx, d.flavor); err != nil {
 			return err
 		}
@@ -133,11 +133,14 @@ func (d *demo) create(ctx context.Context) error {
 	})
 }
 
-// applySample applies the flavor's sample, with the image of the chosen series.
+// applySample applies the flavor's sample, reduced to the defaults and with the image of the chosen series.
 func (d *demo) applySample(ctx context.Context) error {
 	sample, err := os.ReadFile(filepath.Join(d.root, d.flavor.Sample))
 	if err != nil {
 		return err
+	}
+	if sample, err = withDefaultsOnly(sample); err != nil {
+		return fmt.Errorf("reading %s: %w", d.flavor.Sample, err)
 	}
 	dir, err := os.MkdirTemp("", "demo")
 	if err != nil {

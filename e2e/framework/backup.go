@@ -16,7 +16,12 @@ import (
 
 // Archiving is a spec.backup that uploads the binary log to a store every second.
 func Archiving(store api.Store) *api.BackupConfiguration {
-	return &api.BackupConfiguration{Store: store, ContinuousArchiving: &api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 1}}
+	return &api.BackupConfiguration{Store: store, ContinuousArchiving: &api.ContinuousArchiving{Enabled: new(true), TargetRPOSeconds: 1}}
+}
+
+// WithoutArchiving is spec.backup with a store and no archiving, so that the operator takes no first backup.
+func WithoutArchiving(store api.Store) *api.BackupConfiguration {
+	return &api.BackupConfiguration{Store: store, ContinuousArchiving: &api.ContinuousArchiving{Enabled: new(false)}}
 }
 
 // RecoveredCluster is [Flavor.RecoveredCluster] for MySQL.

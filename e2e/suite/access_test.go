@@ -20,6 +20,7 @@ func TestAccess(t *testing.T) {
 	e, c := environment(t), newCluster("access", 1)
 	c.Spec.Backup = &api.BackupConfiguration{
 		Store: newBucket(t, c.Namespace, "access").Store(), Verification: &api.BackupVerification{Enabled: new(false)},
+		ContinuousArchiving: &api.ContinuousArchiving{Enabled: new(false)},
 	}
 	key := create(t, e, c)
 	ready(t, e, key)

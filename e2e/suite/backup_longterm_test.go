@@ -24,7 +24,7 @@ func TestALongTermBackupOutlastsTheRecoveryWindow(t *testing.T) {
 	store.ObjectStore.EncryptionKey = nil // A backdated manifest would not be authentic.
 	source := newCluster("long", 1)
 	source.Spec.MinSyncReplicas, source.Spec.MySQL.SemiSync = 0, nil
-	source.Spec.Backup = &api.BackupConfiguration{Store: store}
+	source.Spec.Backup = framework.WithoutArchiving(store)
 	key := createReady(t, e, source)
 	explainFailure(t, e, key)
 	backUp := func(n int) *api.Backup {

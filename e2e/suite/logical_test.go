@@ -20,7 +20,7 @@ func TestLogicalBackupOfAnOlderSeriesIsImported(t *testing.T) {
 	e, g, older := environment(t), NewWithT(t), framework.MySQLSeries("8.0")
 	must(t, loadServer(e, older))
 	source := older.SmallCluster(client.ObjectKey{Namespace: namespace, Name: "dumped"}, 1)
-	source.Spec.Backup = &api.BackupConfiguration{Store: newBucket(t, namespace, "logical").Store()}
+	source.Spec.Backup = framework.WithoutArchiving(newBucket(t, namespace, "logical").Store())
 	from := createReady(t, e, source)
 	serverUpgradeSQL(t, e, from, serverUpgradeData+"; CREATE DEFINER = app@'%' VIEW app.total AS SELECT COUNT(*) AS n FROM app.kept; CREATE DATABASE other")
 

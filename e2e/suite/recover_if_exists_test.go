@@ -23,7 +23,7 @@ apiVersion: mysql.cnmsql.co/v1alpha1
 kind: Cluster
 metadata: {name: shop}
 spec:
-  profile: production
+  %s
   flavor: %s
   imageName: %s
   mysql: {parameters: %s}
@@ -56,6 +56,8 @@ type gitOps struct {
 	e      *framework.Environment
 	key    client.ObjectKey
 	bucket *framework.Bucket
+	// profile is the manifest's line for spec.profile, or empty.
+	profile string
 	// writers are by table.
 	writers map[string]*framework.Writer
 }
@@ -63,6 +65,7 @@ type gitOps struct {
 func newGitOps(t *testing.T, name string) *gitOps {
 	t.Helper()
 	o := &gitOps{e: environment(t), key: client.ObjectKey{Namespace: namespace + "-" + name, Name: "shop"}, writers: map[string]*framework.Writer{}}
+	o.profile = "profile: production"
 	must(t, o.e.FreshNamespace(t.Context(), o.key.Namespace, enforced))
 	t.Cleanup(func() { must(t, o.e.DeleteNamespace(context.Background(), o.key.Namespace)) })
 	explainFailure(t, o.e, o.key)
@@ -78,7 +81,7 @@ func (o *gitOps) kubectl(t *testing.T, verb, spec string) error {
 	store, err := json.Marshal(o.bucket.Store())
 	must(t, err)
 	file := filepath.Join(t.TempDir(), "shop.yaml")
-	must(t, os.WriteFile(file, fmt.Appendf(nil, gitManifests, tested.Name, tested.Image, parameters, store, spec), 0o600))
+	must(t, os.WriteFile(file, fmt.Appendf(nil, gitManifests, o.profile, tested.Name, tested.Image, parameters, store, spec), 0o600))
 	out, err := o.e.Kubectl(t.Context(), verb, "-n", o.key.Namespace, "--server-side", "--field-manager=kustomize-controller", "-f", file)
 	if err != nil {
 		return fmt.Errorf("%w\n%s", err, out)

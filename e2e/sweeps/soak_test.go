@@ -83,7 +83,7 @@ func startSoak(t *testing.T, e *framework.Environment, flavor api.Flavor, cycle 
 	r := &soakRun{sweepRun: sweep{flavor: flavor, instances: 3}.create(t, e, "soak-"+string(flavor), func(s *api.ClusterSpec) {
 		s.Backup.JobTemplate = &api.JobTemplate{TTL: &metav1.Duration{Duration: time.Minute}}
 		s.Backup.ContinuousArchiving = &api.ContinuousArchiving{
-			Enabled: true, MaxBinlogSizeMB: 1, BinlogExpireSeconds: new(int32(cycle.Seconds() / 4)),
+			Enabled: new(true), MaxBinlogSizeMB: 1, BinlogExpireSeconds: new(int32(cycle.Seconds() / 4)),
 		}
 	})}
 	explainFailure(t, e, r.cluster)

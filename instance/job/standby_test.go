@@ -53,7 +53,7 @@ func newSite(t *testing.T, server *mysqltest.Server, bucket protocol.Store, uid 
 	s.change(func(c *api.Cluster) {
 		c.UID = types.UID(uid)
 		c.Spec.Backup = &api.BackupConfiguration{
-			Store: api.Store{VolumeStore: &api.VolumeStore{}}, ContinuousArchiving: &api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 1},
+			Store: api.Store{VolumeStore: &api.VolumeStore{}}, ContinuousArchiving: &api.ContinuousArchiving{Enabled: new(true), TargetRPOSeconds: 1},
 		}
 		c.Spec.Replica, c.Spec.ExternalClusters = &api.ReplicaConfiguration{Source: "shop"}, []api.ExternalCluster{{Name: "shop"}}
 		c.Status = api.ClusterStatus{CurrentPrimary: "shop-1", CurrentPrimaryGeneration: 1, CurrentPrimaryServerUUID: m.ServerUUID, Replica: replica}

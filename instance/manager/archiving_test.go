@@ -127,7 +127,7 @@ func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
 
 	// As during a manual rollout, the running server does not have the spec's format yet.
 	c.must(m.server.Execute(t.Context(), "SET GLOBAL binlog_format = STATEMENT"))
-	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 1, MaxBinlogSizeMB: 1})
+	c.setArchiving(api.ContinuousArchiving{Enabled: new(true), TargetRPOSeconds: 1, MaxBinlogSizeMB: 1})
 	m.awaitRetention("0 1048576")
 	m.await("waiting for ROW", time.Minute, m.waitsForSettings)
 	c.must(m.server.Execute(t.Context(), "SET GLOBAL binlog_format = ROW"))
@@ -151,7 +151,7 @@ func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
 	m.await("archived by a new archiver", time.Minute, covering(executed))
 
 	// One round of a purger of the test's own: the manager's runs only twice a minute.
-	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 3600, BinlogExpireSeconds: new(int32(1))})
+	c.setArchiving(api.ContinuousArchiving{Enabled: new(true), TargetRPOSeconds: 3600, BinlogExpireSeconds: new(int32(1))})
 	m.awaitRetention("0 16777216")
 	m.await("purging", time.Minute, func(r protocol.Report) bool {
 		usage, err := supervisor.VolumeUsage(m.paths().Layout().Binlog)
@@ -160,7 +160,7 @@ func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
 		return r.MySQL != nil && executed.Count()-r.MySQL.Purged.Count() == 1
 	})
 
-	c.setArchiving(api.ContinuousArchiving{})
+	c.setArchiving(api.ContinuousArchiving{Enabled: new(false)})
 	m.awaitRetention("604800 1073741824")
 	checked := func(cause protocol.Cause) func(protocol.Report) bool {
 		return func(r protocol.Report) bool {
@@ -179,7 +179,7 @@ func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
 	c.api.Change(func(o *api.Cluster) { o.Spec.Backup = nil })
 	m.await("without an archiver", time.Minute, func(r protocol.Report) bool { return m.backup.Archiver.Running() == nil && r.Archive == nil })
 
-	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 3600})
+	c.setArchiving(api.ContinuousArchiving{Enabled: new(true), TargetRPOSeconds: 3600})
 	report := m.await("archiving again", time.Minute, covering(executed))
 	if report.Server.Outdated() || m.supervisor.State().Pid != pid {
 		t.Errorf("a restart was needed: %+v", report.Server)
@@ -206,7 +206,7 @@ func TestNewPrimaryArchivesFormerPrimarysLogs(t *testing.T) {
 	second.await("the primary", time.Minute, writable)
 	c.api.Change(func(o *api.Cluster) { o.Status.PrimaryTransition = nil })
 
-	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 1})
+	c.setArchiving(api.ContinuousArchiving{Enabled: new(true), TargetRPOSeconds: 1})
 	executed := second.commit("INSERT INTO d.t VALUES ('new primary')")
 	second.await("archived", time.Minute, covering(executed))
 	c.expectRecovery(r, executed)

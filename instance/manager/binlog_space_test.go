@@ -90,7 +90,7 @@ func TestBinaryLogsFitTheVolume(t *testing.T) {
 	}, time.Minute, time.Second).Should(BeNumerically("<", 1), "the runbook")
 
 	// The store's Secret is missing, so nothing is archived.
-	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 1, MaxBinlogSizeMB: 1})
+	c.setArchiving(api.ContinuousArchiving{Enabled: new(true), TargetRPOSeconds: 1, MaxBinlogSizeMB: 1})
 	m.awaitRetention("0 1048576")
 	base := m.commit()
 	executed = m.writeLogs(70)

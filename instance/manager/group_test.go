@@ -55,7 +55,7 @@ func TestGroupLifecycle(t *testing.T) {
 func (g *testGroup) forms() {
 	expect := NewWithT(g.t).Expect
 	g.archiveTo()
-	g.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 1})
+	g.setArchiving(api.ContinuousArchiving{Enabled: new(true), TargetRPOSeconds: 1})
 	g.first()
 	g.primary.commit("CREATE TABLE app.ledger (id BIGINT PRIMARY KEY)")
 	g.add(2)

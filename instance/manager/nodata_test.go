@@ -51,7 +51,7 @@ func TestAFlushOnEachReplicaStopsNeitherWritesNorTheArchive(t *testing.T) {
 	executed := one.commit("CREATE DATABASE d", "CREATE TABLE d.t (id INT PRIMARY KEY)")
 	converge(one, executed)
 	if isMySQL {
-		c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: 1})
+		c.setArchiving(api.ContinuousArchiving{Enabled: new(true), TargetRPOSeconds: 1})
 		one.await("archived", time.Minute, covering(executed))
 		c.putBase(store, one, executed)
 	}

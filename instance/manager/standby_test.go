@@ -53,7 +53,7 @@ type region struct {
 func newRegion(c *cluster, store string) *region {
 	r := &region{c, protocol.Destination{Store: protocol.Store{Directory: store}, Cluster: "c", ArchiveID: c.uid}}
 	c.writeJSON(filepath.Join(c.dir, "secret"), protocol.ArchiveFile, r.destination)
-	c.setArchiving(api.ContinuousArchiving{Enabled: true, TargetRPOSeconds: standbyRPO})
+	c.setArchiving(api.ContinuousArchiving{Enabled: new(true), TargetRPOSeconds: standbyRPO})
 	return r
 }
 

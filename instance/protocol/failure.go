@@ -39,6 +39,8 @@ const (
 	CauseVolumeFull          Cause = "VolumeFull"
 	// CauseArchiveInUse is an archive whose Cluster may still be running, so that no other may take its place.
 	CauseArchiveInUse Cause = "ArchiveInUse"
+	// CauseArchiveExists is an archive of a new Cluster's name, which the spec neither recovers nor gives up.
+	CauseArchiveExists Cause = "ArchiveExists"
 	// CauseInterrupted is a Job whose Pod was evicted or deleted.
 	CauseInterrupted Cause = "Interrupted"
 	// CauseIncompatibleSettings is a running server whose variables do not allow archiving.

@@ -14,6 +14,8 @@ const (
 	ArchiveFile = "archive.json"
 	// RecoveryFile holds a Recovery. It is absent or empty unless a recovery is pending or the Cluster follows an archive.
 	RecoveryFile = "recovery.json"
+	// VacancyFile holds a Vacancy. It is absent unless an archive of the Cluster's name would block its bootstrap.
+	VacancyFile = "vacancy.json"
 )
 
 // Store is how to reach a backup store, with its secrets. Exactly one of S3, GCS, Azure, Server and Directory is set.
@@ -116,6 +118,15 @@ type Recovery struct {
 	// Generation is the metadata.generation of the Cluster whose spec this request reflects. A manager does not act on
 	// a request that is older than the spec it has seen.
 	Generation int64 `json:"generation,omitempty"`
+}
+
+// Vacancy is a request to confirm that a new Cluster's own store has no archive of its name.
+type Vacancy struct {
+	Store Store `json:"store"`
+	// Continues is set if the Cluster is recovered from such an archive. It then needs no check.
+	Continues bool `json:"continues,omitempty"`
+	// Generation is the metadata.generation of the Cluster whose spec this request reflects.
+	Generation int64 `json:"generation"`
 }
 
 // Successor is a Cluster that takes the place of a lost one of its name, if there was one.

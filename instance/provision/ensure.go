@@ -262,6 +262,9 @@ func (m *provisioner) createData(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("choosing between initdb, clone and recovery: %w", err)
 	}
+	if err := m.awaitVacancy(ctx, origin); err != nil {
+		return err
+	}
 	if m.recovering && origin != Recover {
 		m.recovering = false
 		if err := m.emptyServer(ctx, accounts); err != nil {

@@ -43,6 +43,9 @@ type Plan struct {
 	Adoption func(context.Context) Adoption
 	// Origin returns where new data comes from, according to the Cluster.
 	Origin func(context.Context) (Origin, error)
+	// Vacant returns an error while the Cluster's first data must not be created, because its store has an archive of its
+	// name or cannot be listed. Nil checks nothing.
+	Vacant func(context.Context) error
 	// Accounts returns the accounts of a new server. Database returns its content, unless it is a clone.
 	Accounts func(context.Context) (Accounts, error)
 	Database func(context.Context) (Database, error)

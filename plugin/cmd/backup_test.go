@@ -359,7 +359,7 @@ func TestRecoverWaitsThroughAnOutageOfTheStoreButNotForAFinalFailure(t *testing.
 func TestStatusShowsBackupsAndTakesAnUnforkedArchiveForHealthy(t *testing.T) {
 	c := storedCluster()
 	ago := func(d time.Duration) *metav1.Time { return &metav1.Time{Time: noon.Add(-d)} }
-	c.Spec.Backup.ContinuousArchiving = &api.ContinuousArchiving{Enabled: true}
+	c.Spec.Backup.ContinuousArchiving = &api.ContinuousArchiving{Enabled: new(true)}
 	c.Status.Backup = &api.ClusterBackupStatus{LastSuccessful: ago(4 * time.Hour), Recoverable: []api.RecoverableWindow{{From: *ago(4 * time.Hour)}}}
 	c.Status.ContinuousArchiving = &api.ContinuousArchivingStatus{LastArchivedTime: ago(8 * time.Second)}
 	c.Status.Conditions = []metav1.Condition{

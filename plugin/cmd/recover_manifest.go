@@ -13,6 +13,9 @@ import (
 	"cnmsql.co/operator/webhooks/validate"
 )
 
+// labelDeletionProtection makes an admission policy refuse the deletion of a Cluster.
+const labelDeletionProtection = "mysql.cnmsql.co/deletion-protection"
+
 // recoveredCluster returns a new Cluster with the source's spec, bootstrapped from the source's archive. It leaves out what
 // belongs to the source alone, so that both can run side by side, and returns a note on each difference.
 func recoveredCluster(source *api.Cluster, name string, recovery api.RecoveryConfiguration) (*api.Cluster, []string, error) {
@@ -26,6 +29,10 @@ func recoveredCluster(source *api.Cluster, name string, recovery api.RecoveryCon
 	}
 	s := &c.Spec
 	notes := separate(c, source)
+	if value, protected := source.Labels[labelDeletionProtection]; protected {
+		c.Labels = map[string]string{labelDeletionProtection: value}
+		notes.add("Kept the label %s of %s.", labelDeletionProtection, source.Name)
+	}
 	recovery.Source, recovery.ArchiveID = source.Name, cmp.Or(recovery.ArchiveID, string(source.UID))
 	s.Bootstrap = &api.BootstrapConfiguration{Recovery: &recovery}
 	s.ExternalClusters = []api.ExternalCluster{{Name: source.Name, Store: c.BackupStore()}}

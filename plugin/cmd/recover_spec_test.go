@@ -88,3 +88,15 @@ func TestRecoverInstancesGivesAValidClusterOfThatSize(t *testing.T) {
 		wantError(t, err, "instances")
 	}
 }
+
+func TestRecoverKeepsTheDeletionProtectionAndNoOtherLabel(t *testing.T) {
+	source := storedClusterWith(t, `{}`)
+	source.Labels = map[string]string{labelDeletionProtection: "enabled", "app.kubernetes.io/instance": "shop"}
+	c, _, err := recoveredCluster(source, "copy", api.RecoveryConfiguration{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(c.Labels) != 1 || c.Labels[labelDeletionProtection] != "enabled" {
+		t.Errorf("the copy has the labels %v, want only the deletion protection", c.Labels)
+	}
+}

@@ -63,6 +63,7 @@ func (s Status) backupText(row rowFunc, now time.Time) {
 	}
 	b := s.Backup
 	if b == nil {
+		row("Backup", "none, because spec.backup has no store")
 		return
 	}
 	switch {

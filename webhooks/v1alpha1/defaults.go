@@ -64,7 +64,8 @@ func addDefaults(raw []byte, c, stored *api.Cluster, manager string, cpu *resour
 		return nil, fmt.Errorf("encoding the Cluster: %w", err)
 	}
 	recordResize(c, stored, manager)
-	completeProfileBlocks(raw, c, stored)
+	keepArchiving(c, stored)
+	completeVerification(raw, c, stored)
 	c.DefaultStored(stored)
 	defaultCPURequest(c, cpu)
 	defaultServerIDBase(c, stored)

@@ -3,7 +3,6 @@ package v1alpha1
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -27,7 +26,7 @@ func warnOfRelated(objects client.Reader, w *admission.Webhook) *admission.Webho
 		if !response.Allowed || objects == nil {
 			return response
 		}
-		before, c := decode(request.OldObject.Raw), decode(request.Object.Raw)
+		c := decode(request.Object.Raw)
 		if c == nil || c.DeletionTimestamp != nil {
 			return response
 		}
@@ -38,33 +37,9 @@ func warnOfRelated(objects client.Reader, w *admission.Webhook) *admission.Webho
 		if len(request.OldObject.Raw) == 0 {
 			response = response.WithWarnings(earlierVolumes(ctx, objects, c)...)
 		}
-		if needsSchedule(c) && (before == nil || !needsSchedule(before)) {
-			response = response.WithWarnings(unscheduledStore(ctx, objects, c)...)
-		}
 		return response
 	})
 	return w
-}
-
-// needsSchedule is false with a profile, which schedules backups itself.
-func needsSchedule(c *api.Cluster) bool {
-	return c.Spec.Profile == "" && c.Spec.Backup != nil && c.Spec.Backup.IsSet()
-}
-
-func unscheduledStore(ctx context.Context, objects client.Reader, c *api.Cluster) []string {
-	schedules := &api.ScheduledBackupList{}
-	active := func(s api.ScheduledBackup) bool {
-		return s.Spec.Cluster.Name == c.Name && !s.Spec.Suspend && s.DeletionTimestamp == nil
-	}
-	if objects.List(ctx, schedules, client.InNamespace(c.Namespace)) != nil || slices.ContainsFunc(schedules.Items, active) {
-		return nil
-	}
-	effect := "no regular backups are taken"
-	if a := c.Spec.Backup.ContinuousArchiving; a != nil && a.Enabled {
-		effect += " and the binary log archive keeps growing"
-	}
-	return []string{"spec.backup: this Cluster has no active ScheduledBackup yet. Without one, " + effect +
-		". Create one, unless it follows in the same apply"}
 }
 
 // earlierVolumes leaves out the PVCs that have an owner, since they are deleted with it.

@@ -49,6 +49,7 @@ var advice = []func(*api.Cluster) string{
 	unscrapedMetrics,
 	ignoredName,
 	backupWithoutStore,
+	archivingRuledOut,
 	longTermWithoutWindow,
 	ignoredXtrabackupOptions,
 	insecureBackupStore,
@@ -80,7 +81,7 @@ func Advice(c *api.Cluster) []string {
 func NewAdvice(before, after *api.Cluster) []string {
 	known := Advice(before)
 	all := slices.DeleteFunc(Advice(after), func(text string) bool { return slices.Contains(known, text) })
-	all = slices.Concat(all, abandonedArchive(before, after), copiedOwner(before, after))
+	all = slices.Concat(all, abandonedArchive(before, after))
 	return slices.Concat(all, keptRelayLogFlush(before, after), demotion(before, after), removedKey(before, after), storageMove(before, after))
 }
 

@@ -29,7 +29,7 @@ func backupConfiguration(c *api.Cluster) field.ErrorList {
 		verification(backupPath.Child("verification"), b.Verification),
 		volumeSnapshot(backupPath.Child("volumeSnapshot"), b.VolumeSnapshot),
 	)
-	archives := b.ContinuousArchiving != nil && b.ContinuousArchiving.Enabled
+	archives := b.ContinuousArchiving != nil && b.ContinuousArchiving.Enabled != nil && *b.ContinuousArchiving.Enabled
 	if b.IsSet() || archives || b.Verifies() || b.RetentionPolicy != "" || b.LongTermRetention != nil || b.ReclaimPolicy == api.ReclaimDelete {
 		errs = append(errs, store(c, backupPath, b.Store)...)
 	}
@@ -45,7 +45,7 @@ func archiving(c *api.Cluster) field.ErrorList {
 	var errs field.ErrorList
 	if m.BinlogFormat != "ROW" {
 		errs = append(errs, field.Invalid(path.Child("binlogFormat"), m.BinlogFormat,
-			"continuous archiving needs ROW: set it to ROW, or disable spec.backup.continuousArchiving"))
+			"continuous archiving needs ROW: set it to ROW, or set spec.backup.continuousArchiving.enabled: false"))
 	}
 	own := mycnf.Archiving{Enabled: true, MaxBinlogSize: int64(c.Archiving().MaxBinlogSizeMB) << 20}
 	for _, p := range own.Conflicts(m.Parameters, nil) {
@@ -161,6 +161,19 @@ func backupWithoutStore(c *api.Cluster) string {
 		return ""
 	}
 	return "spec.backup: has no store, so only Backups with their own objectStore can run. Set objectStore or volumeStore"
+}
+
+// archivingRuledOut names the setting that keeps a store from implying archiving.
+func archivingRuledOut(c *api.Cluster) string {
+	obstacle := c.ArchivingObstacle()
+	if obstacle == "" || !c.BackupStore().IsSet() {
+		return ""
+	}
+	if a := c.Spec.Backup.ContinuousArchiving; a != nil && a.Enabled != nil {
+		return ""
+	}
+	return "spec.mysql: " + obstacle + " rules out continuous archiving, so a recovery ends at the last backup. " +
+		"Remove it, or confirm that with spec.backup.continuousArchiving.enabled: false"
 }
 
 func longTermWithoutWindow(c *api.Cluster) string {

@@ -105,7 +105,7 @@ var changes = []func(before, after *api.Cluster) field.ErrorList{
 	groupNameChange,
 	storageChange,
 	bootstrapChange,
-	importedOwnerChange,
+	copiedOwnerChange,
 	imageChange,
 	parametersChange,
 	servicesChange,

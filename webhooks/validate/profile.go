@@ -41,11 +41,8 @@ func profileInstances(c *api.Cluster) string {
 }
 
 func profileBackups(c *api.Cluster) string {
-	switch {
-	case c.Spec.Profile == "" || c.Archiving().Enabled:
+	if c.Spec.Profile == "" || c.BackupStore().IsSet() {
 		return ""
-	case !c.BackupStore().IsSet():
-		return "spec.backup: has no store, so the profile takes no backups and nothing can undo a dropped table. Set backup.objectStore"
 	}
-	return "spec.backup.continuousArchiving: overrides the profile's setting and is not enabled, so there is no point-in-time recovery. Add enabled: true"
+	return "spec.backup: has no store, so the profile takes no backups and nothing can undo a dropped table. Set backup.objectStore"
 }

@@ -48,7 +48,7 @@ func TestWhatTheProductionProfileMeans(t *testing.T) {
 		g.Expect(c).To(Equal(shopWith(t, production+written)), "the written spec changed")
 	}
 	b := shopWith(t, production+inAStore).WithImplied().Spec.Backup
-	NewWithT(t).Expect(b).To(And(HaveField("RetentionPolicy", api.Period("30d")), HaveField("ContinuousArchiving.Enabled", true),
+	NewWithT(t).Expect(b).To(And(HaveField("RetentionPolicy", api.Period("30d")), HaveField("ContinuousArchiving.Enabled", HaveValue(BeTrue())),
 		HaveField("Verification.Schedule", HaveSuffix("* * SUN"))))
 }
 
@@ -84,7 +84,6 @@ func TestTheProfileWarnsOfWhatItCannotGive(t *testing.T) {
 	for spec, field := range map[string]string{
 		`instances: 1, ` + inAStore: "spec.instances:",
 		`instances: 3`:              "spec.backup:",
-		`instances: 3, backup: {volumeStore: {claimName: b}, continuousArchiving: {targetRPOSeconds: 5}}`: "spec.backup.continuousArchiving:",
 	} {
 		g.Expect(validate.NewAdvice(whole, shopWith(t, production+spec))).To(ConsistOf(HavePrefix(field)), spec)
 	}

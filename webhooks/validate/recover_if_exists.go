@@ -26,7 +26,7 @@ func recoverIfExists(c *api.Cluster) field.ErrorList {
 	case c.Spec.WantsReplica():
 		problem = "does not apply to a replica cluster, which gets its data from its source: disable it until the promotion"
 	case !c.BackupStore().IsSet() || !c.Archiving().Enabled:
-		problem = "needs an archive: set spec.backup.objectStore and spec.backup.continuousArchiving.enabled"
+		problem = "needs an archive: set spec.backup.objectStore and spec.backup.continuousArchiving.enabled: true"
 	case c.Spec.Backup.ReclaimPolicy == api.ReclaimDelete:
 		problem = "needs an archive that outlives the Cluster: set spec.backup.reclaimPolicy to Retain"
 	default:
@@ -77,18 +77,10 @@ func defaultOwner(c *api.Cluster) string {
 	return api.DefaultDatabase
 }
 
-// importedOwnerChange refuses an unmanagedOwner of an imported server.
-func importedOwnerChange(before, after *api.Cluster) field.ErrorList {
-	if problem := unmanagedOwner(before, after); problem != "" && before.ImportsAccounts() {
+// copiedOwnerChange refuses an unmanagedOwner.
+func copiedOwnerChange(before, after *api.Cluster) field.ErrorList {
+	if problem := unmanagedOwner(before, after); problem != "" {
 		return field.ErrorList{field.Forbidden(recoverIfExistsPath, problem)}
-	}
-	return nil
-}
-
-// copiedOwner warns of an unmanagedOwner of a recovered Cluster or a promoted replica cluster, which earlier releases accepted.
-func copiedOwner(before, after *api.Cluster) []string {
-	if problem := unmanagedOwner(before, after); problem != "" && !before.ImportsAccounts() {
-		return []string{recoverIfExistsPath.String() + ": " + problem}
 	}
 	return nil
 }
@@ -100,7 +92,7 @@ func abandonedArchive(before, after *api.Cluster) []string {
 	case r != nil && r.Secret == nil:
 		return []string{"spec.bootstrap.recovery.secret: is not set, so the application account keeps its password from the backup. " +
 			"To log in with the Secret " + before.AppSecretName() + ", name it there"}
-	case after.MayRecover():
+	case after.MayRecover(), after.NeedsVacantStore():
 		return nil
 	}
 	return []string{"spec.bootstrap.recoverIfExists: is no longer enabled, so the Cluster starts without the data of its archive. " +

@@ -27,7 +27,7 @@ func TestRecoverIfExistsNeedsALastingArchiveAndNoOtherSource(t *testing.T) {
 	type spec = api.ClusterSpec
 	for name, change := range map[string]func(*spec){
 		"no store":          func(s *spec) { s.Backup = nil },
-		"no archiving":      func(s *spec) { s.Profile = "" },
+		"no archiving":      func(s *spec) { s.Backup.ContinuousArchiving = &api.ContinuousArchiving{Enabled: new(false)} },
 		"a deleted archive": func(s *spec) { s.Backup.ReclaimPolicy = api.ReclaimDelete },
 		"a recovery":        func(s *spec) { s.Bootstrap.Recovery = &api.RecoveryConfiguration{} },
 		"an import":         func(s *spec) { s.Bootstrap.InitDB = &api.InitDBConfiguration{Import: &api.Import{}} },
@@ -70,30 +70,30 @@ func TestRecoverIfExistsNeedsTheSecretOfACopiedAccount(t *testing.T) {
 	secret := []api.BuiltinPassword{{Account: api.BuiltinApp}}
 	recovered := &api.BootstrapConfiguration{Recovery: &api.RecoveryConfiguration{Source: "c"}}
 	for name, tc := range map[string]struct {
-		status          api.ClusterStatus
-		bootstrap       *api.BootstrapConfiguration
-		refused, warned bool
+		status    api.ClusterStatus
+		bootstrap *api.BootstrapConfiguration
+		refused   bool
 	}{
 		"initialized":                {},
 		"imported":                   {status: api.ClusterStatus{Conditions: imported}, refused: true},
 		"imported, with the Secret":  {status: api.ClusterStatus{Conditions: imported, Passwords: secret}},
-		"promoted":                   {status: api.ClusterStatus{Replica: &api.ReplicaStatus{}}, warned: true},
+		"promoted":                   {status: api.ClusterStatus{Replica: &api.ReplicaStatus{}}, refused: true},
 		"promoted, with the Secret":  {status: api.ClusterStatus{Replica: &api.ReplicaStatus{}, Passwords: secret}},
-		"recovered":                  {bootstrap: recovered, warned: true},
+		"recovered":                  {bootstrap: recovered, refused: true},
 		"recovered, with the Secret": {bootstrap: recovered, status: api.ClusterStatus{Passwords: secret}},
 	} {
 		before, after := withRecoverIfExists(func(s *api.ClusterSpec) { s.Bootstrap = tc.bootstrap }), withRecoverIfExists(func(*api.ClusterSpec) {})
 		tc.status.CurrentPrimary = "c-1"
 		before.Status, after.Status = tc.status, tc.status
 		refused := slices.ContainsFunc(Update(before, after), func(e *field.Error) bool { return e.Field == recoverIfExistsPath.String() })
-		if warned := len(copiedOwner(before, after)) > 0; refused != tc.refused || warned != tc.warned {
-			t.Errorf("enabling it on a Cluster that was %s: refused %t and warned %t, want %t and %t", name, refused, warned, tc.refused, tc.warned)
+		if refused != tc.refused {
+			t.Errorf("enabling it on a Cluster that was %s: refused %t, want %t", name, refused, tc.refused)
 		}
 	}
 }
 
 func TestDisablingRecoverIfExistsWarnsUntilThereIsData(t *testing.T) {
-	before, after := withRecoverIfExists(func(*api.ClusterSpec) {}), withRecoverIfExists(func(s *api.ClusterSpec) { s.Bootstrap = nil })
+	before, after := withRecoverIfExists(func(*api.ClusterSpec) {}), withRecoverIfExists(func(s *api.ClusterSpec) { s.Bootstrap.RecoverIfExists.Enabled = false })
 	for primary, want := range map[string]int{"": 1, "c-1": 0} {
 		if before.Status.CurrentPrimary = primary; len(NewAdvice(before, after)) != want {
 			t.Errorf("with the primary %q: %q", primary, NewAdvice(before, after))

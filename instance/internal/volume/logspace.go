@@ -35,7 +35,8 @@ func LogsArchived(c *api.Cluster) mycnf.Archiving {
 // logSizeFollowsVolume reports whether a Cluster with archiving leaves the size of its binary logs to the tuning.
 func logSizeFollowsVolume(c *api.Cluster) bool {
 	in := serverconfig.Input(c)
-	chosen := c.Spec.Backup.ContinuousArchiving.MaxBinlogSizeMB != 0 || mycnf.Sets(in.Parameters, in.AdditionalFiles, "max_binlog_size")
+	written := c.Spec.Backup.ContinuousArchiving
+	chosen := written != nil && written.MaxBinlogSizeMB != 0 || mycnf.Sets(in.Parameters, in.AdditionalFiles, "max_binlog_size")
 	return in.Tuning.V3 && !chosen
 }
 

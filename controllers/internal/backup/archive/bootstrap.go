@@ -11,6 +11,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/internal/backup/bootstrap"
+	"cnmsql.co/operator/controllers/internal/backup/stores"
 )
 
 // bootstrapFile fills the recovery's file with the request for a recovery or an import.
@@ -20,19 +21,21 @@ func (p *pass) bootstrapFile(ctx context.Context, f file, source *bootstrap.Sour
 		return f
 	}
 	q, err := source.Request(named)
+	from, field := source.External()
 	switch {
 	case err != nil:
 	case named != nil:
+		from = named.Status.Store
 		q.Store, err = p.reachBackup(ctx, source.Field, named)
 	default:
-		store, field := source.External()
-		q.Store, err = p.reach(ctx, field, store, f.server)
+		q.Store, err = p.reach(ctx, field, from, f.server)
 	}
 	if f.err = err; err != nil {
 		return f
 	}
 	if q.Import == nil {
 		q.Snapshots = p.listSourceSnapshots(ctx, q.Cluster)
+		f.continues = q.Cluster == p.cluster.Name && stores.SameLocation(from, p.cluster.BackupStore())
 	}
 	f.content, f.served = q, q.Store.Server != nil
 	return f

@@ -37,7 +37,7 @@ func bucket(name string) api.Store {
 func archivingCluster() *api.Cluster {
 	c := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1"}}
 	c.Spec.Instances, c.Spec.Storage.Size = 2, resource.MustParse("1Gi")
-	c.Spec.Backup = &api.BackupConfiguration{Store: bucket("backups"), ContinuousArchiving: &api.ContinuousArchiving{Enabled: true}}
+	c.Spec.Backup = &api.BackupConfiguration{Store: bucket("backups"), ContinuousArchiving: &api.ContinuousArchiving{Enabled: new(true)}}
 	return c
 }
 

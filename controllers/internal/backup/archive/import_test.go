@@ -43,7 +43,7 @@ func TestTheConditionImportedReportsOnlyWhatAnInstanceHasReported(t *testing.T) 
 
 func TestALogicalBackupIsNoBase(t *testing.T) {
 	g, f := NewWithT(t), healthy()
-	f.cluster.Spec.Backup.ContinuousArchiving = nil
+	f.cluster.Spec.Backup.ContinuousArchiving.Enabled = new(false)
 	f.reports["c1-1"] = &protocol.Report{MySQL: &protocol.MySQL{}}
 	f.addLogical("dump", api.BackupCompleted, noon.Add(-time.Hour))
 	s := f.step(0)

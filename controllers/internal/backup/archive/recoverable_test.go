@@ -21,7 +21,7 @@ func (f *facts) checked(cause protocol.Cause, needsBackup bool) *protocol.StoreC
 }
 
 func withoutArchiving(f *facts) *facts {
-	f.cluster.Spec.Backup.ContinuousArchiving, f.primary().Archive.State = nil, nil
+	f.cluster.Spec.Backup.ContinuousArchiving.Enabled, f.primary().Archive.State = new(false), nil
 	f.add("b", api.BackupCompleted, noon)
 	return f
 }

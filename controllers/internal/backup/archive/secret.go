@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -31,12 +32,15 @@ type file struct {
 	served  bool
 	err     error
 	problem **problem
+	// store is the Cluster's own, once it is resolved. continues is set if a recovery reads the Cluster's name in that store.
+	store     *protocol.Store
+	continues bool
 }
 
 // syncStores writes the store Secret and runs the servers that it refers to. It sets storeProblem and sourceProblem.
 func (p *pass) syncStores(ctx context.Context) error {
 	files := []file{p.archiveFile(ctx), p.recoveryFile(ctx)}
-	writeErr := p.writeSecret(ctx, files)
+	writeErr := p.writeSecret(ctx, append(files, p.vacancyFile(files[0], files[1])))
 	var failed error
 	for _, f := range files {
 		err := f.err
@@ -88,13 +92,23 @@ func (p *pass) archiveFile(ctx context.Context) file {
 		return f
 	}
 	store, err := p.reach(ctx, fieldBackup, c.BackupStore(), f.server)
-	switch {
-	case err != nil:
-		f.err = err
-	case !parentKnown(p.facts, p.next):
-		f.err = waiting("waiting for the recovery to complete")
-	default:
+	if f.err = err; err != nil {
+		return f
+	}
+	if f.store = &store; parentKnown(p.facts, p.next) {
 		f.content, f.served = p.destination(store), store.Server != nil
+	} else {
+		f.err = waiting("waiting for the recovery to complete")
+	}
+	return f
+}
+
+// vacancyFile is the request to check a new Cluster's own store. The first instance waits for it, so it is left out while
+// that store or the source of a recovery is not resolved.
+func (p *pass) vacancyFile(own, source file) file {
+	f := file{key: protocol.VacancyFile}
+	if p.cluster.NeedsVacantStore() && own.store != nil && (source.err == nil || !bootstrap.Recovering(p.cluster)) {
+		f.content = protocol.Vacancy{Store: *own.store, Continues: source.continues, Generation: p.cluster.Generation}
 	}
 	return f
 }
@@ -158,7 +172,7 @@ func (p *pass) writeSecret(ctx context.Context, files []file) error {
 	if _, err := apply.Apply(ctx, p.Client, Manager, c, objects.StoreSecret(c, data)); err != nil {
 		return err
 	}
-	return p.refreshMounts(ctx, digest(c.UID, data[protocol.ArchiveFile], data[protocol.RecoveryFile]))
+	return p.refreshMounts(ctx, digest(c.UID, data[protocol.ArchiveFile], slices.Concat(data[protocol.RecoveryFile], data[protocol.VacancyFile])))
 }
 
 // refreshMounts annotates the Pods once for each content: a kubelet refreshes the mounts of a changed Pod at once, and

@@ -32,7 +32,7 @@ func summarize(f *facts, next *api.ClusterStatus) {
 			f.set(next, api.ConditionRecoverable, nil)
 		}
 		next.ContinuousArchiving = nil
-		f.set(next, api.ConditionContinuousArchiving, nil)
+		f.set(next, api.ConditionContinuousArchiving, f.archivingAwaitsRestart())
 		f.set(next, api.ConditionArchiveForked, nil)
 	}
 	if !f.cluster.BackupStore().IsSet() {
@@ -50,6 +50,15 @@ func summarize(f *facts, next *api.ClusterStatus) {
 		summarizeArchive(f, next)
 	}
 	summarizeRecoverable(f, next)
+}
+
+// archivingAwaitsRestart is the condition ContinuousArchiving while archiving is off. It is nil unless a restart turns it on.
+func (f *facts) archivingAwaitsRestart() *metav1.Condition {
+	if !f.cluster.ArchivingAwaitsRestart() {
+		return nil
+	}
+	return condition(metav1.ConditionFalse, api.ReasonArchiverOutdated,
+		"the instance managers are too old to archive by default; restart the instances with: kubectl cnmsql restart "+f.cluster.Name)
 }
 
 // lastSuccessful outlasts the Backup that it came from, but not a change of store.

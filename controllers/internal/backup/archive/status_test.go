@@ -41,10 +41,17 @@ func TestConditionsFollowThePrimarysReport(t *testing.T) {
 				f.set(&f.cluster.Status, api.ConditionHibernated, condition(metav1.ConditionTrue, api.ReasonHibernated, ""))
 			}, "Unknown/Hibernated", linear, available,
 		},
-		{"archiving is turned off", func(f *facts) { f.cluster.Spec.Backup.ContinuousArchiving = nil }, "", "", "False/NoBaseBackup"},
+		{"the store alone", func(f *facts) {
+			f.cluster.Spec.Backup.ContinuousArchiving, f.cluster.Status.ManagerProtocol = nil, api.ProtocolSafeDefaults
+		}, "True/Archiving", linear, available},
+		{
+			"the store alone, with outdated managers", func(f *facts) { f.cluster.Spec.Backup.ContinuousArchiving = nil },
+			"False/RestartRequired", "", "False/NoBaseBackup",
+		},
+		{"archiving is turned off", func(f *facts) { f.cluster.Spec.Backup.ContinuousArchiving.Enabled = new(false) }, "", "", "False/NoBaseBackup"},
 		{
 			"backups without archiving, and an older manager", func(f *facts) {
-				f.cluster.Spec.Backup.ContinuousArchiving, f.primary().Archive = nil, nil
+				f.cluster.Spec.Backup.ContinuousArchiving.Enabled, f.primary().Archive = new(false), nil
 				f.add("b", api.BackupCompleted, noon)
 			}, "", "", available,
 		},
@@ -77,7 +84,7 @@ func TestOnlyTheCurrentPrimaryAndGenerationChangeWhatIsDisowned(t *testing.T) {
 	f.state().Generation, f.cluster.Status.CurrentPrimary = 2, "c1-2"
 	g.Expect(f.step(0).ContinuousArchiving).To(Equal(stored), "another instance")
 
-	f.cluster.Spec.Backup.ContinuousArchiving.Enabled = false
+	f.cluster.Spec.Backup.ContinuousArchiving.Enabled = new(false)
 	g.Expect(f.step(0).ContinuousArchiving).To(BeNil())
 }
 

@@ -21,8 +21,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 )
 
-// daily keeps the ScheduledBackup of spec.profile, for as long as the user has none for the Cluster. The schedule
-// outlasts the profile, because no status would show that backups have ended.
+// daily keeps the ScheduledBackup that a store implies, for as long as the user has none for the Cluster.
 type daily struct{ client client.Client }
 
 func setupDaily(mgr ctrl.Manager) error {
@@ -52,13 +51,10 @@ func (r daily) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, er
 		return !ours(sb) && !sb.Spec.Suspend && sb.Spec.Method != api.BackupMethodLogical
 	})
 	switch n, needed := slices.IndexFunc(list.Items, ours), c.BackupStore().IsSet() && !replaced; {
-	case needed && c.Spec.Profile != "":
+	case needed:
 		_, err = apply.Apply(ctx, r.client, Manager, c, want)
-	case n < 0:
-	case !needed:
+	case n >= 0:
 		err = client.IgnoreNotFound(r.client.Delete(ctx, &list.Items[n], client.Preconditions{UID: &list.Items[n].UID}))
-	case list.Items[n].Spec.RetentionPolicy != want.Spec.RetentionPolicy:
-		_, err = apply.Apply(ctx, r.client, Manager, c, want)
 	}
 	if _, taken := errors.AsType[*apply.ForeignError](err); taken {
 		ctrl.LoggerFrom(ctx).Error(err, "scheduling the daily backup")

@@ -15,7 +15,7 @@ import (
 	"cnmsql.co/operator/internal/testing/tier"
 )
 
-func TestTheProfileSchedulesABackupUnlessTheUserDoes(t *testing.T) {
+func TestAStoreSchedulesABackupUnlessTheUserDoes(t *testing.T) {
 	tier.Slow(t)
 	server, g, s := apitest.Start(t), NewWithT(t), nightly()
 	g.SetDefaultEventuallyTimeout(time.Minute)
@@ -29,8 +29,11 @@ func TestTheProfileSchedulesABackupUnlessTheUserDoes(t *testing.T) {
 	automatic := And(HaveField("Name", "c1-profile-daily"), HaveField("Spec.RetentionPolicy", api.Period("30d")), HaveField("Spec.Schedule", MatchRegexp(`^0 \d+ [1-4] \* \* \*$`)))
 
 	c.ObjectMeta, own.ObjectMeta = metav1.ObjectMeta{Namespace: ns, Name: "c1"}, metav1.ObjectMeta{Namespace: ns, Name: "own"}
-	c.Spec.Profile, c.Spec.Backup = api.ProfileProduction, &api.BackupConfiguration{Store: api.Store{VolumeStore: &api.VolumeStore{ClaimName: "backups"}}}
+	c.Spec.Backup = &api.BackupConfiguration{Store: api.Store{VolumeStore: &api.VolumeStore{ClaimName: "backups"}}}
 	server.Create(t, c)
+	kept := And(HaveField("Name", "c1-profile-daily"), HaveField("Spec.RetentionPolicy", BeEmpty()))
+	g.Eventually(schedules).Should(ConsistOf(kept))
+	g.Expect(server.Client.Patch(t.Context(), c, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"profile":"production"}}`)))).To(Succeed())
 	g.Eventually(schedules).Should(ConsistOf(automatic))
 
 	server.Create(t, own)
@@ -45,7 +48,6 @@ func TestTheProfileSchedulesABackupUnlessTheUserDoes(t *testing.T) {
 	g.Eventually(schedules).Should(ConsistOf(automatic, HaveField("Name", "own")))
 
 	g.Expect(server.Client.Patch(t.Context(), c, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"profile":null}}`)))).To(Succeed())
-	kept := And(HaveField("Name", "c1-profile-daily"), HaveField("Spec.RetentionPolicy", BeEmpty()))
 	g.Eventually(schedules).Should(ConsistOf(kept, HaveField("Name", "own")))
 
 	g.Expect(server.Client.Patch(t.Context(), own, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"method":null}}`)))).To(Succeed())

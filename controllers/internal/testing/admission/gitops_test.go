@@ -46,16 +46,16 @@ func aPartialBlockKeepsTheProfile(t *testing.T, s *apitest.Server) {
 	}
 	const partial = `continuousArchiving: {targetRPOSeconds: 5}, verification: {sql: [SELECT 1]}`
 	for _, step := range []struct {
-		blocks string
-		on     bool
+		blocks             string
+		archives, verifies bool
 	}{
-		{partial, true}, {``, true}, {partial, true},
-		{`continuousArchiving: {enabled: false}, verification: {schedule: ""}`, false},
-		{partial, false}, // as an earlier version has stored it
+		{partial, true, true}, {``, true, true}, {partial, true, true},
+		{`continuousArchiving: {enabled: false}, verification: {schedule: ""}`, false, false},
+		{partial, true, false}, // a stored verification without a schedule stays so
 	} {
 		c := sync(step.blocks)
-		g.Expect(c.Archiving().Enabled).To(Equal(step.on), "archiving with "+step.blocks)
-		g.Expect(c.Spec.Backup.Verification.Schedule != "").To(Equal(step.on), "verification with "+step.blocks)
+		g.Expect(c.Archiving().Enabled).To(Equal(step.archives), "archiving with "+step.blocks)
+		g.Expect(c.Spec.Backup.Verification.Schedule != "").To(Equal(step.verifies), "verification with "+step.blocks)
 		g.Expect(sync(step.blocks).Generation).To(Equal(c.Generation), "a second apply of "+step.blocks)
 	}
 }

@@ -131,11 +131,13 @@ func BootstrapRunning(p *plan.Plan) bool {
 }
 
 // recoveryBlocked sets the phase Blocked, with the cause as its reason, while the first instance cannot be recovered or
-// imported.
+// imported, or its store is not known to be vacant.
 func recoveryBlocked(p *plan.Plan, first *snapshot.Instance) bool {
 	what, condition := "recovery", api.ConditionRecovered
 	if p.Cluster.Spec.Import() != nil {
 		what, condition = "the import", api.ConditionImported
+	} else if !p.Cluster.MayRecover() {
+		what = "the bootstrap"
 	}
 	c := meta.FindStatusCondition(p.Status.Conditions, condition)
 	switch {

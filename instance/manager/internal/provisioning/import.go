@@ -37,7 +37,7 @@ func (s *Subsystem) importRequest(ctx context.Context, file string) (request pro
 			err = errors.New("the Cluster no longer waits for the import of a backup")
 			return true
 		}
-		request, _, err = readRecovery(file)
+		request, _, err = readRequest[protocol.Recovery](file)
 		return err != nil || request.Import != nil && request.Generation >= c.Generation
 	})
 	return request, cmp.Or(waitErr, err)

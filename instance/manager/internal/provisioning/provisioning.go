@@ -62,7 +62,7 @@ func (s *Subsystem) Volume() *provision.Volume { return s.volume }
 func (s *Subsystem) Provision(ctx context.Context) {
 	volume, err := provision.Ensure(ctx, provision.Plan{
 		Dialect: s.Dialect, ClusterUID: s.ClusterUID, Instance: s.Instance, Layout: s.Layout,
-		Fenced: s.Configuration.Configurer.Fenced, Origin: s.origin, Accounts: s.accounts, Database: s.database,
+		Fenced: s.Configuration.Configurer.Fenced, Origin: s.origin, Vacant: s.vacant, Accounts: s.accounts, Database: s.database,
 		Donor: s.donor, Critical: s.critical, AcceptCopy: s.AcceptCopy, Recovery: s.recovery(),
 		Copy: s.Backup.Copies.Join(), Seeding: s.newSeeding(), Importing: s.newImporting(), Adoption: s.adoption,
 		Command: s.Configuration.Configurer.Prepare, Reaper: s.Reaper, Supervisor: s.Server.Supervisor, Server: s.Server.SQL,

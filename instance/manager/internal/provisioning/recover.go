@@ -46,13 +46,14 @@ func (s *Subsystem) recoveryRequest(ctx context.Context, file string) (request p
 			return true
 		}
 		var present bool
-		request, present, err = readRecovery(file)
+		request, present, err = readRequest[protocol.Recovery](file)
 		return err != nil || present && request.Generation >= c.Generation
 	})
 	return request, cmp.Or(waitErr, err)
 }
 
-func readRecovery(file string) (request protocol.Recovery, present bool, err error) {
+// readRequest decodes a file of the store Secret.
+func readRequest[T any](file string) (request T, present bool, err error) {
 	b, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(b) == 0 {
 		return request, false, nil

@@ -33,7 +33,7 @@ func newPrimary(t *testing.T) *primary {
 	}}
 	p.cluster.Status.CurrentPrimary, p.cluster.Status.CurrentPrimaryGeneration = "c-1", 1
 	p.cluster.Spec.Backup = &api.BackupConfiguration{
-		Store: api.Store{VolumeStore: &api.VolumeStore{}}, ContinuousArchiving: &api.ContinuousArchiving{Enabled: true},
+		Store: api.Store{VolumeStore: &api.VolumeStore{}}, ContinuousArchiving: &api.ContinuousArchiving{Enabled: new(true)},
 	}
 	p.Process = &Process{StoreDir: t.TempDir(), Source: &Source{
 		Instance: "c-1", Cluster: func() *api.Cluster { return p.cluster }, Changed: func() {},
