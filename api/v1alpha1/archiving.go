@@ -91,8 +91,13 @@ func (c *Cluster) ArchivingObstacle() string {
 	return ""
 }
 
+// rulesOutArchiving reports whether archiving refuses an option. With a prefix such as loose_, it accepts no value.
 func rulesOutArchiving(key, value string) bool {
-	name := strings.TrimPrefix(strings.ReplaceAll(strings.ToLower(strings.TrimSpace(key)), "-", "_"), "loose_")
-	accepted, matters := archivingValues[strings.TrimPrefix(name, "enable_")]
-	return matters && !slices.Contains(accepted, strings.ToUpper(strings.Trim(value, " \t\r\n\"'")))
+	written := strings.ReplaceAll(strings.ToLower(strings.TrimSpace(key)), "-", "_")
+	name := written
+	for _, prefix := range []string{"loose_", "maximum_", "skip_", "disable_", "enable_"} {
+		name = strings.TrimPrefix(name, prefix)
+	}
+	accepted, matters := archivingValues[name]
+	return matters && (name != written || !slices.Contains(accepted, strings.ToUpper(strings.Trim(value, " \t\r\n\"'"))))
 }

@@ -25,7 +25,7 @@ var finalCauses = []protocol.Cause{
 	protocol.CauseBackupNotFound, protocol.CauseAmbiguousArchive, protocol.CauseInvalidTarget, protocol.CauseTargetBeforeBackup,
 	protocol.CauseTargetInGap, protocol.CauseTargetDisowned, protocol.CauseIncompatibleServer, protocol.CauseWrongEncryptionKey,
 	protocol.CauseObjectMissing, protocol.CauseObjectDamaged, protocol.CauseUnknownFormat, protocol.CauseKeyringNotCopied,
-	protocol.CauseLogicalBackup, protocol.CauseSnapshotMissing, protocol.CauseSnapshotInconsistent,
+	protocol.CauseLogicalBackup, protocol.CauseSnapshotMissing, protocol.CauseSnapshotInconsistent, protocol.CauseArchiveExists,
 }
 
 // targetFlags rewrites the field names in an error about a target.

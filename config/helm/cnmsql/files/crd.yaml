@@ -563,7 +563,8 @@ spec:
                         minimum: 0
                         type: integer
                       enabled:
-                        description: 'Enabled turns archiving on. Default: false.'
+                        description: 'Enabled turns archiving on. Default: true, unless
+                          a server setting rules it out.'
                         type: boolean
                       maxBinlogSizeMB:
                         description: |-
@@ -1773,8 +1774,8 @@ spec:
                         x-kubernetes-map-type: atomic
                     type: object
                   recoverIfExists:
-                    description: RecoverIfExists recovers the newest archive of this
-                      name in spec.backup's store. initdb runs only if there is none.
+                    description: 'RecoverIfExists recovers the newest archive of this
+                      name in spec.backup''s store. Default: such an archive blocks.'
                     properties:
                       archiveID:
                         description: ArchiveID limits the choice to this archive and
@@ -1783,8 +1784,8 @@ spec:
                         pattern: ^[A-Za-z0-9][A-Za-z0-9_-]*$
                         type: string
                       enabled:
-                        description: Enabled requires continuous archiving. It can
-                          be set on a running Cluster.
+                        description: Enabled true recovers the archive, and needs
+                          archiving. false starts anew beside it.
                         type: boolean
                     required:
                     - enabled
@@ -6221,8 +6222,7 @@ spec:
                       holds one is diverged.
                     type: string
                   enabled:
-                    description: Enabled is true while spec.backup.continuousArchiving
-                      is enabled.
+                    description: Enabled is true while archiving is on.
                     type: boolean
                   historyStartedAt:
                     description: |-
