@@ -46,6 +46,7 @@ func (c *cluster) archiveTo() *repository.Repository {
 	d := c.destination()
 	c.must(os.MkdirAll(d.Store.Directory, 0o755))
 	c.writeJSON(filepath.Join(c.dir, "secret"), protocol.ArchiveFile, d)
+	c.writeJSON(filepath.Join(c.dir, "secret"), protocol.VacancyFile, protocol.Vacancy{Store: d.Store, Generation: 1 << 30})
 	r, err := repository.Open(d)
 	c.must(err)
 	return r

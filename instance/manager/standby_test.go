@@ -53,6 +53,7 @@ type region struct {
 func newRegion(c *cluster, store string) *region {
 	r := &region{c, protocol.Destination{Store: protocol.Store{Directory: store}, Cluster: "c", ArchiveID: c.uid}}
 	c.writeJSON(filepath.Join(c.dir, "secret"), protocol.ArchiveFile, r.destination)
+	c.writeJSON(filepath.Join(c.dir, "secret"), protocol.VacancyFile, protocol.Vacancy{Continues: true, Generation: 1 << 30})
 	c.setArchiving(api.ContinuousArchiving{Enabled: new(true), TargetRPOSeconds: standbyRPO})
 	return r
 }

@@ -61,7 +61,7 @@ func TestAdmission(t *testing.T) {
 		{"stored defaults survive the manifest", storedDefaultsSurviveTheManifest},
 		{"the default CPU request passes LimitRanges", theDefaultCPURequestPassesLimitRanges},
 		{"weak settings get a warning", weakSettingsGetAWarning},
-		{"an unscheduled store gets a warning", anUnscheduledStoreGetsAWarning},
+		{"a store alone gets no warning", aStoreAloneGetsNoWarning},
 		{"earlier volumes get a warning", earlierVolumesGetAWarning},
 		{"server-side apply takes unquoted values", serverSideApplyTakesUnquotedValues},
 		{"a manifest that undoes a resize is recognized", anUndoneResizeIsRecognized},

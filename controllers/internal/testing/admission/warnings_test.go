@@ -34,28 +34,12 @@ func weakSettingsGetAWarning(t *testing.T, s *apitest.Server) {
 	g.Expect(u.warningsFor(`{mysql: {semiSync: {enabled: false, timeoutMillis: 1000}}}`)).NotTo(ContainElement(timeout))
 }
 
-func anUnscheduledStoreGetsAWarning(t *testing.T, s *apitest.Server) {
+func aStoreAloneGetsNoWarning(t *testing.T, s *apitest.Server) {
 	u, g := newUser(t, s), NewWithT(t)
 	const store = `backup: {volumeStore: {claimName: nfs}}`
-	warning := ContainElement(HavePrefix("spec.backup: "))
-	// The first list of a kind fills the API server's cache, and can outlast the lookup.
-	g.Eventually(u.warningsFor, "1m").WithArguments("{" + store + "}").Should(warning)
-	g.Expect(u.warningsFor("{profile: production, " + store + "}")).NotTo(warning)
-
-	other := u.object("ScheduledBackup", `{cluster: {name: other}, schedule: "0 0 3 * * *"}`)
-	other.SetName("other")
-	must(t, u.Create(t.Context(), other))
-	own := u.object("ScheduledBackup", `{cluster: {name: shop}, schedule: "0 0 3 * * *"}`)
-	must(t, u.Create(t.Context(), own))
 	g.Expect(u.warningsFor("{" + store + "}")).To(BeEmpty())
-
-	must(t, u.patch(own, `{spec: {suspend: true}}`))
-	c := u.cluster(`{}`)
-	must(t, u.Create(t.Context(), c))
-	must(t, u.patch(c, "{spec: {"+store+"}}"))
-	g.Expect(u.warned()).To(warning)
-	must(t, u.patch(c, `{spec: {description: unrelated}}`))
-	g.Expect(u.warned()).To(BeEmpty())
+	g.Expect(u.warningsFor("{mysql: {parameters: {binlog_expire_logs_seconds: '3600'}}, " + store + "}")).
+		To(ContainElement(ContainSubstring("continuousArchiving.enabled: false")))
 }
 
 func earlierVolumesGetAWarning(t *testing.T, s *apitest.Server) {

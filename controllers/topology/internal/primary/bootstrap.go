@@ -136,7 +136,7 @@ func recoveryBlocked(p *plan.Plan, first *snapshot.Instance) bool {
 	what, condition := "recovery", api.ConditionRecovered
 	if p.Cluster.Spec.Import() != nil {
 		what, condition = "the import", api.ConditionImported
-	} else if !p.Cluster.MayRecover() {
+	} else if !p.Cluster.MayRecover() && p.Cluster.NeedsVacantStore() {
 		what = "the bootstrap"
 	}
 	c := meta.FindStatusCondition(p.Status.Conditions, condition)
