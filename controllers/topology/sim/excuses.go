@@ -87,7 +87,7 @@ const (
 var limits = [excuseCount]limit{
 	asynchronous:         {"a commit without semi-sync is lost", guaranteesPage, "unreplicated commits"},
 	semiSyncTurnedOff:    {"a commit is lost after semi-sync was turned off", guaranteesPage, "Turning semi-sync off ends the protection of earlier commits too"},
-	semiSyncNotInEffect:  {"a commit from before semi-sync took effect is lost", guaranteesPage, "unprotected until semi-sync [takes effect]"},
+	semiSyncNotInEffect:  {"a commit from before semi-sync took effect is lost", guaranteesPage, "only one copy until semi-sync [takes effect]"},
 	ackTimedOut:          {"a commit whose acknowledgement timed out is lost", guaranteesPage, "Commits [timed out]"},
 	pluginMissing:        {"a commit of a server without the semi-sync plugin is lost", guaranteesPage, "on a server that lacks the semi-sync plugin"},
 	shutdownConfirmed:    {"a commit that SHUTDOWN confirmed is lost", guaranteesPage, "The operator misses such a `SHUTDOWN` during a change of primary"},
@@ -95,7 +95,7 @@ var limits = [excuseCount]limit{
 	cancelledBeforeLimit: {"a commit is lost that was cancelled while a replica answered or the manager did not run", mariadbPage, "or while a replica answers"},
 	cancelUnnoticed:      {"a cancelled commit is discarded before its manager noticed it", guaranteesPage, "unless it crashes before its manager has noticed them"},
 	externalAcker:        {"a commit that an external replica acknowledged is lost", guaranteesPage, "An [external replica]"},
-	lossReported:         {"the spec accepts a loss, and a failover reported it", guaranteesPage, "fails over and reports a possible loss"},
+	lossReported:         {"the spec accepts a loss, and a failover reported it", guaranteesPage, "proceeds after a wait and reports a possible loss"},
 	userAcceptedLoss:     {"the user accepted the loss of a commit", failoverPage, "## Accept a loss"},
 	promotionForced:      {"a commit is lost in a forced promotion", guaranteesPage, "unless you force the promotion"},
 	clockHidesLag:        {"a fast clock of the operator hides lag from maxReplicationLag", failoverPage, "clock gains time during the failover"},

@@ -15,7 +15,7 @@ var aloneMutants = []Mutant{
 	{Name: "a primary goes on alone when its last replica is lost", change: neverLower, config: twoByDefault, scene: lastReplicaLost},
 	{Name: "a primary goes on alone only once that is stored", change: aloneUnrecorded, config: twoByDefault, scene: isolatedWithClients},
 	{Name: "no replica replaces a primary that is alone", change: electPastAlone, config: twoByDefault, scene: lostWhileAlone},
-	{Name: "a primary is alone until a replica holds its commits", change: publishAtOnce, config: twoByDefault, scene: replicaBackSlowly},
+	{Name: "a primary is alone until a replica holds its commits", change: rejoinAtOnce, config: twoByDefault, scene: replicaBackSlowly},
 	{Name: "a replica that has caught up is announced to a primary that is alone", change: neverRejoin, config: twoByDefault, scene: replicaBack},
 }
 
@@ -23,8 +23,8 @@ var (
 	lastReplicaLost     = []Fault{{Kind: LoseMachine, A: 1, At: 3 * time.Second}}
 	isolatedWithClients = []Fault{{Kind: Isolate, At: 3 * time.Second, For: 40 * time.Second}}
 	replicaBack         = []Fault{{Kind: CrashMachine, A: 1, At: 2 * time.Second, For: 10 * time.Second}}
-	replicaBackSlowly   = []Fault{replicaBack[0], {Kind: SlowReceiver, A: 1, At: 2 * time.Second, For: 40 * time.Second}}
-	lostWhileAlone      = []Fault{{Kind: CrashMachine, A: 1, At: 2 * time.Second, For: 20 * time.Second}, {Kind: LoseMachine, At: 15 * time.Second}}
+	replicaBackSlowly   = []Fault{lostWhileAlone[0], {Kind: SlowReceiver, A: 1, At: 2 * time.Second, For: 40 * time.Second}, {Kind: LoseMachine, At: 18 * time.Second}}
+	lostWhileAlone      = []Fault{{Kind: Isolate, A: 1, At: 2 * time.Second, For: 14 * time.Second}, {Kind: LoseMachine, At: 15 * time.Second}}
 )
 
 // aloneUnrecorded lets the primary stop waiting by itself when commits wait.
@@ -52,6 +52,17 @@ func electPastAlone(r *Rules) {
 		semiSync.Effective, semiSync.Lapse, c.Status.SemiSync, s.Cluster = 1, nil, &semiSync, &c
 		d := core.Decide(s)
 		d.Status.SemiSync = was
+		return d
+	}
+}
+
+// rejoinAtOnce publishes the count when it should only announce it.
+func rejoinAtOnce(r *Rules) {
+	r.Acks = func(f semisync.Facts) semisync.Decision {
+		d := semisync.Decide(f)
+		if d.Status.Raise != nil {
+			d.Status.Effective, d.Status.Raise = 1, nil
+		}
 		return d
 	}
 }

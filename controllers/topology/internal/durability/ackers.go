@@ -54,6 +54,17 @@ func MinAckers(c *api.Cluster) int {
 	return 1
 }
 
+// SuccessorAckCount is the fewest acknowledgements that the next primary's first commits can wait for; 0 if they need none.
+func SuccessorAckCount(c *api.Cluster) int {
+	switch {
+	case !c.SemiSyncEnabled() || c.PrimaryIsAlone():
+		return 0
+	case c.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired:
+		return c.AckCount()
+	}
+	return 1
+}
+
 // AckCount is how many replicas had a commit before it returned; 0 without semi-sync. If semi-sync is configured but
 // the primary's wait count has not been observed yet, it is 1, the lowest possible wait count.
 func AckCount(view *plan.View) int {

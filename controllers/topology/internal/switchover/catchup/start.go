@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/topology/internal/durability"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/flavor"
@@ -58,12 +59,9 @@ func continues(c *api.CatchUpStatus, cause api.TransitionCause, to string) bool 
 // ackersBehind names the other replicas whose backlog would block the commits of the new primary, or returns "". MySQL
 // acknowledges while it applies. MariaDB must apply its relay log before it follows another source.
 func ackersBehind(view *plan.View, cause api.TransitionCause, to *snapshot.Instance, set gtid.Set) string {
-	if !view.Cluster.SemiSyncEnabled() || view.Cluster.PrimaryIsAlone() {
+	needed := durability.SuccessorAckCount(view.Cluster)
+	if needed == 0 {
 		return ""
-	}
-	needed := 1
-	if view.Cluster.Spec.MySQL.SemiSync.DataDurability == api.DurabilityRequired {
-		needed = view.Cluster.AckCount()
 	}
 	if leaves := cause == api.CauseCordoned || cause == api.CauseRestart || cause == api.CauseStopping; !leaves && !view.Cluster.Spec.NeverPromotes(view.Status.CurrentPrimary) {
 		needed--
