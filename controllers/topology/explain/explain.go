@@ -188,7 +188,7 @@ func withoutSource(i snapshot.Instance, source string) snapshot.Instance {
 // remedies are the remedies for a blocked failover, by the condition's reason.
 var remedies = map[string]string{
 	api.ReasonNoSafeCandidate:   "bring back the primary or the named instances, and the operator continues automatically; or raise failoverPolicy.maxTransactionsBehind or maxReplicationLag if that limit blocks the failover; or accept a loss with kubectl cnmsql accept-loss",
-	api.ReasonWitnessesMissing:  "bring back the primary, or bring back (or unfence) enough of the named instances, and the operator continues automatically; or set mysql.semiSync.dataDurability to preferred, and lose the transactions that only they have; or accept a loss with kubectl cnmsql accept-loss",
+	api.ReasonWitnessesMissing:  "bring back the primary, or bring back (or unfence) enough of the named instances, and the operator continues automatically; or accept a loss with kubectl cnmsql accept-loss",
 	api.ReasonWitnessesAwaited:  "the failover continues automatically, with or without the named instances",
 	api.ReasonHistoryUnreadable: "correct or remove one copy of the last failover's record, as the message describes",
 	api.ReasonFailoverBraked:    "the failover continues automatically at that time; or bring the primary back, request a switchover, or lower failoverPolicy.minTimeBetweenFailovers",
