@@ -96,6 +96,9 @@ func (e *Environment) AwaitAckers(ctx context.Context, key client.ObjectKey, lim
 		if err != nil || !c.WithImplied().SemiSyncEnabled() {
 			return true, "", err
 		}
+		if c.WithImplied().MayGoAlone() && !c.Status.AcksBegan() {
+			return false, "the primary commits alone", nil
+		}
 		s := &c.Status
 		missing := slices.DeleteFunc(slices.Clone(s.InstanceNames), func(name string) bool {
 			return name == s.CurrentPrimary || s.SemiSync != nil && slices.Contains(s.SemiSync.Ackers, name)

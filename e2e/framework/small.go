@@ -57,3 +57,15 @@ func (f Flavor) SmallCluster(key client.ObjectKey, instances int32) *api.Cluster
 	}
 	return c
 }
+
+// Smallest removes a small Cluster's replication settings, so that the defaults apply.
+func Smallest(c *api.Cluster) *api.Cluster {
+	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 0, nil
+	return c
+}
+
+// Asynchronous turns a Cluster's semi-sync off.
+func Asynchronous(c *api.Cluster) *api.Cluster {
+	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 0, &api.SemiSyncConfiguration{Enabled: new(false)}
+	return c
+}

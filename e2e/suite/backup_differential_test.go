@@ -15,7 +15,6 @@ func aPointInTimeIsRecoveredFromADifferentialBackup(t *testing.T) {
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	bucket := newBucket(t, namespace, "differential")
 	source := newCluster("differential", 1)
-	source.Spec.MinSyncReplicas, source.Spec.MySQL.SemiSync = 0, nil
 	source.Spec.Backup = framework.Archiving(bucket.Store())
 	key := create(t, e, source)
 	explainFailure(t, e, key)

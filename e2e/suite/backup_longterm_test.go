@@ -23,7 +23,6 @@ func TestALongTermBackupOutlastsTheRecoveryWindow(t *testing.T) {
 	store := bucket.Store()
 	store.ObjectStore.EncryptionKey = nil // A backdated manifest would not be authentic.
 	source := newCluster("long", 1)
-	source.Spec.MinSyncReplicas, source.Spec.MySQL.SemiSync = 0, nil
 	source.Spec.Backup = framework.WithoutArchiving(store)
 	key := createReady(t, e, source)
 	explainFailure(t, e, key)

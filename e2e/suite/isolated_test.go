@@ -74,7 +74,7 @@ done`
 // its commits. This leaves a Cluster whose former primary has writes that no other instance has.
 func partitionedPrimaryStopsFirst(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	g := NewWithT(t)
-	patch(`{"spec":{"minSyncReplicas":0,"mysql":{"semiSync":null}}}`)(t, e, key)
+	patch(`{"spec":{"minSyncReplicas":0,"mysql":{"semiSync":{"enabled":false}}}}`)(t, e, key)
 	g.Eventually(func() *api.SemiSyncStatus { return status(t, e, key).Status.SemiSync }, readyWithin, "200ms").Should(BeNil())
 	old := status(t, e, key).Status.CurrentPrimary
 	p := pod(t, e, key, old)

@@ -95,7 +95,7 @@ func theOldestMariaDBFailsOverAndIsUpgraded(t *testing.T) {
 func aForkedMariaDBPrimaryIsDivergedAlthoughItIsBehind(t *testing.T) {
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	c := newMariaDB(t, e, framework.NewestMariaDB, "maria-fork", 2)
-	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 0, nil
+	framework.Asynchronous(c)
 	c.Spec.Affinity.PodAntiAffinityType = "required"
 	key := createReady(t, e, c)
 	old, successor := status(t, e, key).Status.CurrentPrimary, replica(t, e, key)

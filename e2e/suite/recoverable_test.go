@@ -20,7 +20,7 @@ func recoverableHealsAfterAResetAndAReplacedKey(t *testing.T) {
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	bucket := newBucket(t, namespace, "heal")
 	source := newCluster("heal", 2)
-	source.Spec.MinSyncReplicas, source.Spec.MySQL.SemiSync = 0, nil
+	framework.Smallest(source)
 	source.Spec.Backup = framework.Archiving(bucket.Store())
 	key := create(t, e, source)
 	explainFailure(t, e, key)

@@ -120,7 +120,7 @@ func aDeadBranchIsNeitherRecoveredNorElected(t *testing.T) {
 	e, g, ctx := environment(t), NewWithT(t), t.Context()
 	bucket := newBucket(t, namespace, "fork")
 	source := newCluster("fork", 2)
-	source.Spec.MinSyncReplicas, source.Spec.MySQL.SemiSync = 0, nil
+	framework.Asynchronous(source)
 	source.Spec.Affinity.PodAntiAffinityType = "required"
 	source.Spec.Backup = framework.Archiving(bucket.Store())
 	key := create(t, e, source)

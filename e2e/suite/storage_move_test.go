@@ -26,7 +26,7 @@ func TestVolumesMoveToAnotherClass(t *testing.T) {
 	t.Run("one", func(t *testing.T) {
 		// The second instance is there for the switchovers to compare with.
 		c := newCluster("move-one", 2)
-		c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 0, nil
+		framework.Smallest(c)
 		c.Spec.BinlogStorage = new(growthStorage(framework.CSIStorageClass, "1Gi", ""))
 		c.Spec.Backup = framework.Archiving(newBucket(t, namespace, "move").Store())
 		volumesMove(t, e, c, 1)

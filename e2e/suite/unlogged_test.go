@@ -25,7 +25,7 @@ func TestDatabaseFromMyloaderIsReportedAndSurvivesASwitchover(t *testing.T) {
 		g := NewWithT(t)
 		c := f.SmallCluster(client.ObjectKey{Namespace: namespace, Name: "unlogged-" + string(f.Name)}, 2)
 		c.Spec.EnableSuperuserAccess = true
-		c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 0, &api.SemiSyncConfiguration{} // the only replica is re-cloned
+		framework.Asynchronous(c) // the only replica is re-cloned
 		key := create(t, e, c)
 		ready(t, e, key)
 		other := replica(t, e, key)

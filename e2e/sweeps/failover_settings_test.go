@@ -15,7 +15,7 @@ import (
 func TestFailoverSettingsChangeTheOutcome(t *testing.T) {
 	extended(featureFailover).Parallel(t)
 	r := startWithWriter(t, "failover-settings", tested, func(s *api.ClusterSpec) {
-		s.Instances = 2
+		s.Instances, s.MySQL.SemiSync = 2, &api.SemiSyncConfiguration{Enabled: new(false)}
 	})
 	for _, k := range []struct {
 		name string

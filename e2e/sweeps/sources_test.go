@@ -37,6 +37,7 @@ func (o *dataOrigin) start(t *testing.T, reader *sweepRun) {
 			Database: "app", Secret: &corev1.LocalObjectReference{Name: r.createLoginSecret(t, "app").Name},
 			PostInitSQL: []string{"CREATE TABLE app.origin (id INT PRIMARY KEY)", "INSERT INTO app.origin VALUES (7)"},
 		}}
+		s.Backup = framework.WithoutArchiving(r.bucket.Store())
 		options := api.AccountOptions{PasswordSecret: r.createLoginSecret(t, "copier"), Superuser: true, RequireTLS: api.RequireSSL}
 		s.Managed = &api.ManagedConfiguration{Roles: &[]api.ManagedRole{{Name: "copier", AccountOptions: options}}}
 	}}

@@ -38,6 +38,7 @@ func TestSweepFullVolumeMariaDB(t *testing.T) {
 	s.initial = func(s *api.ClusterSpec) {
 		s.BinlogStorage = new(growthStorage(framework.CSIExt4StorageClass, "400Mi", ""))
 		s.MySQL.Parameters["binlog_expire_logs_seconds"] = "0"
+		s.Backup = framework.WithoutArchiving(s.Backup.Store)
 	}
 	s.run(t)
 }
