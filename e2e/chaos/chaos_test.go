@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/chaos/plan"
 	"cnmsql.co/operator/e2e/framework"
 )
@@ -135,10 +138,35 @@ func TestAViolationIsPrinted(t *testing.T) {
 }
 
 func TestOnlyAPlainRunDefaultsToTheProfile(t *testing.T) {
-	for given, want := range map[string]bool{"flavor mode seed only": true, "async": false, "fencing": false, "profile": false} {
+	for given, want := range map[string]bool{"flavor mode seed only": true, "async": false, "smallest": false, "fencing": false, "profile": false} {
 		o := options{}
 		if o.defaultToProfile(strings.Fields(given)); o.profile != want {
 			t.Errorf("with the flags %s: profile is %t, want %t", given, o.profile, want)
+		}
+	}
+}
+
+func TestTheOnlyReplicaGetsTheFaultsOfOneReplica(t *testing.T) {
+	o := options{instances: 2}
+	for _, c := range []struct{ planned, want []plan.Fault }{
+		{[]plan.Fault{{Kind: plan.KillNode, Target: plan.Second}}, []plan.Fault{{Kind: plan.KillNode, Target: plan.First}}},
+		{
+			[]plan.Fault{{Kind: plan.KillNode, Target: plan.Second}, {Kind: plan.CutAll, Target: plan.First}, {Kind: plan.CutAPI, Target: plan.Primary}},
+			[]plan.Fault{{Kind: plan.CutAll, Target: plan.First}, {Kind: plan.CutAPI, Target: plan.Primary}},
+		},
+	} {
+		if got := o.fit(plan.Round{Faults: c.planned}).Faults; !slices.Equal(got, c.want) {
+			t.Errorf("%v on two instances: got %v, want %v", c.planned, got, c.want)
+		}
+	}
+}
+
+func TestOnlyAsyncTurnsSemiSyncOff(t *testing.T) {
+	for _, o := range []options{{async: true}, {smallest: true}, {profile: true}, {}} {
+		o.flavor, o.instances, o.fencing = framework.MySQL(), defaultInstances, api.FencingLease
+		c := o.withReplication(o.cluster(client.ObjectKey{Name: "c"})).WithImplied()
+		if c.SemiSyncEnabled() == o.async || c.MayGoAlone() != o.smallest {
+			t.Errorf("async %t, smallest %t, profile %t: semi-sync is %t, and going on alone %t", o.async, o.smallest, o.profile, c.SemiSyncEnabled(), c.MayGoAlone())
 		}
 	}
 }

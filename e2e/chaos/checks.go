@@ -173,7 +173,7 @@ func (r *runner) ask(ctx context.Context, instance string, primary bool) (gtid.S
 		if err := db.QueryRowContext(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_"+r.flavor.Source+"_clients'").Scan(&ignored, &ackers); err != nil {
 			return gtid.Set{}, fmt.Errorf("asking who acknowledges: %w", err)
 		}
-		if ackers != instances-1 {
+		if ackers != r.instances-1 {
 			return gtid.Set{}, fmt.Errorf("%d replicas are attached", ackers)
 		}
 	}

@@ -1,4 +1,4 @@
-// Command chaos injects rounds of faults into a Cluster of three on the lab, and checks the invariants after each
+// Command chaos injects rounds of faults into a Cluster on the lab, and checks the invariants after each
 // round. Run it with `make chaos` from the root of the checkout; docs/internals/testing.md has examples.
 //
 // Package plan turns a seed into rounds of faults. The files fault_*.go inject and repair them. Meanwhile clients write
@@ -45,6 +45,9 @@
 //
 // With -heavy, repeated crashes of the primary replace the scenarios and the single faults. Every instance must have
 // each acknowledged result of the heavy statements, and gets ten minutes for its backlog.
+//
+// With -smallest, the primary goes on alone while no replica can acknowledge. If it is lost then, the failover blocks
+// until the repair brings it back; the checks are the same. With -instances 2 there is no api-after-node.
 //
 // If the primary has had its two automatic re-clones of the day, the program prints LIMIT REACHED and switches over.
 //

@@ -42,8 +42,11 @@ type options struct {
 	autoReinit bool
 	// profile replaces all settings of replication and repair with spec.profile.
 	profile bool
-	stalls  bool
-	proxy   bool
+	// smallest leaves replication, failover and repair to the defaults.
+	smallest  bool
+	instances int
+	stalls    bool
+	proxy     bool
 	// apps runs the five applications, of which one cancels a statement after cancelAfter.
 	apps        bool
 	cancelAfter time.Duration
@@ -69,6 +72,8 @@ func main() {
 	flag.StringVar((*string)(&o.fencing), "fencing", string(api.FencingLease), "failoverPolicy.fencing: lease or acknowledgements")
 	flag.BoolVar(&o.autoReinit, "auto-reinit", false, "set failoverPolicy.autoReinit, repair nothing by hand, and fail if that would be needed")
 	flag.BoolVar(&o.profile, "profile", false, "use only the production profile, and repair nothing by hand; the default unless another flag sets up the Cluster")
+	flag.BoolVar(&o.smallest, "smallest", false, "use the smallest manifest: no profile and no setting of replication or failover")
+	flag.IntVar(&o.instances, "instances", defaultInstances, "`number` of instances: 3, or 2 with -smallest")
 	flag.BoolVar(&o.stalls, "stalls", true, "begin with single faults that last until writes resume; not with -kinds, -async or a group")
 	flag.BoolVar(&o.proxy, "proxy", false, "also write a ledger through a proxy sidecar on every instance's node; the five clients imply it")
 	flag.BoolVar(&o.apps, "clients", true, "run the five clients that read, cancel, retry and reconnect, and begin with their scenarios; not with -async or a group")
@@ -89,7 +94,7 @@ func main() {
 		o.defaultToProfile(given)
 		o.expectProfile()
 		o.proxy = o.proxy || o.hasApps()
-		err = errors.Join(o.choose(*kinds), o.selectScenarios(*only), o.validate())
+		err = errors.Join(o.choose(*kinds), o.selectScenarios(*only), o.validate(), o.validateSmallest())
 	}
 	if err == nil {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -105,7 +110,7 @@ func main() {
 // defaultToProfile selects the profile, unless one of the given flags sets up the Cluster in another way.
 func (o *options) defaultToProfile(given []string) {
 	setsUp := func(name string) bool {
-		return slices.Contains([]string{"profile", "async", "archiving", "relay-log-flush", "fencing", "auto-reinit"}, name)
+		return slices.Contains([]string{"profile", "smallest", "async", "archiving", "relay-log-flush", "fencing", "auto-reinit"}, name)
 	}
 	if !o.group && !slices.ContainsFunc(given, setsUp) {
 		o.profile = true
@@ -138,6 +143,17 @@ func (o *options) validate() error {
 		return fmt.Errorf("-sysbench-rate is %d: use 1 or more", o.rate)
 	case o.sysbench:
 		return sysbench.Check()
+	}
+	return nil
+}
+
+func (o *options) validateSmallest() error {
+	setsReplication := o.profile || o.async || o.group || o.fencing != api.FencingLease || o.flush != api.FlushBackground
+	switch {
+	case o.smallest && setsReplication:
+		return errors.New("-smallest leaves replication to the defaults: remove -profile, -async, -mode, -fencing and -relay-log-flush")
+	case o.instances != defaultInstances && (o.instances != 2 || !o.smallest):
+		return fmt.Errorf("-instances is %d: use 3, or 2 with -smallest", o.instances)
 	}
 	return nil
 }
@@ -226,7 +242,7 @@ func start(ctx context.Context, o options) error {
 func (o options) print(out io.Writer) error {
 	p := plan.New(o.seed, slices.Clone(o.kinds)).After(o.fixedRounds())
 	for range o.dry {
-		if _, err := fmt.Fprintln(out, p.Next()); err != nil {
+		if _, err := fmt.Fprintln(out, o.fit(p.Next())); err != nil {
 			return err
 		}
 	}

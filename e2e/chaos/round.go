@@ -85,8 +85,8 @@ func (r *runner) look(ctx context.Context) (*scene, error) {
 		}
 	}
 	slices.Sort(s.replicas)
-	if s.primary == "" || len(s.replicas) != instances-1 {
-		return nil, fmt.Errorf("primary %q, replicas %v: not a healthy Cluster of %d", s.primary, s.replicas, instances)
+	if s.primary == "" || len(s.replicas) != r.instances-1 {
+		return nil, fmt.Errorf("primary %q, replicas %v: not a healthy Cluster of %d", s.primary, s.replicas, r.instances)
 	}
 	nodes := &corev1.NodeList{}
 	if err := r.e.Client.List(ctx, nodes); err != nil {
@@ -315,7 +315,9 @@ func (r *runner) awaitCalm(ctx context.Context, repaired time.Time) (diverged bo
 		if err := r.labelled(ctx); err != nil {
 			return false, "", err
 		}
-		done := now.Sub(repaired) >= calm && max(service, direct) < calmPause && framework.Ready(c) && !asked
+		// A round that began with the primary alone could not expect a failover.
+		alone := r.smallest && !c.Status.AcksBegan()
+		done := now.Sub(repaired) >= calm && max(service, direct) < calmPause && framework.Ready(c) && !asked && !alone
 		_, last := r.clients.service.Errors()
 		return done, fmt.Sprintf("%s; pauses of %s and %s; the last error: %v", framework.Describe(c), service, direct, last), nil
 	})

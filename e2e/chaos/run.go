@@ -27,8 +27,8 @@ const (
 	clusterName = "c"
 )
 
-// instances is how many servers the Cluster has.
-const instances = 3
+// defaultInstances is how many servers the Cluster has without -instances.
+const defaultInstances = 3
 
 // runner is one run of the program.
 type runner struct {
@@ -103,7 +103,7 @@ func (r *runner) rounds(ctx context.Context, sum *summary) error {
 	p := plan.New(r.seed, r.kinds).After(r.fixedRounds())
 	begin := time.Now()
 	for n := 0; n < len(r.scenarios()) || time.Since(begin) < r.duration; n++ {
-		result, err := r.round(ctx, p.Next())
+		result, err := r.round(ctx, r.fit(p.Next()))
 		result.print(r.out)
 		sum.add(result)
 		if err != nil {
@@ -127,7 +127,7 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 		return err
 	}
 	// Run several DNS servers, as most clusters do. Losing the only one is not under test.
-	if err := r.e.ScaleDNS(ctx, instances); err != nil {
+	if err := r.e.ScaleDNS(ctx, defaultInstances); err != nil {
 		return err
 	}
 	r.say("recreating the namespace %s", namespace)
@@ -135,7 +135,7 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 		return err
 	}
 	r.history.record(recording)
-	c := theCluster(r.flavor, r.key, r.async, r.flush)
+	c := r.cluster(r.key)
 	err := r.chooseVolumes(ctx, c)
 	if err != nil {
 		return err
@@ -218,17 +218,20 @@ func (r *runner) startClients(ctx context.Context) error {
 	return err
 }
 
-// theCluster has three instances on three nodes. Unless async is set, it blocks rather than lose an acknowledged write.
-func theCluster(f framework.Flavor, key client.ObjectKey, async bool, flush api.RelayLogFlush) *api.Cluster {
-	c := f.SmallCluster(key, instances)
+// cluster has a node for each instance. Without -async and -smallest, its commits block while no replica acknowledges.
+func (o *options) cluster(key client.ObjectKey) *api.Cluster {
+	c := o.flavor.SmallCluster(key, int32(o.instances))
+	c.Spec.Affinity.PodAntiAffinityType = "required"
+	switch {
+	case o.async:
+		return framework.Asynchronous(c)
+	case o.smallest:
+		return framework.Smallest(c)
+	}
 	c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
 	// With "required" the default is everyEvent. No fault loses a page cache or a volume, so with either setting no
 	// acknowledged write may be missing.
-	c.Spec.MySQL.SemiSync.RelayLogFlush = flush
-	if async {
-		c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 0, nil
-	}
-	c.Spec.Affinity.PodAntiAffinityType = "required"
+	c.Spec.MySQL.SemiSync.RelayLogFlush = o.flush
 	return c
 }
 
@@ -283,6 +286,9 @@ func (r *runner) only() string {
 	}
 	if r.profile {
 		text += " with -profile"
+	}
+	if r.smallest {
+		text += fmt.Sprintf(" with -smallest -instances %d", r.instances)
 	}
 	if r.proxy {
 		text += " with -proxy"

@@ -24,12 +24,30 @@ func (o *options) fixedRounds() []plan.Round {
 	return rounds
 }
 
+// fit adapts a round to a Cluster of two. The faults of the second replica go to the only one, unless that has its own.
+func (o *options) fit(r plan.Round) plan.Round {
+	if o.instances != 2 {
+		return r
+	}
+	taken := slices.ContainsFunc(r.Faults, func(f plan.Fault) bool { return f.Target == plan.First })
+	r.Faults = slices.DeleteFunc(slices.Clone(r.Faults), func(f plan.Fault) bool { return taken && f.Target == plan.Second })
+	for n, f := range r.Faults {
+		if f.Target == plan.Second {
+			r.Faults[n].Target = plan.First
+		}
+	}
+	return r
+}
+
 // scenarios returns those of -only, or all in a run with the default faults. Heavy work has its own.
 func (o *options) scenarios() []plan.Fault {
 	switch {
 	case len(o.selected) > 0 || !slices.Equal(o.kinds, o.defaultKinds()):
 	case o.heavy:
 		return plan.Crashes()
+	case o.hasApps() && o.instances == 2:
+		// Without the API server, a primary keeps its lease only while a replica confirms it.
+		return slices.DeleteFunc(plan.Scenarios(), func(f plan.Fault) bool { return f.Kind == plan.APIAfterNode })
 	case o.hasApps():
 		return plan.Scenarios()
 	}
