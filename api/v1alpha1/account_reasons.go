@@ -31,8 +31,10 @@ const (
 const (
 	// EventApplied: the primary was changed to match a Database, a DatabaseUser or a managed role.
 	EventApplied = "Applied"
-	// EventNotApplied: a Database, a DatabaseUser or a managed role cannot be applied.
+	// EventNotApplied: a Database, a DatabaseUser or a managed role cannot be applied, or a removed account cannot be locked.
 	EventNotApplied = "NotApplied"
+	// EventAccountLocked: an account was locked, because nothing declares it any more.
+	EventAccountLocked = "AccountLocked"
 	// EventDriftRepaired: a schema or account had been changed in the server and was restored to its declared state.
 	EventDriftRepaired = "DriftRepaired"
 	// EventSchemaRetained: a deleted Database's schema was kept despite reclaimPolicy delete, because another Database

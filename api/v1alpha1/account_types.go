@@ -22,6 +22,7 @@ const (
 )
 
 // AnnotationAdopt on a Database or DatabaseUser, set to "true", takes over accounts that already exist in the server.
+// They keep their password unless passwordSecret is set.
 const AnnotationAdopt = "mysql.cnmsql.co/adopt"
 
 // Grant is a set of privileges on one target.
@@ -33,13 +34,13 @@ type Grant struct {
 	Privileges []string `json:"privileges"`
 
 	// On is the target: *.*, schema.* or schema.table. Quote a name that has other characters than letters, digits, _
-	// and $ with backticks. In schema.*, % matches any text. Default: *.*, or in a Database its schema.
+	// and $ with backticks. In schema.*, % matches any text. Required, except in a Database, where it defaults to the schema.
 	// +kubebuilder:validation:MaxLength=300
 	// +optional
 	On string `json:"on,omitempty"`
 
 	// UnquotedOn is the same as on, which takes precedence. YAML 1.1 parsers, such as kubectl's, read an unquoted key on
-	// as true. Without this field the target would be lost, and the grant would apply to *.*.
+	// as true. Without this field the target would be lost.
 	// +kubebuilder:validation:MaxLength=300
 	// +optional
 	UnquotedOn string `json:"true,omitempty"`
@@ -138,6 +139,24 @@ type PasswordState struct {
 	// SecretResourceVersion is the resourceVersion of the Secret that the password was read from.
 	// +optional
 	SecretResourceVersion string `json:"secretResourceVersion,omitempty"`
+}
+
+// AccountStatus is an account that is declared, or was until recently.
+type AccountStatus struct {
+	// Name is the user name.
+	Name string `json:"name"`
+	// Host is the host pattern.
+	Host string `json:"host"`
+	// OwnerKind is the kind of the object that declares the account: Cluster, Database or DatabaseUser.
+	OwnerKind string `json:"ownerKind"`
+	// OwnerName is the name of that object.
+	OwnerName string `json:"ownerName"`
+	// KeepsPassword is true if the account is taken over with its password, so that no Secret is generated for it.
+	// +optional
+	KeepsPassword bool `json:"keepsPassword,omitempty"`
+	// PendingLock is why a removed account has not been locked yet.
+	// +optional
+	PendingLock string `json:"pendingLock,omitempty"`
 }
 
 // ManagedRoles is spec.managed.roles.

@@ -329,6 +329,10 @@ type ClusterStatus struct {
 	// ManagedRolesStatus is the state of spec.managed.roles.
 	// +optional
 	ManagedRolesStatus *ManagedRolesStatus `json:"managedRolesStatus,omitempty"`
+	// Accounts are the accounts of managed roles, Databases and DatabaseUsers. One that is removed stays listed until it
+	// has been locked.
+	// +optional
+	Accounts []AccountStatus `json:"accounts,omitempty"`
 	// Passwords is the state of the passwords of root, the application's owner and the internal accounts.
 	// +listType=map
 	// +listMapKey=account

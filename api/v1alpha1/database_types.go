@@ -65,7 +65,7 @@ type DatabaseSpec struct {
 	Ensure Ensure `json:"ensure,omitempty"`
 
 	// ReclaimPolicy is retain, or delete to drop the schema and its accounts when this object is deleted. An object
-	// that was never applied drops nothing. Default: retain.
+	// that was never applied drops nothing. With retain, the accounts are locked. Default: retain.
 	// +optional
 	ReclaimPolicy DropPolicy `json:"reclaimPolicy,omitempty"`
 
@@ -83,7 +83,7 @@ type DatabaseSpec struct {
 	// +optional
 	Collation string `json:"collation,omitempty"`
 
-	// Users are accounts that belong to this schema.
+	// Users are accounts that belong to this schema. Removing an entry locks its account and ends its sessions.
 	// +kubebuilder:validation:MaxItems=64
 	// +optional
 	Users []DatabaseAccount `json:"users,omitempty"`

@@ -51,7 +51,7 @@ type DatabaseUserSpec struct {
 
 	AccountOptions `json:",inline"`
 
-	// ReclaimPolicy is retain, or delete to drop the account when this object is deleted. Default: retain.
+	// ReclaimPolicy is retain to lock the account when this object is deleted, or delete to drop it. Default: retain.
 	// +optional
 	ReclaimPolicy DropPolicy `json:"reclaimPolicy,omitempty"`
 

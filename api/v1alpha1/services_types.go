@@ -13,8 +13,8 @@ type ManagedConfiguration struct {
 	// +optional
 	Services *ManagedServices `json:"services,omitempty"`
 
-	// Roles are accounts that the operator creates and keeps as declared. Removing an entry leaves its account in the
-	// server; ensure: absent drops it.
+	// Roles are accounts that the operator creates and keeps as declared. Removing an entry locks its account and ends its
+	// sessions; ensure: absent drops it.
 	// +kubebuilder:validation:MaxItems=100
 	// +optional
 	Roles *[]ManagedRole `json:"roles,omitempty"` // a pointer keeps this struct comparable

@@ -18,7 +18,9 @@ spec:
       passwordSecret: {name: regions, key: password}
       privileges:
       - privileges: [SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES, REPLICATION SLAVE, REPLICATION CLIENT]
+        "on": "*.*"
       - privileges: [BACKUP_ADMIN]    # on MariaDB: SLAVE MONITOR
+        "on": "*.*"
   replica: {source: east, enabled: true}
   externalClusters:
   - name: east

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"testing"
 
@@ -27,6 +28,8 @@ const (
 	accountsLoginDenied   = 1045
 	accountsUnknownSchema = 1049
 	accountsTableDenied   = 1142
+	accountsLockedMySQL   = 3118
+	accountsLockedMariaDB = 4151
 )
 
 // accountsLab declares databases and accounts in one Cluster. The names of objects start with the Cluster's.
@@ -117,4 +120,24 @@ func (a *accountsLab) try(user, password, statement string) (number int, err err
 func (a *accountsLab) expect(user, password, statement string, want int) {
 	a.Helper()
 	expectAnswer(a.T, a.db, user, password, statement, want)
+}
+
+// session opens a connection through a Service, with accountsPassword.
+func (a *accountsLab) session(user, service string) *sql.Conn {
+	a.Helper()
+	pool, err := a.db.Login(user, accountsPassword, "").Service(service)
+	must(a.T, err)
+	a.Cleanup(func() { _ = pool.Close() })
+	a.g.Eventually(pool.PingContext, accountsWithin, "200ms").WithContext(a.Context()).Should(Succeed())
+	session, err := pool.Conn(a.Context())
+	must(a.T, err)
+	a.Cleanup(func() { _ = session.Close() })
+	return session
+}
+
+// awaitLocked waits until the server refuses a login with accountsPassword because the account is locked.
+func (a *accountsLab) awaitLocked(user string) {
+	a.Helper()
+	a.g.Eventually(a.try, accountsWithin, "200ms").WithArguments(user, accountsPassword, "DO 1").
+		Should(BeElementOf(accountsLockedMySQL, accountsLockedMariaDB), "a login of %s", user)
 }

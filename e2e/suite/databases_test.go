@@ -1,6 +1,8 @@
 package suite
 
 import (
+	"database/sql"
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"sync"
@@ -10,6 +12,7 @@ import (
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -54,6 +57,7 @@ func TestDeclaredAccounts(t *testing.T) {
 		{"bad input is refused", accountsBadInput},
 		{"grants follow the spec", accountsGrantsFollow},
 		{"an existing account must be adopted", accountsAdoption},
+		{"a removed account is locked until it is declared again", accountsRemoved},
 		{"a duplicate and a retained object drop nothing", accountsNothingDropped},
 		{"rotation fails no login across a switchover", accountsRotation},
 		{"no password is shown", accountsNoPasswordShown},
@@ -99,6 +103,7 @@ func accountsBadInput(a *accountsLab) {
 	ref := &api.SecretKeySelector{Name: "missing", Key: "password"}
 	refused := map[string]func(*api.DatabaseUserSpec){
 		"spec.name":                 func(s *api.DatabaseUserSpec) { s.Name = "o'brien" },
+		"spec.grants[0].on":         func(s *api.DatabaseUserSpec) { s.Grants[0].On = "" },
 		"application account":       func(s *api.DatabaseUserSpec) { s.Name = "app" },
 		"spec.grants[0].privileges": func(s *api.DatabaseUserSpec) { s.Grants[0].Privileges = []string{"SELECT'"} },
 	}
@@ -138,13 +143,47 @@ func accountsGrantsFollow(a *accountsLab) {
 
 func accountsAdoption(a *accountsLab) {
 	a.asRoot("CREATE USER legacy IDENTIFIED BY 'manual'")
-	u := a.user("legacy", a.secret("legacy"))
+	u := a.user("legacy", nil)
 	a.create(u)
 	a.await(u, api.ReasonUserConflict)
 	a.expect("legacy", "manual", "USE app", accountsSchemaDenied)
 	a.patch(u, `{"metadata":{"annotations":{%q:"true"}}}`, api.AnnotationAdopt)
 	a.await(u, api.ReasonApplied)
+	a.expect("legacy", "manual", "USE app", 0)
+	a.g.Expect(a.reload(&corev1.Secret{ObjectMeta: a.meta("legacy")})).To(MatchError(apierrors.IsNotFound, "not found"))
+	a.patch(u, `{"spec":{"passwordSecret":{"name":%q,"key":"password"}}}`, a.secret("legacy-own").Name)
+	a.await(u, api.ReasonApplied)
 	a.expect("legacy", accountsPassword, "USE app", 0)
+}
+
+// accountsRemoved deletes a DatabaseUser and an entry of a Database, while each has a session on the primary and a replica.
+func accountsRemoved(a *accountsLab) {
+	password := a.secret("leaver")
+	u, d := a.user("leaver", password), a.database("desk", password)
+	users, err := json.Marshal(d.Spec.Users)
+	must(a.T, err)
+	for _, o := range []client.Object{u, d} {
+		a.create(o)
+		a.await(o, api.ReasonApplied)
+	}
+	for name, remove := range map[string]func(){
+		"leaver": func() { a.remove(u) },
+		"desk":   func() { a.patch(d, `{"spec":{"users":null}}`) },
+	} {
+		sessions := []*sql.Conn{a.session(name, "rw"), a.session(name, "ro")}
+		remove()
+		a.awaitLocked(name)
+		for _, session := range sessions {
+			a.g.Eventually(session.PingContext, "30s", "200ms").WithContext(a.Context()).ShouldNot(Succeed(), "a session of %s", name)
+		}
+	}
+	again := a.user("leaver", password)
+	a.create(again)
+	a.await(again, api.ReasonApplied)
+	a.expect("leaver", accountsPassword, "USE app", 0)
+	a.patch(d, `{"spec":{"users":%s}}`, users)
+	a.await(d, api.ReasonApplied)
+	a.expect("desk", accountsPassword, "USE desk", 0)
 }
 
 func accountsNothingDropped(a *accountsLab) {
@@ -159,7 +198,8 @@ func accountsNothingDropped(a *accountsLab) {
 	a.expect("till", accountsPassword, "USE till", 0)
 	a.patch(older, `{"spec":{"reclaimPolicy":"retain"}}`)
 	a.remove(older)
-	a.expect("till", accountsPassword, "USE till", 0)
+	a.awaitLocked("till")
+	a.asRoot("USE till; SHOW GRANTS FOR till") // fails if either was dropped
 }
 
 // accountsRotation changes a password while a client keeps logging in with the old one. The new primary then repairs a

@@ -74,6 +74,22 @@ func (r Rules) Parse(a protocol.DeclaredAccount) (Declared, []Problem) {
 	return Declared{}, fewest
 }
 
+// ExposesHashes reports whether a grant with an explicit target lets an account read the password hashes of all accounts,
+// although it does not name the schema mysql.
+func ExposesHashes(g protocol.DeclaredGrant) bool {
+	on, err := parseGrantTarget(g.On)
+	wide := on.Level() == grantsql.Global || (IsPattern(on.Schema) && Covers(on.Schema, "mysql"))
+	return err == nil && wide && Reads(g.Privileges)
+}
+
+// Reads reports whether privileges, as a user wrote them, include SELECT.
+func Reads(privileges []string) bool {
+	return slices.ContainsFunc(privileges, func(text string) bool {
+		p, _ := grantsql.For(flavor.MySQL).Privilege(text)
+		return p.Name == "SELECT" || p.Name == grantsql.All
+	})
+}
+
 // ParseTarget parses *.*, schema.* or schema.table. Names may be in backticks.
 func ParseTarget(text string) (grantsql.Target, error) {
 	r := sqltoken.Mode{}.Reader(text)

@@ -35,11 +35,22 @@ func (s *Server) Locks(ctx context.Context) (Locks, error) {
 
 // KillSessions kills the clients among these sessions. It releases no commit that waits for an acknowledgement.
 func (s *Server) KillSessions(ctx context.Context, ids []uint64) error {
+	return s.killSoftly(ctx, func(c processlist.Session) bool { return s.sessions.IsClient(c) && slices.Contains(ids, c.ID) })
+}
+
+// KillUser is KillSessions for the sessions of a user name whose client, as the process list shows it, is chosen. That
+// includes those that read the binary log.
+func (s *Server) KillUser(ctx context.Context, user string, chosen func(client string) bool) error {
+	return s.killSoftly(ctx, func(c processlist.Session) bool { return c.User == user && chosen(c.Host) })
+}
+
+// killSoftly disconnects the chosen sessions, and releases no commit that waits for an acknowledgement.
+func (s *Server) killSoftly(ctx context.Context, chosen func(processlist.Session) bool) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
 	list := *s.sessions
 	if s.d.KillEndsAckWait {
 		list.SQL.Kill = list.SQL.KillSoftly
 	}
-	return list.Disconnect(ctx, func(c processlist.Session) bool { return list.IsClient(c) && slices.Contains(ids, c.ID) })
+	return list.Disconnect(ctx, chosen)
 }

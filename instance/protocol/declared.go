@@ -48,7 +48,7 @@ type DeclaredSchema struct {
 	Collation    string `json:"collation,omitempty"`
 }
 
-// DeclaredAccount is an account as it should be. Of an absent one, only Name and Host are read.
+// DeclaredAccount is an account as it should be. Of an absent or removed one, only Name and Host are read.
 type DeclaredAccount struct {
 	Name string `json:"name"`
 	// Host defaults to %.
@@ -63,6 +63,17 @@ type DeclaredAccount struct {
 	// Grants is the complete set of grants, and Revokes that of partial revokes.
 	Grants  []DeclaredGrant `json:"grants,omitempty"`
 	Revokes []DeclaredGrant `json:"revokes,omitempty"`
+
+	// The fields below need api.ProtocolSafeDefaults.
+
+	// Removed locks the account if Owner owns it. Every instance then ends its sessions. Declaring it again unlocks it.
+	Removed bool `json:"removed,omitempty"`
+	// KeepPassword leaves the password of an account that is adopted, now or earlier. Password may then be empty.
+	KeepPassword bool `json:"keepPassword,omitempty"`
+	// FormerHosts are the hosts of removed accounts with this name that Host includes. The server prefers them to this
+	// account, so locking them would lock its clients out. They become copies of it instead, as do those that are
+	// already locked.
+	FormerHosts []string `json:"formerHosts,omitempty"`
 }
 
 // Password is text that the fmt package does not print. It must be valid UTF-8 to survive JSON.
@@ -105,6 +116,8 @@ const (
 	ItemConflict ItemOutcome = "UserConflict"
 	// ItemInvalid: the declaration is wrong, or this server does not support it. Nothing was changed.
 	ItemInvalid ItemOutcome = "Invalid"
+	// ItemNeedsPassword: the declaration has no password, and the account has none to keep. Nothing was changed.
+	ItemNeedsPassword ItemOutcome = "NeedsPassword"
 	// ItemBusy: a lock, missing semi-sync replicas or a step-down prevented the change. Retry in a few seconds.
 	ItemBusy ItemOutcome = "Busy"
 	// ItemFailed: the server rejected a statement. Earlier statements may have taken effect.
@@ -120,6 +133,10 @@ type ItemResult struct {
 	Message string `json:"message,omitempty"`
 	// Unusable is why an account cannot log in although it matches its declaration.
 	Unusable string `json:"unusable,omitempty"`
+	// KeptPassword is set if the account has its own password, and not the declared one.
+	KeptPassword bool `json:"keptPassword,omitempty"`
+	// FormerHosts are the hosts of locked, removed accounts that this request has made copies of the account.
+	FormerHosts []string `json:"formerHosts,omitempty"`
 	// Changes describes what this request changed, such as "set the password". It is empty if nothing was written.
 	Changes []string `json:"changes,omitempty"`
 }

@@ -20,7 +20,7 @@ type accountFlags struct {
 func (f *accountFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.options.Host, "host", api.AnyHost, "host pattern of the account")
-	flags.StringArrayVar(&f.grants, "grant", nil, "privileges and their target, such as SELECT,INSERT:shop.* (repeatable)")
+	flags.StringArrayVar(&f.grants, "grant", nil, "privileges and their target, such as SELECT,INSERT:shop.* (repeatable); SELECT on *.* also reads all password hashes")
 	flags.StringVar(&f.secret, "password-secret", "", "Secret with the password, as NAME or NAME/KEY (default: generated)")
 	flags.BoolVar(&f.options.Superuser, "superuser", false, "grant all privileges")
 	flags.Int32Var(&f.options.MaxUserConnections, "max-connections", 0, "limit of simultaneous connections")

@@ -76,6 +76,9 @@ func newRotation(ctx context.Context, r *request, c *api.Cluster, account string
 	}
 	for _, role := range c.ManagedRoles() {
 		if role.StatusKey() == account && role.Ensure != api.EnsureAbsent {
+			if keepsPassword(c, &role) {
+				return nil, fmt.Errorf("the role %s has kept its own password, and has no Secret to rotate: set its passwordSecret", account)
+			}
 			p.role, p.secret = &role, c.RolePassword(&role)
 			return p, nil
 		}

@@ -38,6 +38,8 @@ func findDeclaredPassword(ctx context.Context, r *request, c *api.Cluster, accou
 			err = fmt.Errorf("%s has no Secret to rotate: %s", p, applied.Message)
 		case !p.generated:
 			err = fmt.Errorf("%s sets passwordSecret: change the key %s of the Secret %s where you manage it", p, p.secret.Key, p.secret.Name)
+		case p.version() == "" && applied != nil && applied.Reason == api.ReasonApplied:
+			err = fmt.Errorf("%s has no Secret to rotate, because the account has kept its own password or is absent: set passwordSecret", p)
 		case p.version() == "":
 			_, how := appliedState(p.status, p.object.GetGeneration())
 			err = fmt.Errorf("%s has no password to rotate yet: %s", p, how)

@@ -74,7 +74,12 @@ func (n *specNotes) separateRoles(c, source *api.Cluster) {
 			n.leftOut("managed.roles["+role.StatusKey()+"]", "it would drop a recovered account")
 			continue
 		}
-		if role.PasswordSecret == nil {
+		for i := range role.Privileges {
+			if g := &role.Privileges[i]; g.Target() == "" {
+				g.On = "*.*" // what it means in the source; a new Cluster must spell it out
+			}
+		}
+		if role.PasswordSecret == nil && !keepsPassword(source, &role) {
 			role.PasswordSecret = new(source.RolePassword(&role))
 			n.add("The role %s keeps its password in the Secret %s. Name a copy in passwordSecret before you delete %s.",
 				role.StatusKey(), role.PasswordSecret.Name, source.Name)

@@ -25,7 +25,7 @@ description: the shop
 certificates: {serverAltDNSNames: [db.example.com]}
 failoverPolicy: {neverPromote: [c1-3]}
 managed:
-  roles: [{name: reports}, {name: etl, passwordSecret: {name: own, key: k}}, {name: gone, ensure: absent}]
+  roles: [{name: reports}, {name: etl, passwordSecret: {name: own, key: k}, privileges: [{privileges: [SELECT]}]}, {name: gone, ensure: absent}]
   services:
     disabledDefaultServices: [r]
     template: {spec: {type: LoadBalancer}}
@@ -37,7 +37,9 @@ managed:
 	want := storedClusterWith(t, `
 certificates: {serverAltDNSNames: [db.example.com]}
 managed:
-  roles: [{name: reports, passwordSecret: {name: c1-reports, key: password}}, {name: etl, passwordSecret: {name: own, key: k}}]
+  roles:
+  - {name: reports, passwordSecret: {name: c1-reports, key: password}}
+  - {name: etl, passwordSecret: {name: own, key: k}, privileges: [{privileges: [SELECT], "on": "*.*"}]}
   services:
     disabledDefaultServices: [r]
     additional:

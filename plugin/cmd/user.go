@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/grants"
 )
 
 func userCommand(o Options) *cobra.Command {
@@ -19,17 +20,18 @@ func userCommand(o Options) *cobra.Command {
 func userCreateCommand(o Options) *cobra.Command {
 	w, flags := waiting{}, accountFlags{}
 	cmd := named(o, &cobra.Command{
-		Use:     "create",
-		Short:   "Add an account to spec.managed.roles",
-		Long:    "Add an account to the Cluster. Without --password-secret, the operator generates the password into the Secret <cluster>-<name>.",
+		Use:   "create",
+		Short: "Add an account to spec.managed.roles",
+		Long: "Add an account to the Cluster. Without --password-secret, the operator generates the password into the Secret <cluster>-<name>. " +
+			"An account that already exists then keeps its password, and gets no Secret.",
 		Example: "  kubectl cnmsql user create demo report --grant SELECT:app.* --wait",
 	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
 		r.noteDeferred(c)
-		options, grants, err := flags.parse()
+		options, privileges, err := flags.parse()
 		if err != nil {
 			return err
 		}
-		role := api.ManagedRole{Name: name, AccountOptions: options, Privileges: grants}
+		role := api.ManagedRole{Name: name, AccountOptions: options, Privileges: privileges}
 		c, err = r.edit(ctx, func(c *api.Cluster) error { return addRole(c, role) })
 		if err != nil {
 			return err
@@ -95,6 +97,13 @@ func addRole(c *api.Cluster, role api.ManagedRole) error {
 	return nil
 }
 
+// keepsPassword reports whether a role has taken over an account with its password, and so has no generated Secret.
+func keepsPassword(c *api.Cluster, role *api.ManagedRole) bool {
+	return role.PasswordSecret == nil && slices.ContainsFunc(c.Status.Accounts, func(a api.AccountStatus) bool {
+		return a.KeepsPassword && grants.AccountName(a.Name, a.Host) == grants.AccountName(role.Name, role.Host)
+	})
+}
+
 func dropRole(c *api.Cluster, role api.ManagedRole) error {
 	n := roleIndex(c, role)
 	if n < 0 {
@@ -114,6 +123,9 @@ func (r *request) awaitRole(ctx context.Context, w waiting, role api.ManagedRole
 			return false, "", err
 		}
 		done, how := roleState(c, &role)
+		if done && keepsPassword(c, &role) {
+			how += "; the account existed and has kept its password, so it has no Secret"
+		}
 		return done, role.StatusKey() + ": " + how, nil
 	})
 }
@@ -134,12 +146,16 @@ func roleState(c *api.Cluster, role *api.ManagedRole) (applied bool, how string)
 func listRoles(_ context.Context, r *request, c *api.Cluster) error {
 	rows := [][]string{{"ACCOUNT", "SECRET", "GRANTS", "STATE"}}
 	for _, role := range c.ManagedRoles() {
-		grants := describeGrants(role.AccountOptions, role.Privileges)
+		granted := describeGrants(role.AccountOptions, role.Privileges)
 		if role.Ensure == api.EnsureAbsent {
-			grants = "(absent)"
+			granted = "(absent)"
 		}
 		_, state := roleState(c, &role)
-		rows = append(rows, []string{role.Name + "@" + api.AccountHost(role.Host), c.RolePassword(&role).Name, grants, state})
+		secret := c.RolePassword(&role).Name
+		if keepsPassword(c, &role) {
+			secret = "(kept its password)"
+		}
+		rows = append(rows, []string{role.Name + "@" + api.AccountHost(role.Host), secret, granted, state})
 	}
 	return r.table(rows, c.Name+" has no accounts in spec.managed.roles")
 }

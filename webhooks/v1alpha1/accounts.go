@@ -2,6 +2,7 @@ package v1alpha1
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime"
@@ -24,7 +25,7 @@ const clusterLookupTimeout = 2 * time.Second
 
 func databaseValidation(scheme *runtime.Scheme, clusters client.Reader) *admission.Webhook {
 	w := admission.WithValidator(scheme, accountChecks[*api.Database]{
-		kind: "Database", clusters: clusters, check: accountspec.Database,
+		kind: "Database", clusters: clusters, check: accountspec.Database, exposure: accountspec.DatabaseExposure,
 		clusterName: func(d *api.Database) string { return d.Spec.Cluster.Name },
 	})
 	w.Handler = readable[api.Database]{Handler: w.Handler}
@@ -33,7 +34,7 @@ func databaseValidation(scheme *runtime.Scheme, clusters client.Reader) *admissi
 
 func databaseUserValidation(scheme *runtime.Scheme, clusters client.Reader) *admission.Webhook {
 	w := admission.WithValidator(scheme, accountChecks[*api.DatabaseUser]{
-		kind: "DatabaseUser", clusters: clusters, check: accountspec.User,
+		kind: "DatabaseUser", clusters: clusters, check: accountspec.User, exposure: accountspec.UserExposure,
 		clusterName: func(u *api.DatabaseUser) string { return u.Spec.Cluster.Name },
 	})
 	w.Handler = readable[api.DatabaseUser]{Handler: w.Handler}
@@ -46,17 +47,25 @@ type accountChecks[T client.Object] struct {
 	clusters    client.Reader
 	clusterName func(T) string
 	check       func(T, *api.Cluster) field.ErrorList
+	exposure    func(T) accountspec.Exposure
+}
+
+// faults returns why a new object would be refused.
+func (c accountChecks[T]) faults(o T, cluster *api.Cluster) field.ErrorList {
+	return append(c.check(o, cluster), c.exposure(o).Implicit...)
 }
 
 // ValidateCreate implements admission.Validator.
 func (c accountChecks[T]) ValidateCreate(ctx context.Context, o T) (admission.Warnings, error) {
-	return nil, invalid(c.kind, o.GetName(), c.check(o, c.cluster(ctx, o)))
+	return c.exposure(o).Warnings, invalid(c.kind, o.GetName(), c.faults(o, c.cluster(ctx, o)))
 }
 
 // ValidateUpdate implements admission.Validator.
 func (c accountChecks[T]) ValidateUpdate(ctx context.Context, before, after T) (admission.Warnings, error) {
 	cluster := c.cluster(ctx, after)
-	return nil, invalid(c.kind, after.GetName(), accountspec.Introduced(c.check(before, cluster), c.check(after, cluster)))
+	known := c.exposure(before).Warnings
+	warnings := slices.DeleteFunc(c.exposure(after).Warnings, func(text string) bool { return slices.Contains(known, text) })
+	return warnings, invalid(c.kind, after.GetName(), accountspec.Introduced(c.faults(before, cluster), c.faults(after, cluster)))
 }
 
 // ValidateDelete implements admission.Validator. Deletion is always allowed.

@@ -10,6 +10,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/webhooks/validate/accountspec"
 )
 
 // advice are the checks for valid settings that are rarely intended. Each returns the field, the consequence and the
@@ -74,7 +75,7 @@ func Advice(c *api.Cluster) []string {
 			all = append(all, text)
 		}
 	}
-	return append(all, settingAdvice(c)...)
+	return slices.Concat(all, settingAdvice(c), accountspec.RolesExposure(c).Warnings)
 }
 
 // NewAdvice returns the warnings that a change introduces.

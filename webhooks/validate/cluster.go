@@ -73,6 +73,7 @@ var hazards = []func(*api.Cluster) field.ErrorList{
 	movingTag,
 	defaultBinlogClass,
 	ambiguousImport,
+	implicitGlobalGrants,
 }
 
 // Create returns why a new Cluster is refused.

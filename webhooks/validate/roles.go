@@ -10,3 +10,8 @@ import (
 )
 
 func managedRoles(c *api.Cluster) field.ErrorList { return slices.Concat(accountspec.Roles(c)...) }
+
+// implicitGlobalGrants refuses a role's grant without a target, which would apply to *.*.
+func implicitGlobalGrants(c *api.Cluster) field.ErrorList {
+	return accountspec.RolesExposure(c).Implicit
+}

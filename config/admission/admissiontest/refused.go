@@ -91,6 +91,7 @@ var Fields = map[string]string{
 	"adoptedFrom":                `other`,
 	"adoption":                   `{primary: c1-2}`,
 	"managedRolesStatus":         `{byStatus: {reconciled: [reports]}}`,
+	"accounts":                   `[{name: ann, host: "%", ownerKind: DatabaseUser, ownerName: ann}]`,
 	"phase":                      `Ready`,
 	"phaseReason":                `""`,
 	"conditions":                 `[]`,

@@ -2792,8 +2792,8 @@ spec:
                 properties:
                   roles:
                     description: |-
-                      Roles are accounts that the operator creates and keeps as declared. Removing an entry leaves its account in the
-                      server; ensure: absent drops it.
+                      Roles are accounts that the operator creates and keeps as declared. Removing an entry locks its account and ends its
+                      sessions; ensure: absent drops it.
                     items:
                       description: |-
                         ManagedRole is an account that is declared in the Cluster. Without passwordSecret, its password is generated into
@@ -2867,7 +2867,7 @@ spec:
                               "on":
                                 description: |-
                                   On is the target: *.*, schema.* or schema.table. Quote a name that has other characters than letters, digits, _
-                                  and $ with backticks. In schema.*, % matches any text. Default: *.*, or in a Database its schema.
+                                  and $ with backticks. In schema.*, % matches any text. Required, except in a Database, where it defaults to the schema.
                                 maxLength: 300
                                 type: string
                               privileges:
@@ -2882,7 +2882,7 @@ spec:
                               "true":
                                 description: |-
                                   UnquotedOn is the same as on, which takes precedence. YAML 1.1 parsers, such as kubectl's, read an unquoted key on
-                                  as true. Without this field the target would be lost, and the grant would apply to *.*.
+                                  as true. Without this field the target would be lost.
                                 maxLength: 300
                                 type: string
                             required:
@@ -5806,6 +5806,42 @@ spec:
           status:
             description: Status is the observed state and the operator's decisions.
             properties:
+              accounts:
+                description: |-
+                  Accounts are the accounts of managed roles, Databases and DatabaseUsers. One that is removed stays listed until it
+                  has been locked.
+                items:
+                  description: AccountStatus is an account that is declared, or was
+                    until recently.
+                  properties:
+                    host:
+                      description: Host is the host pattern.
+                      type: string
+                    keepsPassword:
+                      description: KeepsPassword is true if the account is taken over
+                        with its password, so that no Secret is generated for it.
+                      type: boolean
+                    name:
+                      description: Name is the user name.
+                      type: string
+                    ownerKind:
+                      description: 'OwnerKind is the kind of the object that declares
+                        the account: Cluster, Database or DatabaseUser.'
+                      type: string
+                    ownerName:
+                      description: OwnerName is the name of that object.
+                      type: string
+                    pendingLock:
+                      description: PendingLock is why a removed account has not been
+                        locked yet.
+                      type: string
+                  required:
+                  - host
+                  - name
+                  - ownerKind
+                  - ownerName
+                  type: object
+                type: array
               adoptedFrom:
                 description: AdoptedFrom is the UID of the deleted Cluster whose volumes
                   this Cluster adopted.

@@ -103,13 +103,14 @@ spec:
               reclaimPolicy:
                 description: |-
                   ReclaimPolicy is retain, or delete to drop the schema and its accounts when this object is deleted. An object
-                  that was never applied drops nothing. Default: retain.
+                  that was never applied drops nothing. With retain, the accounts are locked. Default: retain.
                 enum:
                 - retain
                 - delete
                 type: string
               users:
-                description: Users are accounts that belong to this schema.
+                description: Users are accounts that belong to this schema. Removing
+                  an entry locks its account and ends its sessions.
                 items:
                   description: DatabaseAccount is an account that is declared in a
                     Database.
@@ -130,7 +131,7 @@ spec:
                           "on":
                             description: |-
                               On is the target: *.*, schema.* or schema.table. Quote a name that has other characters than letters, digits, _
-                              and $ with backticks. In schema.*, % matches any text. Default: *.*, or in a Database its schema.
+                              and $ with backticks. In schema.*, % matches any text. Required, except in a Database, where it defaults to the schema.
                             maxLength: 300
                             type: string
                           privileges:
@@ -145,7 +146,7 @@ spec:
                           "true":
                             description: |-
                               UnquotedOn is the same as on, which takes precedence. YAML 1.1 parsers, such as kubectl's, read an unquoted key on
-                              as true. Without this field the target would be lost, and the grant would apply to *.*.
+                              as true. Without this field the target would be lost.
                             maxLength: 300
                             type: string
                         required:

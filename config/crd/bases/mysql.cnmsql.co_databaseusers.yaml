@@ -97,7 +97,7 @@ spec:
                     "on":
                       description: |-
                         On is the target: *.*, schema.* or schema.table. Quote a name that has other characters than letters, digits, _
-                        and $ with backticks. In schema.*, % matches any text. Default: *.*, or in a Database its schema.
+                        and $ with backticks. In schema.*, % matches any text. Required, except in a Database, where it defaults to the schema.
                       maxLength: 300
                       type: string
                     privileges:
@@ -112,7 +112,7 @@ spec:
                     "true":
                       description: |-
                         UnquotedOn is the same as on, which takes precedence. YAML 1.1 parsers, such as kubectl's, read an unquoted key on
-                        as true. Without this field the target would be lost, and the grant would apply to *.*.
+                        as true. Without this field the target would be lost.
                       maxLength: 300
                       type: string
                   required:
@@ -172,8 +172,8 @@ spec:
                 - name
                 type: object
               reclaimPolicy:
-                description: 'ReclaimPolicy is retain, or delete to drop the account
-                  when this object is deleted. Default: retain.'
+                description: 'ReclaimPolicy is retain to lock the account when this
+                  object is deleted, or delete to drop it. Default: retain.'
                 enum:
                 - retain
                 - delete
@@ -195,7 +195,7 @@ spec:
                     "on":
                       description: |-
                         On is the target: *.*, schema.* or schema.table. Quote a name that has other characters than letters, digits, _
-                        and $ with backticks. In schema.*, % matches any text. Default: *.*, or in a Database its schema.
+                        and $ with backticks. In schema.*, % matches any text. Required, except in a Database, where it defaults to the schema.
                       maxLength: 300
                       type: string
                     privileges:
@@ -210,7 +210,7 @@ spec:
                     "true":
                       description: |-
                         UnquotedOn is the same as on, which takes precedence. YAML 1.1 parsers, such as kubectl's, read an unquoted key on
-                        as true. Without this field the target would be lost, and the grant would apply to *.*.
+                        as true. Without this field the target would be lost.
                       maxLength: 300
                       type: string
                   required:

@@ -54,8 +54,12 @@ type Annotation struct {
 type Mark struct {
 	// Owner is the kind and name of the object that declares the account.
 	Owner string `json:"owner"`
-	// Incomplete: the account was created locked, and is unlocked once it has its grants.
+	// Incomplete: the instance manager locked the account, and it is unlocked once it has its grants.
 	Incomplete bool `json:"incomplete"`
+	// Removed: the account was locked because nothing declares it. Incomplete is set too, so a declaration unlocks it.
+	Removed bool `json:"removed"`
+	// KeptPassword: the account was adopted with its password, and no declaration has set one since.
+	KeptPassword bool `json:"keptPassword"`
 	// Fingerprint identifies the hash of the declared password, to tell a rotation from a change by hand.
 	Fingerprint string `json:"fingerprint"`
 	// DiscardAt is when the old password stops being valid, in Unix seconds. 0 means that there is no deadline.

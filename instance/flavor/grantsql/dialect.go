@@ -39,6 +39,8 @@ type Dialect struct {
 	ReadSchemaGrants string
 	// ReadDeadlines returns the user, the host and Mark.DiscardAt of each account that has one.
 	ReadDeadlines string
+	// ReadOwned returns the user and the host of each account with a Mark.Owner, and 1 if it is locked and Mark.Removed.
+	ReadOwned string
 	// Marks is nil if the account itself stores its Mark.
 	Marks *MarkTable
 

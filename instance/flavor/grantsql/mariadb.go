@@ -30,6 +30,9 @@ var mariadb = Dialect{
 	ParseAccount:  mariadbParseAccount,
 	ReadExpired:   mariadbReadExpired,
 	ReadDeadlines: "SELECT User, Host, JSON_VALUE(annotation, '$.cnmsql.discardAt') AS deadline FROM heartbeat.accounts HAVING deadline > 0" + allRows,
+	ReadOwned: "SELECT a.User, a.Host, JSON_CONTAINS(p.Priv, 'true', '$.account_locked') AND JSON_CONTAINS(a.annotation, 'true', '$.cnmsql.removed')" +
+		" FROM mysql.global_priv p JOIN heartbeat.accounts a ON a.User = p.User AND a.Host = p.Host" +
+		" WHERE JSON_VALUE(a.annotation, '$.cnmsql.owner') <> ''" + allRows,
 	Marks: &MarkTable{
 		Find: "SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'heartbeat' AND TABLE_NAME = 'accounts'" + allRows,
 		Create: []string{

@@ -30,6 +30,8 @@ var mysql = Dialect{
 		" WHERE LOCATE('_', Db) > 0" + allRows,
 	ReadDeadlines: "SELECT User, Host, JSON_EXTRACT(User_attributes, '$.metadata.cnmsql.discardAt') AS deadline FROM mysql.user" +
 		" HAVING deadline > 0" + allRows,
+	ReadOwned: "SELECT User, Host, account_locked = 'Y' AND User_attributes->>'$.metadata.cnmsql.removed' = 'true' FROM mysql.user" +
+		" WHERE User_attributes->>'$.metadata.cnmsql.owner' <> ''" + allRows,
 	Create: func(n Name, password string, a Annotation) []string {
 		return []string{"CREATE USER " + n.SQL() + " IDENTIFIED BY " + flavor.Quote(password) + " ACCOUNT LOCK ATTRIBUTE " + a.quoted()}
 	},

@@ -26,6 +26,8 @@ const Poll = 20 * time.Millisecond
 type Session struct {
 	ID                             uint64
 	User, Database, Command, State string
+	// Host is the client's address or name with its port, or localhost for the socket.
+	Host string
 }
 
 // killed reports whether the server has shut the session's socket down. No response reaches the client any more, even
@@ -88,7 +90,7 @@ func column(columns []string, values []sql.RawBytes, name string) string {
 func sessionOf(columns []string, values []sql.RawBytes) (Session, error) {
 	value := func(name string) string { return column(columns, values, name) }
 	id, err := strconv.ParseUint(value("Id"), 10, 64)
-	return Session{ID: id, User: value("User"), Database: value("db"), Command: value("Command"), State: value("State")}, err
+	return Session{ID: id, User: value("User"), Database: value("db"), Command: value("Command"), State: value("State"), Host: value("Host")}, err
 }
 
 // IDs returns the numbers that a query selects. what names them in an error.

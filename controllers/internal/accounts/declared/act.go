@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/instance/ask"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 const (
@@ -36,13 +37,19 @@ type pass struct {
 }
 
 func (p *pass) run(ctx context.Context, steps []step) (ctrl.Result, error) {
+	if err := p.commitNewAccounts(ctx); apierrors.IsConflict(err) {
+		return ctrl.Result{RequeueAfter: scope.StaleAgain}, nil
+	} else if err != nil {
+		return ctrl.Result{}, err
+	}
 	var failed error
 	for i := range steps {
 		failed = errors.Join(failed, p.settle(p.step(ctx, &steps[i])))
 		p.wakeAt(steps[i].due)
 	}
 	if p.snapshot.cluster != nil {
-		failed = errors.Join(failed, p.settle(p.commitRoles(ctx, steps)))
+		p.lockRemoved(ctx, steps)
+		failed = errors.Join(failed, p.settle(p.commitCluster(ctx, steps)))
 	}
 	if failed != nil || p.due.IsZero() {
 		return ctrl.Result{}, failed
@@ -119,24 +126,18 @@ func (p *pass) send(ctx context.Context, st *step) error {
 		at = p.now()
 	}
 	a := record(s.attempts[st.id], st, *got, at)
-	s.attempts[st.id], st.result, st.due = a, &a.result, a.next(st.drift)
+	s.attempts[st.id], st.result, st.due, st.sent = a, &a.result, a.next(st.drift), true
 	return nil
 }
 
 func (p *pass) request(ctx context.Context, st *step) (*result, error) {
-	c := p.snapshot.cluster
 	filled, err := p.withPasswords(ctx, st)
 	if err != nil || filled.problem != nil {
 		return filled.problem, err
 	}
-	bounded, cancel := context.WithTimeout(ctx, sendTimeout)
-	defer cancel()
-	answer, err := p.instances.Declare(bounded, client.ObjectKeyFromObject(c), c.Status.CurrentPrimary, filled.declaration)
-	if err != nil {
-		p.unreachable = true
-		got := failure(api.ReasonNoPrimary, "the request to the primary %s failed and will be retried: %s", c.Status.CurrentPrimary, ask.Cause(err))
-		got.transient = true
-		return got, nil
+	answer, failed := p.declare(ctx, filled.declaration)
+	if failed != nil {
+		return failed, nil
 	}
 	got, changes := interpret(st, answer, filled.versions)
 	if len(changes) > 0 {
@@ -149,6 +150,21 @@ func (p *pass) request(ctx context.Context, st *step) (*result, error) {
 		}
 	}
 	return &got, p.followAnswer(ctx, st, filled, answer.Accounts)
+}
+
+// declare returns the primary's answer to a declaration, or why there is none.
+func (p *pass) declare(ctx context.Context, d protocol.Declaration) (protocol.DeclarationResult, *result) {
+	c := p.snapshot.cluster
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
+	defer cancel()
+	answer, err := p.instances.Declare(ctx, client.ObjectKeyFromObject(c), c.Status.CurrentPrimary, d)
+	if err == nil {
+		return answer, nil
+	}
+	p.unreachable = true
+	got := failure(api.ReasonNoPrimary, "the request to the primary %s failed and will be retried: %s", c.Status.CurrentPrimary, ask.Cause(err))
+	got.transient = true
+	return answer, got
 }
 
 func (p *pass) release(ctx context.Context, st *step) error {

@@ -28,7 +28,7 @@ func (s *subject) era() int {
 	switch {
 	case s.object != nil:
 		return 1
-	case len(s.stored.versions) > 0:
+	case len(s.stored.versions) > 0, s.stored.keepsPassword:
 		return 0
 	}
 	return 2

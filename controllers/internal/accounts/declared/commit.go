@@ -51,6 +51,9 @@ func setApplied(s *api.AppliedStatus, st *step, now metav1.Time) bool {
 	if names := st.generatedSecrets(); len(names) > 0 {
 		condition.Message += "; generated Secrets: " + strings.Join(names, ", ")
 	}
+	if names := st.keptPasswords(); len(names) > 0 {
+		condition.Message += "; kept their password: " + strings.Join(names, ", ")
+	}
 	message := status.Note(r.message)
 	if !r.applied() {
 		if st.deleting() {
@@ -82,12 +85,26 @@ func (st *step) appliedVersions() map[string]string {
 	return out
 }
 
-// commitRoles writes status.managedRolesStatus if it differs.
-func (p *pass) commitRoles(ctx context.Context, steps []step) error {
+// commitNewAccounts writes status.accounts if it lacks an account that this pass may send.
+func (p *pass) commitNewAccounts(ctx context.Context) error {
+	c := p.snapshot.cluster
+	if c == nil || len(p.snapshot.listed) == len(c.Status.Accounts) {
+		return nil
+	}
+	changed := c.DeepCopy()
+	changed.Status.Accounts = p.snapshot.accountsStatus()
+	_, err := status.Patch(ctx, p.client, Manager, c, changed)
+	p.snapshot.cluster = changed
+	return err
+}
+
+// commitCluster writes status.managedRolesStatus and status.accounts if they differ.
+func (p *pass) commitCluster(ctx context.Context, steps []step) error {
 	c := p.snapshot.cluster
 	before := cmp.Or(c.Status.ManagedRolesStatus, &api.ManagedRolesStatus{})
 	changed := c.DeepCopy()
 	changed.Status.ManagedRolesStatus = rolesStatus(before, c.Generation, steps)
+	changed.Status.Accounts = p.snapshot.accountsStatus()
 	if written, err := status.Patch(ctx, p.client, Manager, c, changed); !written {
 		return client.IgnoreNotFound(err)
 	}

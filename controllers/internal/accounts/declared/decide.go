@@ -32,6 +32,11 @@ type snapshot struct {
 	// secrets has the subjects' Secrets that exist.
 	secrets  map[string]secretState
 	attempts map[id]attempt
+	// rolesOnly is set if subjects lacks the Databases and DatabaseUsers.
+	rolesOnly bool
+	// listed is status.accounts, with the changes of this pass.
+	listed    map[listing]api.AccountStatus
+	lockAfter map[listing]time.Time
 }
 
 type secretState struct {
@@ -58,14 +63,20 @@ type step struct {
 	result *result
 	// due is when to decide again without an event; zero for never.
 	due time.Time
+	// sent is set once the request has been answered, or has failed.
+	sent bool
 	// heir is the Database for which a deleted Database's schema is kept.
 	heir *subject
 }
 
 // decide returns a step for each subject. Changes come before drift checks and retries.
 func decide(s *snapshot) []step {
-	duplicates := s.duplicates()
 	s.declarers = declarers(s.subjects)
+	s.readListed()
+	s.keepPasswords()
+	duplicates := s.duplicates()
+	s.followFormerHosts(duplicates)
+	s.list(duplicates)
 	steps := make([]step, 0, len(s.subjects))
 	for _, sub := range s.subjects {
 		steps = append(steps, s.step(sub, duplicates[sub.id]))
@@ -96,7 +107,9 @@ func (s *snapshot) step(sub *subject, duplicate string) step {
 		st.result = failure(api.ReasonForeignObject,
 			"Secret %s belongs to another Cluster or controller: set passwordSecret, or rename the role", sub.passwords[0].Name)
 	default:
-		st.generate = s.secretsToGenerate(sub)
+		if s.cannotKeep(sub) == nil {
+			st.generate = s.secretsToGenerate(sub)
+		}
 		s.schedule(&st)
 		st.finalizer = st.drops()
 	}
@@ -166,7 +179,7 @@ func (s *snapshot) schedule(st *step) {
 	if st.deleting() && st.result.applied() {
 		return
 	}
-	if wait := s.unavailable(); wait != nil {
+	if wait := cmp.Or(s.unavailable(), s.cannotKeep(st.subject)); wait != nil {
 		if !st.result.applied() {
 			st.result = wait
 		}
@@ -209,10 +222,19 @@ func (s *snapshot) unavailable() *result {
 	case report == nil || c.Status.PendingTransition() != nil || !report.MySQL.Writable() || report.Role.Generation != c.Status.CurrentPrimaryGeneration:
 		return failure(api.ReasonNoPrimary, "waiting for a writable primary of Cluster %s", c.Name)
 	case !report.Can(protocol.CapabilityAccounts):
-		return failure(api.ReasonAccountManagerOutdated,
-			"the primary %s runs an older instance manager: run kubectl cnmsql restart %s", c.Status.CurrentPrimary, c.Name)
+		return s.outdated()
 	}
 	return nil
+}
+
+// managerOutdated reports whether the primary's manager is known to predate locking accounts and keeping passwords.
+func (s *snapshot) managerOutdated() bool {
+	return s.primary != nil && s.primary.Protocol < api.ProtocolSafeDefaults
+}
+
+func (s *snapshot) outdated() *result {
+	return failure(api.ReasonAccountManagerOutdated,
+		"the primary %s runs an older instance manager: run kubectl cnmsql restart %s", s.cluster.Status.CurrentPrimary, s.cluster.Name)
 }
 
 // versions has the resourceVersion of each present account's Secret, by name@host. It is empty for a missing Secret.

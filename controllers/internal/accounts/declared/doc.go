@@ -8,6 +8,8 @@
 // Invariants:
 //   - Only the oldest declaration of a name is sent. Deleting another one drops nothing.
 //   - An account passes to another declaration only once its owner no longer declares it.
+//   - An account is listed in status.accounts before it is first sent. Once nothing declares it, it is locked, and only then
+//     unlisted. So a removal needs no finalizer and outlasts any outage, and what was never listed is never locked.
 //   - A declaration that is applied keeps its status while there is no primary, so a failover causes no writes here.
 //   - Passwords exist only between reading a Secret and sending the request. User-provided Secrets are never written.
 package declared

@@ -49,10 +49,11 @@ func (p *pass) followAnswer(ctx context.Context, st *step, f filled, results []p
 	if st.deleting() || len(results) != len(st.declaration.Accounts) {
 		return nil
 	}
+	p.snapshot.listFormerHosts(st.subject, results)
 	for _, secret := range f.rotating {
 		err = errors.Join(err, p.endRotation(ctx, st, secret, results))
 	}
-	return errors.Join(err, p.deleteDropped(ctx, st, func(n int) bool {
+	return errors.Join(err, p.followKept(ctx, st, results), p.deleteDropped(ctx, st, func(n int) bool {
 		existed := st.hadPassword(n) || len(results[n].Changes) > 0
 		return existed && results[n].Outcome == protocol.ItemApplied
 	}))
@@ -69,14 +70,22 @@ func (p *pass) deleteDropped(ctx context.Context, st *step, dropped func(account
 		if !valid || !dropped(absent.index) || name == absent.passwordSecret || p.snapshot.needsSecret(name) {
 			continue
 		}
-		secret := &corev1.Secret{}
-		err := p.live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: name}, secret)
-		if err == nil && string(secret.Data[api.SecretKeyUsername]) == user && generatedFor(c, user, secret) {
-			err = p.client.Delete(ctx, secret, client.Preconditions{UID: &secret.UID})
+		if err := p.deleteGenerated(ctx, name, user); err != nil {
+			return err
 		}
-		if client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("deleting Secret %s: %w", name, err)
-		}
+	}
+	return nil
+}
+
+// deleteGenerated deletes a Secret if it was generated for this user.
+func (p *pass) deleteGenerated(ctx context.Context, name, user string) error {
+	c, secret := p.snapshot.cluster, &corev1.Secret{}
+	err := p.live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: name}, secret)
+	if err == nil && string(secret.Data[api.SecretKeyUsername]) == user && generatedFor(c, user, secret) {
+		err = p.client.Delete(ctx, secret, client.Preconditions{UID: &secret.UID})
+	}
+	if client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("deleting Secret %s: %w", name, err)
 	}
 	return nil
 }

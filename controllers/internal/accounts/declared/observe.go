@@ -54,7 +54,7 @@ func (r *reconciler) observe(ctx context.Context, s *snapshot, m *memory) (err e
 		present[sub.id] = true
 	}
 	maps.DeleteFunc(m.attempts, func(i id, _ attempt) bool { return !present[i] })
-	s.attempts = m.attempts
+	s.attempts, s.lockAfter = m.attempts, m.lockAfter
 	c := s.cluster
 	if c == nil {
 		return nil

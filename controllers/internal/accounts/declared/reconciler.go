@@ -42,6 +42,8 @@ type reconciler struct {
 // memory is what is kept of a Cluster between passes. The work queue runs one pass per Cluster at a time.
 type memory struct {
 	attempts map[id]attempt
+	// lockAfter is when to try again to lock the accounts whose last request failed.
+	lockAfter map[listing]time.Time
 	// application is the user name in the application's Secret as of applicationVersion.
 	application, applicationVersion string
 }
@@ -52,11 +54,11 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	s := &snapshot{now: r.now(), clusterName: req.Name, cluster: c}
+	s := &snapshot{now: r.now(), clusterName: req.Name, cluster: c, rolesOnly: r.rolesOnly}
 	if s.subjects, err = r.subjects(ctx, req.NamespacedName, c); err != nil {
 		return ctrl.Result{}, err
 	}
-	if len(s.subjects) == 0 && (c == nil || c.Status.ManagedRolesStatus == nil) {
+	if len(s.subjects) == 0 && (c == nil || (c.Status.ManagedRolesStatus == nil && len(c.Status.Accounts) == 0)) {
 		r.memories.Delete(req.NamespacedName)
 		return ctrl.Result{}, nil
 	}
@@ -75,7 +77,7 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 func (r *reconciler) memory(cluster types.NamespacedName) *memory {
 	m, ok := r.memories.Get(cluster)
 	if !ok {
-		m = &memory{attempts: map[id]attempt{}}
+		m = &memory{attempts: map[id]attempt{}, lockAfter: map[listing]time.Time{}}
 		r.memories.Put(cluster, m)
 	}
 	return m

@@ -18,7 +18,7 @@ func TestConvergedUsersCauseNoWritesAndAreSentOnlyForAReason(t *testing.T) {
 	for i := range n {
 		w.user(fmt.Sprint("u", i), "", "")
 	}
-	w.costs("creation", n, 2*n) // a status and an event each
+	w.costs("creation", n, 2*n+1) // a status and an event each, and the Cluster's list
 	w.setStatus(func(s *api.ClusterStatus) { s.ReadyInstances = 3 })
 	w.costs("another status", 0, 0)
 	if wait := w.pass().RequeueAfter; wait != driftInterval {

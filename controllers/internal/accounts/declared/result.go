@@ -26,6 +26,8 @@ type result struct {
 	reason, message string
 	// transient is set if the failure says nothing about whether the server matches the subject.
 	transient bool
+	// needsPassword is set if an account that was to be adopted needs a generated Secret after all. The next pass makes it.
+	needsPassword bool
 	// versions has the resourceVersion of the Secret of each account that was applied, by name@host. It is empty for a
 	// dropped account. Accounts that are not listed keep their status.
 	versions map[string]string
@@ -37,10 +39,10 @@ func failure(reason, format string, args ...any) *result {
 
 func (r *result) applied() bool { return r != nil && r.reason == api.ReasonApplied }
 
-// waiting reports whether the subject only waits for its Cluster, which is not worth an event.
+// waiting reports whether the subject only waits for its Cluster or the next pass, which is not worth an event.
 func (r *result) waiting() bool {
 	return r.reason == api.ReasonNoPrimary || r.reason == api.ReasonHibernated || r.reason == api.ReasonAccountClusterNotFound ||
-		r.reason == api.ReasonClusterReadOnly
+		r.reason == api.ReasonClusterReadOnly || r.needsPassword
 }
 
 // attempt is the last request for a subject.
@@ -52,6 +54,8 @@ type attempt struct {
 	boot       string
 	at         time.Time
 	result     result
+	// transient is that of the answer, even if result is an earlier success.
+	transient bool
 	// retry is the delay before the next attempt; 0 after a success.
 	retry time.Duration
 }
@@ -80,7 +84,7 @@ func record(last attempt, st *step, got result, now time.Time) attempt {
 		return a
 	}
 	limit := driftInterval
-	if got.transient {
+	if a.transient = got.transient; got.transient {
 		limit = longestTransientRetry
 		if st.result.applied() {
 			a.result = *st.result
@@ -106,7 +110,9 @@ func interpret(st *step, answer protocol.DeclarationResult, versions map[string]
 	for n, item := range answer.Accounts {
 		if item.Outcome == protocol.ItemApplied {
 			name := grants.AccountName(st.request.Accounts[n].Name, st.request.Accounts[n].Host)
-			r.versions[name] = versions[name]
+			if r.versions[name] = versions[name]; item.KeptPassword {
+				r.versions[name] = ""
+			}
 		}
 	}
 	var problems []string
@@ -118,6 +124,7 @@ func interpret(st *step, answer protocol.DeclarationResult, versions map[string]
 		if item.Outcome == protocol.ItemApplied && item.Unusable == "" || item.Outcome == protocol.ItemConflict && st.deleting() {
 			continue
 		}
+		r.needsPassword = r.needsPassword || item.Outcome == protocol.ItemNeedsPassword
 		if r.applied() || r.transient {
 			r.reason, r.transient = reasonOf(item.Outcome), item.Outcome == protocol.ItemBusy
 		}
@@ -133,6 +140,8 @@ func reasonOf(outcome protocol.ItemOutcome) string {
 		return api.ReasonAccountUnusable
 	case protocol.ItemConflict:
 		return api.ReasonUserConflict
+	case protocol.ItemNeedsPassword:
+		return api.ReasonSecretMissing
 	case protocol.ItemInvalid:
 		return api.ReasonInvalid
 	default:

@@ -86,7 +86,7 @@ func TestARoleDoesNotUseTheSecretOfAnotherCluster(t *testing.T) {
 	w := newWorld(t)
 	w.create("c1-b-root", &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{api.LabelCluster: "c1-b"}}})
 	w.setRoles(api.ManagedRole{Name: "b-root"})
-	w.costs("a foreign Secret", 0, 2)
+	w.costs("a foreign Secret", 0, 3)
 	w.roleShows("b-root", "belongs to another Cluster")
 }
 

@@ -54,7 +54,9 @@ func (p *pass) withPasswords(ctx context.Context, st *step) (filled, error) {
 		if p.snapshot.endsRotation(st.declaration.Accounts[n].Name, secret) {
 			f.rotating[secret.Name] = secret
 		}
-		f.declaration.Accounts[n].Password, f.versions[st.account(n)] = protocol.Password(value), secret.ResourceVersion
+		account := &f.declaration.Accounts[n]
+		account.KeepPassword = st.mayKeep(n) && generatedFor(p.snapshot.cluster, account.Name, secret)
+		account.Password, f.versions[st.account(n)] = protocol.Password(value), secret.ResourceVersion
 	}
 	return f, nil
 }

@@ -26,7 +26,8 @@ type subject struct {
 	id
 	// object is nil for a role.
 	object client.Object
-	// declaration has no passwords. passwords selects one for each of its accounts, and is zero for an absent account.
+	// declaration has no passwords. passwords selects one for each of its accounts, and is zero for an absent account
+	// and for one that keeps its password.
 	declaration         protocol.Declaration
 	passwords           []password
 	absent              []absentAccount
@@ -57,6 +58,8 @@ type stored struct {
 	reason  string
 	// versions has the resourceVersion of each account's applied Secret, by name@host.
 	versions map[string]string
+	// keepsPassword is set if one of the accounts has kept its password, and so has no Secret.
+	keepsPassword bool
 }
 
 func (s *subject) deleting() bool { return s.object != nil && s.object.GetDeletionTimestamp() != nil }

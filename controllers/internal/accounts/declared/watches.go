@@ -70,7 +70,7 @@ func (r *reconciler) watchObjects(ctx context.Context, b *register.Builder, secr
 // relevantStatus is what a pass reads of a Cluster's status.
 func relevantStatus(s *api.ClusterStatus) any {
 	hibernated := (&api.Cluster{Status: *s}).Hibernated()
-	return []any{s.CurrentPrimary, s.CurrentPrimaryGeneration, s.PendingTransition() != nil, hibernated, s.ReadOnly(), s.ManagedRolesStatus}
+	return []any{s.CurrentPrimary, s.CurrentPrimaryGeneration, s.PendingTransition() != nil, hibernated, s.ReadOnly(), s.ManagedRolesStatus, s.Accounts}
 }
 
 // clustersUsing finds the Clusters of the Databases and DatabaseUsers that use a Secret.

@@ -43,14 +43,17 @@ type server struct {
 	onRequest func()
 }
 
-type account struct{ owner, password string }
+type account struct {
+	owner, password string
+	locked, kept    bool
+}
 
 func newServer() *server {
 	return &server{report: primaryReport(1), schemas: map[string]bool{}, accounts: map[string]account{}, onRequest: func() {}}
 }
 
 func primaryReport(generation int64) *protocol.Report {
-	return &protocol.Report{MySQL: &protocol.MySQL{}, Role: protocol.Role{Generation: generation}, Capabilities: protocol.Capabilities()}
+	return &protocol.Report{MySQL: &protocol.MySQL{}, Role: protocol.Role{Generation: generation}, Capabilities: protocol.Capabilities(), Protocol: protocol.Version}
 }
 
 func (s *server) Report(types.NamespacedName, string) (protocol.Report, time.Duration, bool) {
@@ -80,7 +83,12 @@ func (s *server) Declare(_ context.Context, _ types.NamespacedName, _ string, d 
 		now, exists := s.accounts[item.Name]
 		item.Unusable = s.unusable
 		inherits := d.Inherit && !a.Absent && now.owner != "" && !slices.ContainsFunc(d.Rivals, func(o protocol.Owner) bool { return o.String() == now.owner })
-		switch want := (account{d.Owner.String(), string(a.Password)}); {
+		keeps := a.KeepPassword && exists && now.password != string(a.Password) && (now.owner == "" || now.kept)
+		switch want := (account{owner: d.Owner.String(), password: string(a.Password)}); {
+		case a.Removed && now.owner == want.owner:
+			now.locked = true
+			s.accounts[item.Name], item.Changes = now, []string{"locked the account"}
+		case a.Removed:
 		case exists && now.owner != want.owner && !d.Adopt && !inherits:
 			item.Outcome, item.Message = protocol.ItemConflict, "belongs to another owner"
 		case a.Absent:
@@ -88,10 +96,22 @@ func (s *server) Declare(_ context.Context, _ types.NamespacedName, _ string, d 
 			if exists {
 				item.Changes = []string{"dropped the account"}
 			}
+		case keeps:
+			s.accounts[item.Name], item.KeptPassword = account{owner: want.owner, password: now.password, kept: true}, true
+		case a.Password == "":
+			item.Outcome = protocol.ItemNeedsPassword
 		case a.Password == "weak":
 			item.Outcome, item.Message = protocol.ItemFailed, "error 1819"
 		case now != want:
 			s.accounts[item.Name], item.Changes = want, []string{"set the password"}
+		}
+		for name, other := range s.accounts {
+			if host, ok := strings.CutPrefix(name, a.Name+"@"); ok && other.locked && a.Password != "" && grants.HostIncludes(a.Host, host) {
+				item.FormerHosts = append(item.FormerHosts, host)
+			}
+		}
+		for _, host := range slices.Concat(a.FormerHosts, item.FormerHosts) {
+			s.accounts[grants.AccountName(a.Name, host)] = s.accounts[item.Name]
 		}
 		out.Accounts = append(out.Accounts, item)
 	}

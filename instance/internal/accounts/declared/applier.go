@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -53,7 +54,7 @@ type Applier struct {
 	specified atomic.Bool
 }
 
-// New returns an Applier. Old passwords are discarded only while Run runs.
+// New returns an Applier. Old passwords are discarded, and sessions ended, only while Run runs.
 func New(o Options) *Applier {
 	o.StuckAfter = cmp.Or(o.StuckAfter, 4*time.Second)
 	if o.WantsPartialRevokes == nil {
@@ -83,8 +84,7 @@ func (a *Applier) Apply(ctx context.Context, d protocol.Declaration) (protocol.D
 	}
 	seen := map[grantsql.Name]bool{}
 	for _, account := range d.Accounts {
-		var changes []string
-		var unusable string
+		var done outcome
 		want, err := server.Want(rules, account)
 		if err == nil && seen[want.Name] {
 			err = &plan.Refusal{Outcome: protocol.ItemInvalid, Message: "the account is declared twice: remove one"}
@@ -92,16 +92,42 @@ func (a *Applier) Apply(ctx context.Context, d protocol.Declaration) (protocol.D
 		if err == nil {
 			seen[want.Name] = true
 			want.Owner, want.Adopt, want.Inherit, want.Rivals, want.Grace = d.Owner.String(), d.Adopt, d.Inherit, d.Rivals, d.GracePeriod
-			changes, err = a.applyWithCompanions(ctx, d.Generation, server, want, account.Host)
+			done, err = a.applyDeclared(ctx, d.Generation, server, want, account)
 		}
-		if err == nil {
-			unusable, err = a.unusable(ctx, want)
-		}
-		item := a.result(d.Owner, grants.AccountName(account.Name, account.Host), changes, err)
-		item.Unusable = unusable
+		item := a.result(d.Owner, grants.AccountName(account.Name, account.Host), done.changes, err)
+		item.Unusable, item.KeptPassword, item.FormerHosts = done.unusable, done.keptPassword, done.formerHosts
 		result.Accounts = append(result.Accounts, item)
 	}
 	return result, nil
+}
+
+// outcome is what applying one declared account has done. See protocol.ItemResult.
+type outcome struct {
+	changes, formerHosts []string
+	unusable             string
+	keptPassword         bool
+}
+
+// applyDeclared applies an account, its companions and the copies at its former hosts.
+func (a *Applier) applyDeclared(ctx context.Context, generation int64, server plan.Server, want plan.Want, d protocol.DeclaredAccount) (o outcome, err error) {
+	if o.changes, err = a.applyWithCompanions(ctx, generation, server, want, d.Host); err != nil || want.Absent || want.Removed {
+		return o, err
+	}
+	have, err := a.readAccount(ctx, want.Name, string(want.Password))
+	if err != nil {
+		return o, err
+	}
+	if o.unusable, o.keptPassword = want.Unusable(have), want.Keeps(have); o.keptPassword {
+		return o, nil
+	}
+	all, err := a.readOwned(ctx)
+	if err != nil {
+		return o, err
+	}
+	o.formerHosts = all.shadowing(want.Name)
+	more, err := a.applyAtFormerHosts(ctx, generation, server, want, slices.Concat(d.FormerHosts, o.formerHosts))
+	o.changes = append(o.changes, more...)
+	return o, err
 }
 
 func (a *Applier) mayWrite(generation int64) error {
@@ -145,7 +171,7 @@ func (a *Applier) applySchema(ctx context.Context, generation int64, server plan
 func (a *Applier) applyAccount(ctx context.Context, generation int64, server plan.Server, want plan.Want) ([]string, error) {
 	return a.converge(ctx, generation, func(ctx context.Context) (any, []plan.Step, error) {
 		have, err := a.readAccount(ctx, want.Name, string(want.Password))
-		if err == nil && have.Exists && !want.Absent {
+		if err == nil && have.Exists && !want.Absent && !want.Removed {
 			have.Shown, err = a.readGrants(ctx, want.Name)
 		}
 		if err != nil {

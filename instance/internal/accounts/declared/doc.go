@@ -8,6 +8,7 @@
 //   - Statements about root and the internal accounts are marked, so that a MySQL replica cluster skips them.
 //   - An account's owner and its old password's deadline are stored in the server and replicate. The package keeps
 //     nothing in memory that a failover or a restart would need.
+//   - Each instance ends the sessions of a removed or dropped account once that change has replicated to it.
 //   - Passwords are verified against the server's own hashes. They appear in no error, result or log line.
 //
 // An account statement keeps the grant tables locked while it waits for its semi-sync acknowledgement. On MySQL that

@@ -21,10 +21,11 @@ const (
 )
 
 // Run discards old passwords at their deadlines whenever the instance is the writable primary, until ctx ends. It
-// also adapts grants to partial_revokes.
+// also adapts grants to partial_revokes, and in any role ends the sessions of removed accounts.
 func (a *Applier) Run(ctx context.Context) error {
 	var following sync.WaitGroup
 	defer following.Wait()
+	following.Go(func() { a.endRemovedSessions(ctx) })
 	if a.d.PartialRevokes {
 		following.Go(func() { a.followPartialRevokes(ctx) })
 	}

@@ -13,7 +13,7 @@ import (
 
 // applyWithCompanions applies a declared account and those that it implies.
 func (a *Applier) applyWithCompanions(ctx context.Context, generation int64, server plan.Server, want plan.Want, host string) ([]string, error) {
-	have, err := a.readAccount(ctx, want.Name, "")
+	have, err := a.readAccount(ctx, want.Name, string(want.Password))
 	if err != nil {
 		return nil, err
 	}
@@ -41,16 +41,38 @@ func (a *Applier) applyWithCompanions(ctx context.Context, generation int64, ser
 			}
 			changes = append(changes, change)
 		}
-		if err != nil && (!companion || !isConflict(err)) {
+		if err != nil && (!companion || !refused(err, protocol.ItemConflict, protocol.ItemNeedsPassword)) {
 			return changes, err
 		}
 	}
 	return changes, nil
 }
 
-func isConflict(err error) bool {
+// applyAtFormerHosts makes the accounts that exist at these hosts copies of a declared one.
+func (a *Applier) applyAtFormerHosts(ctx context.Context, generation int64, server plan.Server, want plan.Want, hosts []string) ([]string, error) {
+	var changes []string
+	for _, host := range hosts {
+		former := server.AtFormerHost(want, host)
+		if exists, err := a.exists(ctx, former.Name); err != nil {
+			return changes, err
+		} else if !exists {
+			continue
+		}
+		done, err := a.applyWithCompanions(ctx, generation, server, former, former.Name.Host)
+		for _, change := range done {
+			changes = append(changes, change+" (former host "+host+")")
+		}
+		if err != nil && !refused(err, protocol.ItemConflict) {
+			return changes, err
+		}
+	}
+	return changes, nil
+}
+
+// refused reports whether err is a Refusal with one of the outcomes.
+func refused(err error, outcomes ...protocol.ItemOutcome) bool {
 	refusal, ok := errors.AsType[*plan.Refusal](err)
-	return ok && refusal.Outcome == protocol.ItemConflict
+	return ok && slices.Contains(outcomes, refusal.Outcome)
 }
 
 // wouldDivert reports whether creating an account would take clients from the one with the same name at any host.
@@ -64,13 +86,4 @@ func (a *Applier) wouldDivert(ctx context.Context, n grantsql.Name) (bool, error
 func (a *Applier) exists(ctx context.Context, n grantsql.Name) (bool, error) {
 	rows, err := a.rows(ctx, "the account", a.d.ReadAccount(n))
 	return len(rows) > 0, err
-}
-
-// unusable returns why an account that was just applied cannot log in; empty if it can.
-func (a *Applier) unusable(ctx context.Context, want plan.Want) (string, error) {
-	have, err := a.readAccount(ctx, want.Name, string(want.Password))
-	if err != nil {
-		return "", err
-	}
-	return want.Unusable(have), nil
 }

@@ -37,7 +37,7 @@ func (d *Declared) Remember(declaration protocol.Declaration, result protocol.De
 		name, login := grants.AccountName(a.Name, a.Host), Login{a.Name, a.Password}
 		switch known := d.byAccount[name].current; {
 		case item.Outcome != protocol.ItemApplied:
-		case a.Absent:
+		case a.Absent, a.Removed, item.KeptPassword:
 			delete(d.byAccount, name)
 		case login != known:
 			d.byAccount[name] = rotated{current: login, previous: cmp.Or(known, login)}

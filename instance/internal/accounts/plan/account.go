@@ -40,17 +40,23 @@ func step(change string, sql ...string) []Step { return []Step{{Change: change, 
 
 // Next returns the next steps for an account, or none if it matches. The error is a Refusal.
 func (s Server) Next(want Want, have Have, now time.Time) ([]Step, error) {
+	if want.Removed {
+		return s.remove(want, have), nil
+	}
 	if want.Absent && have.Mark.Owner == loopbackOwner && want.Owner != loopbackOwner {
 		return nil, nil
 	}
 	if have.Exists && !want.mayChange(have.Mark.Owner) {
-		return nil, conflict(have.Mark.Owner)
+		return nil, conflict(have.Mark.Owner, want)
 	}
 	if want.Absent {
 		return s.drop(want, have), nil
 	}
 	if !have.Exists && want.Unmatchable != "" {
 		return nil, invalid("host: %s", want.Unmatchable)
+	}
+	if want.Password == "" && !want.Keeps(have) {
+		return nil, &Refusal{protocol.ItemNeedsPassword, "the account has no password to keep: waiting for a generated one"}
 	}
 	if !have.Exists {
 		a := grantsql.Annotation{Comment: want.Comment, Mark: grantsql.Mark{Owner: want.Owner, Incomplete: true}}
@@ -76,12 +82,39 @@ func (w Want) mayChange(owner string) bool {
 	return w.Inherit && !w.Absent && ofObject && !slices.Contains(w.Rivals, protocol.Owner{Kind: kind, Name: name})
 }
 
-func conflict(owner string) error {
+// Keeps reports whether an account keeps a password other than the wanted one. A managed role adopts without being
+// told to, so it keeps only the password of an account that nothing has managed.
+func (w Want) Keeps(have Have) bool {
+	if !w.KeepPassword || !have.Exists || have.PasswordMatches {
+		return false
+	}
+	owner := have.Mark.Owner
+	annotated := w.Adopt && !strings.HasPrefix(w.Owner, protocol.OwnerCluster+"/")
+	copyOfKept := w.Owner == loopbackOwner && w.Password == ""
+	return have.Mark.KeptPassword || owner == "" || (annotated && owner != w.Owner) || copyOfKept
+}
+
+// remove returns the steps that lock an account of want's owner. The mark comes first, so that a declaration can always
+// undo the lock.
+func (s Server) remove(want Want, have Have) []Step {
+	if !have.Exists || have.Mark.Owner != want.Owner || (have.Locked && have.Mark.Removed) {
+		return nil
+	}
+	a := have.Annotation
+	a.Mark.Removed, a.Mark.Incomplete = true, true
+	return step("locked the account", append(s.Dialect.Annotate(want.Name, a), grantsql.Lock(want.Name))...)
+}
+
+func conflict(owner string, want Want) error {
 	fact := "the account already exists, and no object manages it"
 	if owner != "" {
 		fact = fmt.Sprintf("the account belongs to %.300q", owner)
 	}
-	return &Refusal{protocol.ItemConflict, fact + ": to take it over, set the annotation " + api.AnnotationAdopt + `: "true"`}
+	remedy := ": to take it over and replace its grants, set the annotation " + api.AnnotationAdopt + `: "true"`
+	if !want.Absent && !want.KeepPassword {
+		remedy += ". That also replaces its password, unless you remove passwordSecret first"
+	}
+	return &Refusal{protocol.ItemConflict, fact + remedy}
 }
 
 func (s Server) drop(want Want, have Have) []Step {
@@ -114,9 +147,9 @@ func (p planner) fingerprint() string {
 	return fmt.Sprintf("%x", sum[:2])
 }
 
-// password gives no grace period to a password that was set by hand.
+// password gives no grace period to a password that was set by hand, or to that of a removed account.
 func (p planner) password() []Step {
-	if p.have.PasswordMatches {
+	if p.have.PasswordMatches || p.want.Keeps(p.have) {
 		return nil
 	}
 	n, password, current := p.want.Name, string(p.want.Password), p.have.Current
@@ -124,7 +157,7 @@ func (p planner) password() []Step {
 		return step("restored the password", p.Dialect.SetPassword(n, password, current, nil)...)
 	}
 	var retain *grantsql.Annotation
-	if p.want.Grace > 0 {
+	if p.want.Grace > 0 && !p.have.Mark.Removed {
 		retain = &p.have.Annotation
 		retain.Mark.DiscardAt = Deadline(p.now, p.want.Grace)
 	}
@@ -132,7 +165,7 @@ func (p planner) password() []Step {
 }
 
 func (p planner) oldPassword() []Step {
-	if len(p.have.Old) == 0 || p.want.Grace > 0 && p.have.Mark.DiscardAt > p.now.Unix() {
+	if len(p.have.Old) == 0 || p.want.Keeps(p.have) || p.want.Grace > 0 && p.have.Mark.DiscardAt > p.now.Unix() {
 		return nil
 	}
 	return step("discarded the old password", p.Dialect.DiscardOld(p.want.Name, p.have.Current))
@@ -158,6 +191,9 @@ func (p planner) unlock() []Step {
 // annotate also brings the deadline forward if the grace period was shortened.
 func (p planner) annotate() []Step {
 	a := grantsql.Annotation{Comment: p.want.Comment, Mark: grantsql.Mark{Owner: p.want.Owner, Fingerprint: p.fingerprint()}}
+	if p.want.Keeps(p.have) {
+		a.Mark.KeptPassword, a.Mark.Fingerprint = true, ""
+	}
 	if len(p.have.Old) > 0 {
 		a.Mark.DiscardAt = min(p.have.Mark.DiscardAt, Deadline(p.now, p.want.Grace))
 	}

@@ -81,19 +81,31 @@ func unmatchableNetwork(host string) string {
 // locked while a user has locked the original. An account whose host was rewritten is dropped under the declared
 // spelling, which older managers created.
 func (w Want) Companions(declaredHost string, have Have) []Want {
+	if w.Removed && have.Mark.Owner != w.Owner {
+		return nil
+	}
 	var out []Want
 	if host := grants.Host(declaredHost); host != w.Name.Host {
-		out = append(out, Want{Name: grantsql.Name{User: w.Name.User, Host: host}, Absent: true, Owner: w.Owner})
+		out = append(out, Want{Name: grantsql.Name{User: w.Name.User, Host: host}, Absent: true, Removed: w.Removed, Owner: w.Owner})
 	}
 	if w.Name.Host == Localhost {
 		for _, host := range []string{"127.0.0.1", "::1"} {
 			loopback := w
 			loopback.Name.Host, loopback.Owner, loopback.Adopt, loopback.Inherit = host, loopbackOwner, false, false
 			loopback.Lock, loopback.Unlock = have.Locked && !have.Mark.Incomplete, true
+			if w.Keeps(have) {
+				loopback.Password = ""
+			}
 			out = append(out, loopback)
 		}
 	}
 	return out
+}
+
+// AtFormerHost returns the copy of an account for one of its protocol.DeclaredAccount.FormerHosts.
+func (s Server) AtFormerHost(w Want, host string) Want {
+	w.Name.Host, w.Adopt, w.KeepPassword = s.host(host), false, false
+	return w
 }
 
 // Unusable returns why an account that matches its declaration cannot log in; empty if it can.

@@ -53,6 +53,8 @@ type Want struct {
 	Grants, Revokes grants.Set
 	// Unmatchable is why no client can match the host; empty if one can.
 	Unmatchable string
+	// Removed and KeepPassword are as in protocol.DeclaredAccount.
+	Removed, KeepPassword bool
 
 	Owner string
 	Adopt bool
@@ -73,11 +75,12 @@ func (s Server) Want(rules grants.Rules, a protocol.DeclaredAccount) (Want, erro
 	if len(problems) > 0 {
 		return Want{}, invalid("%v", problems[0])
 	}
-	w := Want{Name: grantsql.Name{User: a.Name, Host: s.host(a.Host)}, Absent: a.Absent}
-	if a.Absent {
+	w := Want{Name: grantsql.Name{User: a.Name, Host: s.host(a.Host)}, Absent: a.Absent, Removed: a.Removed, KeepPassword: a.KeepPassword}
+	if a.Absent || a.Removed {
 		return w, nil
 	}
-	if err := grants.CheckPassword(string(a.Password)); err != nil {
+	omitted := a.KeepPassword && a.Password == ""
+	if err := grants.CheckPassword(string(a.Password)); err != nil && !omitted {
 		return Want{}, invalid("the password %v", err)
 	}
 	if err := s.supports(declared); err != nil {
