@@ -56,7 +56,7 @@ func (e *Exposure) add(list *field.Path, a protocol.DeclaredAccount, hasDefaultT
 			e.Implicit = append(e.Implicit, err)
 		case grants.ExposesHashes(g) && !slices.ContainsFunc(a.Revokes, hidesHashes):
 			e.Warnings = append(e.Warnings, fmt.Sprintf("%s: %s includes the schema mysql, so %s can read every account's password hash. "+
-				`Name each schema instead, as in "on": "app.*"`, path, g.On, a.Name))
+				`Unless it copies the whole server, name each schema, as in "on": "app.*"`, path, g.On, a.Name))
 		}
 	}
 }

@@ -101,7 +101,8 @@ func TestNextStatements(t *testing.T) {
 		},
 		"rotated": {
 			change: func(s *situation) { s.have.PasswordMatches, s.grace = false, time.Minute },
-			want:   []string{`RETAIN CURRENT PASSWORD ATTRIBUTE '{"comment":"","cnmsql":{"owner":"me","incomplete":false,"fingerprint":"` + fingerprint + `","discardAt":1061}}'`},
+			want: []string{`RETAIN CURRENT PASSWORD ATTRIBUTE '{"comment":"","cnmsql":{"owner":"me","incomplete":false,` +
+				`"removed":false,"keptPassword":false,"fingerprint":"` + fingerprint + `","discardAt":1061}}'`},
 		},
 		"in the grace period":    {change: func(s *situation) { old(s, 1001, time.Minute) }},
 		"after the grace period": {change: func(s *situation) { old(s, 1000, time.Minute) }, want: []string{"DISCARD OLD"}},
