@@ -41,10 +41,10 @@ type MySQLConfiguration struct {
 	Components []string `json:"components,omitempty"`
 
 	// LoadTimeZones adds the IANA time zones that the server's time zone tables lack, so that names such as
-	// Europe/Berlin work in SQL. It needs no restart. A named default_time_zone in parameters implies it. Turning it off
-	// removes nothing. Default: false.
+	// Europe/Berlin work in SQL. It needs no restart. If unset, each primary adds them once. If true, it also adds
+	// those that go missing later. False adds none, unless default_time_zone is a name, and removes nothing.
 	// +optional
-	LoadTimeZones bool `json:"loadTimeZones,omitempty"`
+	LoadTimeZones *bool `json:"loadTimeZones,omitempty"`
 
 	// SemiSync configures semi-synchronous replication.
 	// +optional
@@ -194,3 +194,6 @@ type ReplicationMode string
 
 // ReplicationAsync is GTID replication from one primary.
 const ReplicationAsync ReplicationMode = "async"
+
+// LoadsTimeZones reports whether the time zone tables are filled, which is the default.
+func (m *MySQLConfiguration) LoadsTimeZones() bool { return m.LoadTimeZones == nil || *m.LoadTimeZones }

@@ -19,7 +19,7 @@ func (c *Cluster) expandProfile() {
 	if s.Profile != ProfileProduction {
 		return
 	}
-	s.MySQL.LoadTimeZones = true
+	s.MySQL.LoadTimeZones = new(true)
 	orDefault(&s.PasswordGracePeriod, &metav1.Duration{Duration: 15 * time.Minute})
 	c.productionPods()
 	// Two instances keep the default semi-sync, because blocking commits would stop writes whenever one restarts.

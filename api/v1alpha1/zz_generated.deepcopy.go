@@ -2864,6 +2864,11 @@ func (in *MySQLConfiguration) DeepCopyInto(out *MySQLConfiguration) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.LoadTimeZones != nil {
+		in, out := &in.LoadTimeZones, &out.LoadTimeZones
+		*out = new(bool)
+		**out = **in
+	}
 	if in.SemiSync != nil {
 		in, out := &in.SemiSync, &out.SemiSync
 		*out = new(SemiSyncConfiguration)

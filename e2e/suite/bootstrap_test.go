@@ -86,7 +86,7 @@ func checkNewCluster(t *testing.T, e *framework.Environment, key client.ObjectKe
 	}
 }
 
-// Every instance has its own server_id and server_uuid, and only the primary is writable.
+// Every instance has its own server_id and server_uuid and the named time zones, and only the primary is writable.
 func TestReplicasAreReadOnlyWithUniqueIdentities(t *testing.T) {
 	quick(featureCluster).require(t)
 	e, key := shared(t)
@@ -111,6 +111,11 @@ func TestReplicasAreReadOnlyWithUniqueIdentities(t *testing.T) {
 		}
 		if readOnly == (name == c.Status.CurrentPrimary) {
 			t.Errorf("%s: %s is %t; the primary is %s", name, tested.ReadOnly, readOnly, c.Status.CurrentPrimary)
+		}
+		var berlin string
+		must(t, server.QueryRowContext(t.Context(), "SELECT CONVERT_TZ('2026-07-01 12:00:00', 'UTC', 'Europe/Berlin')").Scan(&berlin))
+		if berlin != "2026-07-01 14:00:00" {
+			t.Errorf("%s converts noon UTC to %s in Berlin, want 14:00", name, berlin)
 		}
 		must(t, server.Close())
 	}

@@ -26,7 +26,7 @@ func (g *testGroup) migratesItsSchema() {
 
 	g.api.Change(func(o *api.Cluster) {
 		setParameter(o, "sql_require_primary_key", "OFF")
-		o.Spec.MySQL.LoadTimeZones = true
+		o.Spec.MySQL.LoadTimeZones = new(true)
 	})
 	is.Eventually(g.primary.variable, groupTimeout).WithArguments("sql_require_primary_key").Should(Equal("OFF"))
 	g.must(asApp("CREATE TABLE app.migrated (id INT)"))

@@ -56,11 +56,43 @@ func TestANewClusterHasItsNamedTimeZoneFromTheFirstStatement(t *testing.T) {
 	}
 }
 
+func TestANewClusterConvertsTimeZonesByDefault(t *testing.T) {
+	t.Parallel()
+	primary := newCluster(t, false).bootstrap()
+	NewWithT(t).Expect(primary.column("SELECT CONVERT_TZ('2026-07-01 12:00:00', 'UTC', 'Europe/Berlin')")).To(ConsistOf("2026-07-01 14:00:00"))
+}
+
+func TestTheDefaultAddsTimeZonesOnceAndKeepsTheUsers(t *testing.T) {
+	mysqltest.Extended(t)
+	t.Parallel()
+	c, g := newCluster(t, false), NewWithT(t)
+	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.LoadTimeZones = new(false) })
+	primary := c.bootstrap()
+	replica := c.addReplica()
+	pid := primary.supervisor.State().Pid
+	primary.asRoot("INSERT INTO mysql.time_zone VALUES (1, 'N')")
+	primary.asRoot("INSERT INTO mysql.time_zone_transition_type VALUES (1, 0, 60, 0, 'OWN')")
+	primary.asRoot("INSERT INTO mysql.time_zone_name VALUES ('Africa/Lome', 1)")
+
+	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.LoadTimeZones = nil })
+	for _, m := range []*member{primary, replica} {
+		m.awaitTimeZones()
+		g.Expect(m.column("SELECT CONVERT_TZ('2026-07-01 12:00:00', '+00:00', 'Africa/Lome')")).To(ConsistOf("2026-07-01 12:01:00"), m.Instance)
+	}
+	g.Expect(primary.supervisor.State().Pid).To(Equal(pid))
+
+	// The output of mysql_tzinfo_to_sql begins like this.
+	primary.asRoot("TRUNCATE mysql.time_zone_name")
+	g.Consistently(primary.column, 5*time.Second, 200*time.Millisecond).WithArguments("SELECT Name FROM mysql.time_zone_name").Should(BeEmpty())
+}
+
 func TestTimeZonesAreLoadedIntoARunningCluster(t *testing.T) {
 	mysqltest.Extended(t)
 	t.Parallel()
 	c, g := newCluster(t, false), NewWithT(t)
-	c.api.Change(func(o *api.Cluster) { o.Spec.PrimaryUpdateStrategy = api.UpdateUnsupervised })
+	c.api.Change(func(o *api.Cluster) {
+		o.Spec.PrimaryUpdateStrategy, o.Spec.MySQL.LoadTimeZones = api.UpdateUnsupervised, new(false)
+	})
 	primary := c.bootstrap()
 	replica := c.addReplica()
 	pids := []int{primary.supervisor.State().Pid, replica.supervisor.State().Pid}
@@ -78,11 +110,11 @@ func TestTimeZonesAreLoadedIntoARunningCluster(t *testing.T) {
 
 	// Emptying the names is how the manual updates the rules.
 	primary.asRoot("TRUNCATE mysql.time_zone_name")
-	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.LoadTimeZones = true })
+	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.LoadTimeZones = new(true) })
 	primary.awaitTimeZones()
 
 	// A server that starts before it has its zone reports that, and applies the zone when it arrives.
-	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.LoadTimeZones = false })
+	c.api.Change(func(o *api.Cluster) { o.Spec.MySQL.LoadTimeZones = new(false) })
 	g.Eventually(primary.configuration.TimeZoneIntent).Should(HaveField("Load", BeFalse()))
 	primary.asRoot("TRUNCATE mysql.time_zone_name")
 	executed := primary.commit()

@@ -73,7 +73,7 @@ func TestExpandPrintsTheProfileAsFields(t *testing.T) {
 	stored.Spec.Profile = api.ProfileProduction
 	w, c := newWorld(t, stored), &api.Cluster{}
 	out, err := w.call("cluster", "expand")
-	if err != nil || yaml.UnmarshalStrict([]byte(out), c) != nil || c.Spec.Profile != "" || !c.FencesByAcknowledgements() || !c.Spec.MySQL.LoadTimeZones {
+	if err != nil || yaml.UnmarshalStrict([]byte(out), c) != nil || c.Spec.Profile != "" || !c.FencesByAcknowledgements() || !c.Spec.MySQL.LoadsTimeZones() {
 		t.Errorf("%v:\n%s", err, out)
 	}
 }

@@ -42,7 +42,7 @@ func decide(c *api.Cluster, servers []server) []metav1.Condition {
 		}
 	}
 	conditions := []metav1.Condition{
-		condition(api.ConditionSettingsInEffect, variables, "no server deviates from the configuration that it was started with"),
+		condition(api.ConditionSettingsInEffect, variables, inEffect(c)),
 		condition(api.ConditionExtensionsReady, extensions, "the instances have the same plugins and components"),
 	}
 	// The instance that has a problem may be the one that is not reporting.
@@ -53,6 +53,15 @@ func decide(c *api.Cluster, servers []server) []metav1.Condition {
 		}
 	}
 	return conditions
+}
+
+// inEffect returns the message of SettingsInEffect while no server deviates.
+func inEffect(c *api.Cluster) string {
+	const message = "no server deviates from the configuration that it was started with"
+	if c.ManagersOutdated() && c.Spec.MySQL.LoadTimeZones == nil {
+		return message + "; outdated instance managers load no time zones by default: set spec.mysql.loadTimeZones: true, or restart the Cluster"
+	}
+	return message
 }
 
 func describe(d protocol.Deviation) (reason, text string) {

@@ -30,6 +30,15 @@ func cluster() *api.Cluster {
 	return c
 }
 
+func TestTheStatusSaysThatOutdatedManagersLoadNoTimeZones(t *testing.T) {
+	c, g := cluster(), NewWithT(t)
+	c.Status.EstablishedAt = new(metav1.Now())
+	message := func() string { return decide(c, []server{{name: "c-1"}})[0].Message }
+	g.Expect(message()).To(ContainSubstring("set spec.mysql.loadTimeZones: true"))
+	c.Status.ManagerProtocol = api.ProtocolSafeDefaults
+	g.Expect(message()).NotTo(ContainSubstring("time zones"))
+}
+
 func TestEachProblemIsReportedWithItsInstancesAndRemedy(t *testing.T) {
 	socket := []string{"auth_socket"}
 	deviate := func(d protocol.Deviation) func(*api.Cluster, []server) {

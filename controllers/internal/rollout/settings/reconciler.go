@@ -45,7 +45,7 @@ type reconciler struct {
 // SetupWithManager registers the reconciler.
 func SetupWithManager(mgr ctrl.Manager, o Options) error {
 	r := &reconciler{client: mgr.GetClient(), events: mgr.GetEventRecorder(Manager), instances: o.Instances}
-	topology := func(s *api.ClusterStatus) any { return []any{s.CurrentPrimary, s.InstanceNames} }
+	topology := func(s *api.ClusterStatus) any { return []any{s.CurrentPrimary, s.InstanceNames, s.ManagerProtocol} }
 	return register.Controller(mgr, "settings", o.MaxConcurrentReconciles).
 		For(&api.Cluster{}, scope.Changed(topology)).
 		Reports(o.Changes).

@@ -43,7 +43,9 @@ func (s *Subsystem) TimeZoneIntent() zoneIntent {
 	}
 	in := zoneIntent{Wanted: s.wantedTimeZone(), Primary: report.WritablePrimary(r) && !subsystem.PrimaryChanging(c)}
 	// A rollout begins with the replicas, so the primary loads the tables before its own revision needs them.
-	in.Load = c.Spec.MySQL.LoadTimeZones || in.Wanted != "" || NamedTimeZone(c) != ""
+	named := in.Wanted != "" || NamedTimeZone(c) != ""
+	in.Load = c.Spec.MySQL.LoadsTimeZones() || named
+	in.Once = c.Spec.MySQL.LoadTimeZones == nil && !named
 	if in.Wanted != "" {
 		// The drift watcher reports a my.cnf that cannot be read.
 		text, _ := os.ReadFile(s.Configurer.File())

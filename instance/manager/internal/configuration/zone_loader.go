@@ -34,6 +34,9 @@ const (
 type zoneIntent struct {
 	// Load is true if the Cluster needs the tables.
 	Load bool
+	// Once is true if the user has not asked for them. Tables that were complete are then left alone, because the user may be
+	// replacing them with the output of mysql_tzinfo_to_sql.
+	Once bool
 	// Primary is true if the server is the writable primary.
 	Primary bool
 	// Running and Wanted are the named default_time_zone of the running and of the wanted my.cnf, or empty.
@@ -56,6 +59,8 @@ type zoneLoader struct {
 	o zoneOptions
 	// complete is the number of names when none was last missing.
 	complete string
+	// filled is true once the tables have had every zone.
+	filled bool
 
 	mu sync.Mutex
 	// known is the wanted zone, once the server has it.
@@ -102,7 +107,7 @@ func (l *zoneLoader) Run(ctx context.Context) error {
 }
 
 func (l *zoneLoader) check(ctx context.Context, in zoneIntent) ([]protocol.Deviation, error) {
-	if in.Load && in.Primary {
+	if done := in.Once && l.filled; in.Load && in.Primary && !done {
 		// Without enough replicas nothing can commit, which other conditions report.
 		if err := l.load(ctx); err != nil && !errors.Is(err, mysql.ErrUnacknowledged) {
 			return nil, err
@@ -147,12 +152,13 @@ func (l *zoneLoader) load(ctx context.Context) error {
 		return err
 	}
 	if len(statements) == 0 {
-		l.complete = count[0][0]
+		l.complete, l.filled = count[0][0], true
 		return nil
 	}
 	if err := l.write(ctx, statements); err != nil {
 		return fmt.Errorf("writing the time zone tables: %w", err)
 	}
+	l.filled = true
 	l.o.Log.Info("loaded the time zones")
 	return nil
 }

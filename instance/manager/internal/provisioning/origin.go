@@ -86,7 +86,7 @@ func (s *Subsystem) database(ctx context.Context) (provision.Database, error) {
 		Heartbeat: c.HeartbeatEnabled() && !s.Group,
 	}
 	own := c.ForInstance(s.Instance)
-	out.Components, out.LoadTimeZones, out.TimeZone = own.Spec.MySQL.Components, c.Spec.MySQL.LoadTimeZones, configuration.NamedTimeZone(own)
+	out.Components, out.LoadTimeZones, out.TimeZone = own.Spec.MySQL.Components, c.Spec.MySQL.LoadsTimeZones(), configuration.NamedTimeZone(own)
 	if i.Secret == nil && c.ImportsAccounts() {
 		return out, nil
 	}
