@@ -130,6 +130,8 @@ const (
 	ReasonForeignObject = "ForeignObject"
 	// ReasonApplyFailed: the API server rejected an object or was unreachable; the operator retries.
 	ReasonApplyFailed = "ApplyFailed"
+	// ReasonTLSPending: the Services stay inside the Kubernetes cluster until every server requires TLS.
+	ReasonTLSPending = "TLSPending"
 	// ReasonSemiSyncOff: the primary commits without acknowledgements, so it may have the only copy of some writes.
 	ReasonSemiSyncOff = "SemiSyncOff"
 	// ReasonSemiSyncStalled: commits are blocked waiting for semi-sync acknowledgements.
@@ -266,6 +268,8 @@ const (
 	EventAccountsRepaired = "AccountsRepaired"
 	// EventCredentialsIncomplete: a password Secret is missing or incomplete.
 	EventCredentialsIncomplete = "CredentialsIncomplete"
+	// EventTLSNotRequired: an operator upgrade kept TLS optional for a Cluster with a LoadBalancer or NodePort Service.
+	EventTLSNotRequired = "TLSNotRequired"
 	// EventReinitialising: an instance's Pod and PVCs are being deleted for a re-clone.
 	EventReinitialising = "Reinitialising"
 	// EventDataDiscarded: an instance's old data is deleted, and the instance is cloned again.

@@ -207,7 +207,7 @@ func (c *Cluster) inputs() *revisionInputs {
 			Secrets:  []string{c.RootSecretName(), c.AppSecretName(), c.MySQLTLSSecretName("*"), c.ReplicaTLSSecretName()},
 		},
 		Config: configInputs{
-			Parameters: s.MySQL.Parameters, BinlogFormat: unless(s.MySQL.BinlogFormat, DefaultBinlogFormat),
+			Parameters: s.MySQL.effectiveParameters(), BinlogFormat: unless(s.MySQL.BinlogFormat, DefaultBinlogFormat),
 			Files: s.MySQL.AdditionalConfigFiles, Plugins: s.MySQL.Plugins, Components: s.MySQL.Components,
 			Group: groupInputsOf(c), Tuning: unless(s.MySQL.Tuning, TuningNone),
 		},

@@ -131,7 +131,8 @@ type ServiceTemplate struct {
 
 // ServiceTemplateSpec is the Service fields that you can set. They have the same meaning as in a Service.
 type ServiceTemplateSpec struct {
-	// Type of the Service. Default: ClusterIP.
+	// Type of the Service. With NodePort or LoadBalancer, the servers require TLS of all clients, unless
+	// spec.mysql sets require_secure_transport. Default: ClusterIP.
 	// +kubebuilder:validation:Enum=ClusterIP;NodePort;LoadBalancer;ExternalName
 	// +optional
 	Type corev1.ServiceType `json:"type,omitempty"`

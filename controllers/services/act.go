@@ -20,7 +20,7 @@ import (
 
 // act applies the Services, and deletes those of removed instances and those no longer in the spec. It writes the
 // condition even if a Service could not be written.
-func (r *Reconciler) act(ctx context.Context, c *api.Cluster, services []*corev1.Service) (ctrl.Result, error) {
+func (r *Reconciler) act(ctx context.Context, c *api.Cluster, services []*corev1.Service, withheld bool) (ctrl.Result, error) {
 	// The deletion triggers the next pass, which creates the replacement.
 	if deleted, err := apply.SweepOutdatedServices(ctx, r.Client, c); deleted || err != nil {
 		return ctrl.Result{}, err
@@ -43,6 +43,12 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, services []*corev1
 			" yet: if this lasts, see kubectl describe service, or correct type and loadBalancerClass in spec.managed.services"
 	}
 	status.Warn(ctx, r.Events, c, now)
+	if withheld && now.Status == metav1.ConditionTrue {
+		now.Status, now.Reason = metav1.ConditionFalse, api.ReasonTLSPending
+		now.Message = "the Services stay inside the Kubernetes cluster until every server requires TLS; see status.rollout, or run " +
+			"kubectl cnmsql reload if primaryUpdateStrategy is manual. To accept clear text, set " +
+			api.OptionSecureTransport + `: "OFF" in spec.mysql.parameters`
+	}
 	sweepErr := errors.Join(
 		apply.SweepRemoved(ctx, r.Client, r.Live, c, &corev1.ServiceList{}),
 		apply.SweepUnwanted(ctx, r.Client, c, &corev1.ServiceList{}, names(services)),

@@ -64,9 +64,26 @@ func (r *Reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	}
 	// A Pod that cannot be labeled must not keep the Services from being repaired. They then avoid no replica.
 	pods, wait, labelErr := r.labelCurrent(ctx, c)
-	result, err := r.act(ctx, c, wanted(c, pods))
-	if err := errors.Join(labelErr, err); err != nil {
+	e, err := r.observeExposure(ctx, c)
+	if err != nil {
 		return ctrl.Result{}, err
+	}
+	var storeErr error
+	if e.store != "" {
+		// If the write is refused, the Services are still repaired.
+		storeErr = r.storeSecureTransport(ctx, c, e.store)
+		if e, err = r.observeExposure(ctx, c); err != nil {
+			return ctrl.Result{}, err
+		}
+	}
+	services := wanted(c, pods)
+	e.apply(c, services)
+	result, err := r.act(ctx, c, services, e.withhold)
+	if err := errors.Join(labelErr, storeErr, err); err != nil {
+		return ctrl.Result{}, err
+	}
+	if e.withhold {
+		wait = recheckTLS
 	}
 	if wait > 0 {
 		result.RequeueAfter = wait

@@ -45,6 +45,8 @@ type Database struct {
 	proxy    *Proxy
 	// verify verifies a server's certificate. Nil skips verification.
 	verify func(tls.ConnectionState) error
+	// clearText turns TLS off.
+	clearText bool
 }
 
 // Database reads the application's account and the trusted CAs from the Cluster's Secrets.
@@ -175,6 +177,9 @@ func (d *Database) OpenSeeing(host string) (db *sql.DB, shown func() tls.Connect
 			node = d.From(host)
 		}
 		return d.dial(ctx, node, address)
+	}
+	if d.clearText {
+		c.TLS = nil
 	}
 	if d.proxy != nil && host == d.cluster.Name+"-rw" {
 		c.TLS, c.DialFunc = nil, func(ctx context.Context, _, _ string) (net.Conn, error) { return d.proxy.Dial(ctx) }

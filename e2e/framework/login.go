@@ -6,3 +6,10 @@ func (d *Database) Login(user, password, schema string) *Database {
 	other.user, other.password, other.name = user, password, schema
 	return &other
 }
+
+// WithoutTLS returns the same Database for a client that connects in clear text.
+func (d *Database) WithoutTLS() *Database {
+	other := *d
+	other.clearText = true
+	return &other
+}

@@ -48,7 +48,7 @@ func (s edge) becomes(what string, as func(*corev1.Service) bool) *corev1.Servic
 	out := &corev1.Service{}
 	s.Eventually(func() bool {
 		return s.e.Client.Get(s.t.Context(), named(s.key, s.key.Name+"-edge"), out) == nil && as(out)
-	}, "10s", "50ms").Should(BeTrue(), what)
+	}, "1m", "50ms").Should(BeTrue(), what) // A node port waits until every server requires TLS.
 	return out
 }
 

@@ -8,6 +8,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"cnmsql.co/operator/e2e/framework"
+	"cnmsql.co/operator/internal/sql/errno"
+	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
 func TestServicesRouteByRole(t *testing.T) {
@@ -31,10 +33,34 @@ func servicesAreAddedDisabledAndReverted(t *testing.T, e *framework.Environment,
 			return e.Client.Get(t.Context(), named(key, c.ServiceName(name)), &corev1.Service{}) == nil
 		}
 	}
+	db, err := e.Database(t.Context(), key)
+	must(t, err)
+	logIn := func(as *framework.Database, instance string) error {
+		server, err := as.Open(instance)
+		must(t, err)
+		defer func() { must(t, server.Close()) }()
+		return server.PingContext(t.Context())
+	}
+	clearTextIsAccepted := func() {
+		for _, instance := range c.Status.InstanceNames {
+			g.Eventually(logIn, "1m", "200ms").WithArguments(db.WithoutTLS(), instance).Should(Succeed(), "clear text to %s", instance)
+		}
+	}
+	clearTextIsAccepted()
 	managed(`{"services":{"disabledDefaultServices":["r"],"additional":[{"name":"reporting","selectorType":"ro","serviceTemplate":{"spec":{"type":"NodePort"}}}]}}`)
 	defer managed("null")
 	g.Eventually(func() []string { return endpoints(t, e, named(key, c.ServiceName("reporting"))) }, "20s", "200ms").Should(Equal(replicasOf(c)))
 	g.Eventually(exists("r"), "20s", "200ms").Should(BeFalse(), "the disabled Service")
+	g.Eventually(func() (corev1.ServiceType, error) {
+		s := &corev1.Service{}
+		err := e.Client.Get(t.Context(), named(key, c.ServiceName("reporting")), s)
+		return s.Spec.Type, err
+	}, "1m", "50ms").Should(Equal(corev1.ServiceTypeNodePort))
+	for _, instance := range c.Status.InstanceNames {
+		// MariaDB before 11.4 reports error 1045.
+		g.Expect(sqlconn.Errno(logIn(db.WithoutTLS(), instance))).To(BeElementOf(errno.InsecureTransport, errno.AccessDenied), "clear text to %s", instance)
+		g.Expect(logIn(db, instance)).To(Succeed(), "TLS to %s", instance)
+	}
 	for _, instance := range c.Status.InstanceNames {
 		// A client that verifies the host name: the certificate has the new name, and the server uses it.
 		g.Eventually(func() (string, error) {
@@ -45,6 +71,7 @@ func servicesAreAddedDisabledAndReverted(t *testing.T, e *framework.Environment,
 	managed("null")
 	g.Eventually(exists("reporting"), "20s", "200ms").Should(BeFalse(), "the Service that was removed from the spec")
 	g.Eventually(func() []string { return endpoints(t, e, named(key, c.ServiceName("r"))) }, "20s", "200ms").Should(HaveLen(3))
+	clearTextIsAccepted()
 }
 
 func aWriteThroughRWIsReadThroughRO(t *testing.T, e *framework.Environment, key client.ObjectKey) {

@@ -2,7 +2,9 @@ package manager
 
 import (
 	"maps"
+	"net"
 	"os"
+	"strconv"
 	"testing"
 	"time"
 
@@ -10,6 +12,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
+	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/testing/tier"
 )
 
@@ -98,4 +102,40 @@ func TestParametersFollowTheInstancesRevision(t *testing.T) {
 	m = c.start(1)
 	m.reloaded(protocol.ReloadPending, func(*api.Cluster) {})
 	g.Expect(m.variable("wait_timeout")).To(Equal("600"))
+}
+
+// logInInClearText logs in as the application, over TCP without TLS.
+func (m *member) logInInClearText() error {
+	address := net.JoinHostPort(m.Listen, strconv.Itoa(int(m.port(m.Instance))))
+	conn, err := sqlconn.Config{Network: "tcp", Address: address, User: "app", Password: "app-secret"}.Connect(m.c.t.Context())
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+func TestTheStoredDefaultRequiresTLSWithoutARestart(t *testing.T) {
+	t.Parallel()
+	c, g := newCluster(t, false), NewWithT(t)
+	c.api.Change(func(o *api.Cluster) { o.Spec.PrimaryUpdateStrategy = api.UpdateUnsupervised })
+	primary := c.bootstrap()
+	pid := primary.supervisor.State().Pid
+	primary.reloaded(protocol.ReloadApplied, func(o *api.Cluster) { setParameter(o, api.ParameterSecureTransport, "OFF") })
+	g.Eventually(primary.logInInClearText, time.Minute, 100*time.Millisecond).Should(Succeed())
+	primary.reloaded(protocol.ReloadApplied, func(o *api.Cluster) { setParameter(o, api.ParameterSecureTransport, "ON") })
+
+	replica := c.addReplica()
+	executed := primary.commit()
+	replica.await("caught up", time.Minute, func(r protocol.Report) bool { return r.MySQL != nil && r.MySQL.Executed.Contains(executed) })
+	for _, m := range []*member{primary, replica} {
+		g.Expect(sqlconn.Errno(m.logInInClearText())).To(BeElementOf(errno.InsecureTransport, errno.AccessDenied), m.Instance)
+		g.Expect(m.readSettings().Deviations).To(BeEmpty(), m.Instance)
+	}
+
+	primary.reloaded(protocol.ReloadApplied, func(o *api.Cluster) {
+		setParameter(o, api.OptionSecureTransport, "OFF")
+		delete(o.Spec.MySQL.Parameters, api.ParameterSecureTransport)
+	})
+	g.Eventually(primary.logInInClearText, time.Minute, 100*time.Millisecond).Should(Succeed())
+	g.Expect(primary.supervisor.State().Pid).To(Equal(pid))
 }

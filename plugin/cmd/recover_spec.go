@@ -3,9 +3,7 @@ package cmd
 import (
 	"fmt"
 	"reflect"
-	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -121,8 +119,7 @@ func (n *specNotes) separateServices(c, source *api.Cluster) {
 }
 
 func mayExpose(metadata api.EmbeddedMetadata, spec api.ServiceTemplateSpec) bool {
-	external := []corev1.ServiceType{corev1.ServiceTypeLoadBalancer, corev1.ServiceTypeNodePort}
-	return len(metadata.Annotations) > 0 || slices.Contains(external, spec.Type)
+	return len(metadata.Annotations) > 0 || api.LeavesKubernetes(spec.Type)
 }
 
 // scaleTo sets the number of instances, and adapts the fields that would not be valid with it.

@@ -70,6 +70,7 @@ func addDefaults(raw []byte, c, stored *api.Cluster, manager string, cpu *resour
 	defaultCPURequest(c, cpu)
 	defaultServerIDBase(c, stored)
 	defaultAuditFilter(c, stored)
+	defaultSecureTransport(c, stored)
 	after, err := json.Marshal(c)
 	if err != nil {
 		return nil, fmt.Errorf("encoding the defaults: %w", err)

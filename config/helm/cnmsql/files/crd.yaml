@@ -3016,8 +3016,9 @@ spec:
                                       - ClientIP
                                       type: string
                                     type:
-                                      description: 'Type of the Service. Default:
-                                        ClusterIP.'
+                                      description: |-
+                                        Type of the Service. With NodePort or LoadBalancer, the servers require TLS of all clients, unless
+                                        spec.mysql sets require_secure_transport. Default: ClusterIP.
                                       enum:
                                       - ClusterIP
                                       - NodePort
@@ -3146,7 +3147,9 @@ spec:
                                 - ClientIP
                                 type: string
                               type:
-                                description: 'Type of the Service. Default: ClusterIP.'
+                                description: |-
+                                  Type of the Service. With NodePort or LoadBalancer, the servers require TLS of all clients, unless
+                                  spec.mysql sets require_secure_transport. Default: ClusterIP.
                                 enum:
                                 - ClusterIP
                                 - NodePort
@@ -3312,8 +3315,8 @@ spec:
                   loadTimeZones:
                     description: |-
                       LoadTimeZones adds the IANA time zones that the server's time zone tables lack, so that names such as
-                      Europe/Berlin work in SQL. It needs no restart. A named default_time_zone in parameters implies it. Turning it off
-                      removes nothing. Default: false.
+                      Europe/Berlin work in SQL. It needs no restart. If unset, each primary adds them once. If true, it also adds
+                      those that go missing later. False adds none, unless default_time_zone is a name, and removes nothing.
                     type: boolean
                   parameters:
                     additionalProperties:
