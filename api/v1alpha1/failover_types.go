@@ -142,7 +142,7 @@ const DefaultAutoReinitAfter = 5 * time.Minute
 // its lease.
 func (c *Cluster) FencesByAcknowledgements() bool {
 	f := c.Spec.FailoverPolicy
-	return f != nil && f.Fencing == FencingAcknowledgements && c.SemiSyncEnabled()
+	return f != nil && f.Fencing == FencingAcknowledgements && c.SemiSyncEnabled() && !c.MayGoAlone()
 }
 
 // FailureTimeout is failoverPolicy.failureTimeout or its default, clamped to its bounds.

@@ -20,8 +20,8 @@ func fencingMethod(c *api.Cluster) field.ErrorList {
 		return field.ErrorList{field.NotSupported(path, method, []api.FencingMethod{api.FencingLease, api.FencingAcknowledgements})}
 	case c.UsesGroup():
 		return field.ErrorList{field.Invalid(path, method, "is for semi-sync; Group Replication expels a failed primary itself: remove this field")}
-	case !c.SemiSyncEnabled():
-		return field.ErrorList{field.Invalid(path, method, "needs semi-sync, because a primary that waits for no acknowledgement "+
+	case !c.FencesByAcknowledgements():
+		return field.ErrorList{field.Invalid(path, method, "needs commits that always wait, because a primary that waits for no acknowledgement "+
 			"cannot be stopped by its replicas: set mysql.semiSync.enabled to true and minSyncReplicas to 1 or more, or set this field to lease")}
 	case timeout < shortest:
 		return field.ErrorList{field.Invalid(spec.Child("mysql", "semiSync", "timeoutMillis"), timeout, fmt.Sprintf(

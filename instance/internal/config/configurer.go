@@ -320,12 +320,10 @@ func (c *Configurer) renderLocked(cluster *api.Cluster) (text, sum string, err e
 }
 
 // differsOnlyInSemiSync reports whether the running server has the wanted configuration except for the semi-sync
-// options. Those are set at run time (mysql.Server.TuneSemiSync), so they need no restart. c.mu is held.
+// options. Those are set at run time (mysql.Server.TuneSemiSync), and are safe to keep when semi-sync ends, as after
+// scaling to one instance. So they need no restart. c.mu is held.
 func (c *Configurer) differsOnlyInSemiSync(wanted mycnf.Input) bool {
-	if !wanted.SemiSync.Enabled {
-		return false
-	}
-	wanted.SemiSync.Enabled = false
+	wanted.SemiSync.Enabled = !wanted.SemiSync.Enabled
 	text, err := mycnf.Render(wanted)
 	return err == nil && hash(text) == c.now.Running
 }

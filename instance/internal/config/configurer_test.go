@@ -77,6 +77,20 @@ func TestSemiSyncIsEnabledWithoutRestart(t *testing.T) {
 	}
 }
 
+func TestScalingToAndFromOneInstanceNeedsNoRestart(t *testing.T) {
+	for before, after := range map[int32]int32{1: 2, 2: 1} {
+		cluster := &api.Cluster{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", ResourceVersion: "1"}, Spec: api.ClusterSpec{Instances: before}}
+		cluster.Default()
+		c := newConfigurer(t, func() *api.Cluster { return cluster })
+		c.started(c.Configuration().Wanted)
+		c.trial.runs = true // keeps a validation from starting
+		cluster.ResourceVersion, cluster.Spec.Instances = "2", after
+		if now := c.Configuration(); now.Running != now.Wanted {
+			t.Errorf("scaling from %d to %d asks for a restart: %+v", before, after, now)
+		}
+	}
+}
+
 // A later version may reject a setting that an earlier one accepted. An instance with data still starts in a new Pod,
 // and reports what it omits. A new server is never initialized with only part of its settings.
 func TestInstanceWithDataStartsWithoutRejectedSettings(t *testing.T) {
