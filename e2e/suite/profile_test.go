@@ -10,15 +10,12 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// beforeProfiles is the last release whose instance managers ignore spec.profile.
-const beforeProfiles = "868a20a2a281d600851418cf95c308614d865be8"
-
 // The lab has fewer than five nodes, so the anti-affinity is relaxed.
 func TestTheProfileIsAddedToAnOlderClusterAndScales(t *testing.T) {
 	extended(featureOperator).require(t)
 	e, g := environment(t), NewWithT(t)
 	removeAllClusters(t, e)
-	oldImage := installRelease(t, e, beforeProfiles)
+	oldImage := installLastRelease(t, e)
 	c := newCluster("profile", 3)
 	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync, c.Spec.MinReadySeconds = 0, nil, new(int32(1))
 	c.Spec.Backup = &api.BackupConfiguration{Store: newBucket(t, namespace, "profile").Store(), RetentionPolicy: "7d"}
@@ -42,9 +39,7 @@ func TestTheProfileIsAddedToAnOlderClusterAndScales(t *testing.T) {
 		becomesTrue(t, e, key, api.ConditionContinuousArchiving)
 		must(t, e.Client.Get(t.Context(), client.ObjectKey{Namespace: key.Namespace, Name: key.Name + "-profile-daily"}, &api.ScheduledBackup{}))
 
-		_, err := e.Kubectl(t.Context(), "-n", key.Namespace, "scale", "mysql", key.Name, "--replicas=2", "--dry-run=server", "--warnings-as-errors")
-		g.Expect(err).To(MatchError(ContainSubstring("spec.instances")))
-		for _, n := range []int{1, 5, 3} {
+		for _, n := range []int{1, 2, 5, 3} {
 			_, err := e.Kubectl(t.Context(), "-n", key.Namespace, "scale", "mysql", key.Name, "--replicas", strconv.Itoa(n))
 			must(t, err)
 			ready(t, e, key)

@@ -15,12 +15,12 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// The older operator moves only the labels. Its instance managers keep running under the checkout's.
+// The last release's instance managers keep running under the checkout's operator.
 func TestRWChangesOnceAfterAnUpgrade(t *testing.T) {
 	extended(featureOperator).require(t)
 	e, g := environment(t), NewWithT(t)
 	removeAllClusters(t, e)
-	installRelease(t, e, beforeProfiles)
+	installLastRelease(t, e)
 	key := createReady(t, e, newCluster("routing", 3))
 	explainFailure(t, e, key)
 	rw := client.ObjectKey{Namespace: key.Namespace, Name: key.Name + "-rw"}
