@@ -47,7 +47,9 @@ func (f Facts) lacksAckers(primary *protocol.Report) bool {
 		}
 	}
 	refusesClients := primary.MySQL.Offline // until an acker holds its last transactions
-	return refusesClients || s.Blocked || len(f.staying()) == 0 && (s.Stalled || s.Clients <= departing)
+	// The server may still count a replica's connection from before its node was lost.
+	allDepart := s.Clients <= departing || departing == len(c.Status.InstanceNames)-1
+	return refusesClients || s.Blocked || len(f.staying()) == 0 && (s.Stalled || allDepart)
 }
 
 // departs reports whether a replica is about to stop receiving as planned. One whose Pod is stopping keeps acknowledging

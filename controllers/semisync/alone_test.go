@@ -48,6 +48,7 @@ func TestWhenThePrimaryGoesOnAlone(t *testing.T) {
 		"the replica's node is lost":         {func(f *Facts) { delete(f.Reports, "c1-2"); source(f).Stalled = true }, true, true},
 		"only the operator has lost it":      {func(f *Facts) { delete(f.Reports, "c1-2") }, false, false},
 		"the replica's Pod is stopping":      {func(f *Facts) { f.Reports["c1-2"].Stopping = true }, true, true},
+		"it stops beside a dead connection":  {func(f *Facts) { f.Reports["c1-2"].Stopping, source(f).Clients = true, 2 }, true, true},
 		"a scale-down removes the replica":   {func(f *Facts) { f.Cluster.Status.LeavingInstance = "c1-2" }, true, true},
 		"the replica has yet to connect":     {detached, false, true},
 		"the replica is slow":                {func(f *Facts) { source(f).Stalled = true }, false, false},
