@@ -6,9 +6,9 @@ RUNS ?= $(if $(HEAVY),1,10)
 .PHONY: bench-failover bench-load bench-startup bench-scale bench-clients
 comma := ,
 group-bench := -sides ours-gr,gr -ways switchover,delete,kill,node
-bench-failover: build image bin/kubectl ## Measure write downtime (RUNS= TARGETS=1 STALLS=1 HEAVY=1 BENCH=)
+bench-failover: build image bin/kubectl ## Measure write downtime (RUNS= TARGETS=1 DEFAULTS=1 STALLS=1 HEAVY=1 BENCH=)
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench
-	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(if $(mariadb),-sides $(if $(HEAVY),,ours$(comma))mariadb) $(if $(group),$(group-bench)) $(if $(TARGETS),-targets) $(if $(STALLS),-stalls) $(if $(HEAVY),-heavy) $(BENCH)
+	@bin/bench -archive bin/operator.tar -nodes $${NODES:-3} -runs $(RUNS) $(if $(mariadb),-sides $(if $(HEAVY)$(DEFAULTS),,ours$(comma))mariadb) $(if $(group),$(group-bench)) $(if $(TARGETS),-targets) $(if $(DEFAULTS),-defaults) $(if $(STALLS),-stalls) $(if $(HEAVY),-heavy) $(BENCH)
 
 bench-load: build image bin/kubectl ## Measure throughput and lag; needs sysbench and gcc
 	@cd e2e && $(TELL) "compiling the benchmark" go build -o ../bin/bench ./bench

@@ -23,6 +23,8 @@ type way struct {
 	cleanUp func(ctx context.Context) error
 	// mayResume is set if the primary can be back in a new Pod before a replica is promoted.
 	mayResume bool
+	// ofReplica is set if the fault is the other instance's, and the primary stays.
+	ofReplica bool
 }
 
 // doing adapts a function that needs only the Pod to way.do.

@@ -63,6 +63,16 @@
 // of gr after a lost node. The limit is 0.65 for node and cut, and 1.625 for leader. On MySQL, the former primary must
 // also keep its PVC in ten runs each of kill, node and cut.
 //
+// # Defaults
+//
+// -defaults (defaults*.go) compares the smallest manifest with the profile, on each flavor of -sides. Both Clusters have
+// three instances and run side by side. The ways and their targets are:
+//
+//   - switchover, kill: 1.2 times the profile's downtime.
+//   - rate: eight connections insert rows for five seconds, on each Cluster in turn. 0.95 times the profile's rate.
+//   - replica-node: the smallest manifest with two instances loses its replica's node. 5 s.
+//   - rollout: kubectl cnmsql restart restarts that replica. 1 s.
+//
 // # Stalls
 //
 // -stalls (stalls*.go) runs the Clusters of the first four sides on CSI volumes, with 20 writes a second through the

@@ -26,6 +26,7 @@ type options struct {
 	keep      bool
 	targets   bool
 	stalls    bool
+	defaults  bool
 	heavy     bool
 	works     []string
 	sizes     heavySizes
@@ -73,14 +74,15 @@ func startFailover(ctx context.Context) error {
 	flag.BoolVar(&o.keep, "keep", false, "use what an earlier run with -keep left (with the operator of that time), and leave it")
 	waysOfStalls, sidesOfStalls := stallNames()
 	chosenWays := flag.String("ways", "", "which `ways` to measure (default all): "+strings.Join(ways, ",")+"; with -stalls: "+strings.Join(waysOfStalls, ",")+
-		"; with -heavy: "+strings.Join(heavyWays, ","))
-	chosenSides := flag.String("sides", "", "which `sides` to measure (default all): "+strings.Join(sides, ",")+"; with -heavy: "+strings.Join(loadFlavors, ","))
+		"; with -heavy: "+strings.Join(heavyWays, ",")+"; with -defaults: "+strings.Join(defaultsWays, ","))
+	chosenSides := flag.String("sides", "", "which `sides` to measure (default all): "+strings.Join(sides, ",")+"; with -heavy or -defaults: "+strings.Join(loadFlavors, ","))
 	chosenWorks := flag.String("works", "", "with -heavy: which `workloads` to measure (default all): "+strings.Join(heavyWorks, ","))
 	flag.BoolVar(&o.heavy, "heavy", false, "measure faults after heavy work against their baselines, on both flavors; needs a real disk")
 	o.sizes.addFlags(flag.CommandLine)
 	flag.StringVar(&o.results, "results", "", "the `file` to which every result is added at once; only the runs that it lacks are measured (default: a new one in dist/bench-failover)")
 	flag.BoolVar(&o.targets, "targets", false, "measure only what the targets of fencing by acknowledgements need")
 	flag.BoolVar(&o.stalls, "stalls", false, "measure hangs, partial partitions and switchovers after slow statements, on both flavors")
+	flag.BoolVar(&o.defaults, "defaults", false, "measure the smallest manifest against the profile, and its stalls with two instances, on both flavors")
 	flag.BoolVar(&o.memory, "memory", false, "measure only the PSS and the idle CPU time of our processes in a Pod, with archiving and without faults")
 	flag.StringVar(&o.release, "release", "", "measure this released `commit`, in full, instead of the checkout")
 	flag.DurationVar(&o.proxySync, "proxy-sync", time.Second, "kube-proxy's sync `period`; a running lab must have been started with it")
@@ -91,6 +93,10 @@ func startFailover(ctx context.Context) error {
 	}
 	knownWays, knownSides := ways, sides
 	switch {
+	case o.defaults && (o.stalls || o.heavy || o.targets || o.nodes != instances):
+		return errors.New("-defaults needs three nodes, and works with neither -stalls, -heavy nor -targets")
+	case o.defaults:
+		knownWays, knownSides = defaultsWays, loadFlavors
 	case !o.stalls && !o.heavy:
 	case o.stalls == o.heavy || o.trace || o.targets || o.nodes != instances:
 		return errors.New("-stalls and -heavy need three nodes, and work with neither -trace, -targets nor each other")
@@ -155,6 +161,9 @@ func start(ctx context.Context, o options) error {
 		}
 		if o.stalls {
 			return b.runStalls(ctx)
+		}
+		if o.defaults {
+			return b.runDefaults(ctx)
 		}
 		if o.heavy {
 			return b.runHeavy(ctx)

@@ -35,6 +35,8 @@ type result struct {
 	steal float64
 	// work is how long the primary took for the workload of -heavy.
 	work time.Duration
+	// rate is the commits a second of the way commitRate.
+	rate float64
 	// trace is the run's timeline, if requested, with the start of the pause.
 	trace *timeline
 	since time.Time
@@ -183,7 +185,7 @@ func disturb(ctx context.Context, s *side, name, primary string, t *timeline, w 
 	}
 	err := framework.Await(ctx, "another primary than "+primary, limit, func(ctx context.Context) (bool, string, error) {
 		now, err := s.primary(ctx)
-		return now != "" && now != primary, now, err
+		return how.ofReplica || now != "" && now != primary, now, err
 	})
 	if err != nil && how.mayResume && ctx.Err() == nil {
 		t.add("bench", "%s is still the primary", primary)

@@ -116,19 +116,10 @@ func (b *bench) ourPrimary(ctx context.Context, key client.ObjectKey) (string, e
 }
 
 func (b *bench) ourWays(key client.ObjectKey) map[string]way {
-	promote := func(ctx context.Context, other string, flags ...string) error {
-		_, err := b.e.Plugin(ctx, key.Namespace, append([]string{"promote", key.Name, other}, flags...)...)
-		return err
-	}
 	primary := func(ctx context.Context) (string, error) { return b.ourPrimary(ctx, key) }
-	move := func(ctx context.Context, _, other string) error {
-		if err := promote(ctx, other, "--wait"); err != nil {
-			return err
-		}
-		return b.settleCluster(ctx, key)
-	}
+	move := b.switchOver(key)
 	return map[string]way{
-		"switchover": {do: func(ctx context.Context, _ *timeline, _, other string) error { return promote(ctx, other) }},
+		"switchover": {do: func(ctx context.Context, _ *timeline, _, other string) error { return b.promote(ctx, key, other) }},
 		"kill":       {do: doing(b.killServer)},
 		"delete":     {do: doing(b.deletePod)},
 		"force":      {do: doing(b.forceDeletePod), mayResume: true},
@@ -137,6 +128,21 @@ func (b *bench) ourWays(key client.ObjectKey) map[string]way {
 		"node":       b.placedWay(crashed, b.awayFromLeader(key), primary, move),
 		"cut":        b.placedWay(unplugged, b.awayFromLeader(key), primary, move),
 		"leader":     b.placedWay(crashed, b.withLeader(key), primary, move),
+	}
+}
+
+func (b *bench) promote(ctx context.Context, key client.ObjectKey, instance string, flags ...string) error {
+	_, err := b.e.Plugin(ctx, key.Namespace, append([]string{"promote", key.Name, instance}, flags...)...)
+	return err
+}
+
+// switchOver returns a function that makes another instance the primary, and waits until the Cluster is healthy.
+func (b *bench) switchOver(key client.ObjectKey) func(ctx context.Context, primary, other string) error {
+	return func(ctx context.Context, _, other string) error {
+		if err := b.promote(ctx, key, other, "--wait"); err != nil {
+			return err
+		}
+		return b.settleCluster(ctx, key)
 	}
 }
 

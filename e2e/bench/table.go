@@ -61,6 +61,8 @@ type record struct {
 	Steal float64 `json:"steal,omitempty"`
 	// Work is how long the primary took for the workload of -heavy.
 	Work time.Duration `json:"work,omitempty"`
+	// Rate is the commits a second of the way commitRate.
+	Rate float64 `json:"rate,omitempty"`
 }
 
 // openTable reads the results of earlier runs from a file, which may be missing. With an empty name, nothing is stored.
@@ -84,7 +86,7 @@ func openTable(file string) (*table, error) {
 }
 
 func (t *table) add(way, side string, r result) error {
-	line := record{way, side, r.service, r.direct, r.lost, r.pss, r.rejoin, r.steal, r.work}
+	line := record{way, side, r.service, r.direct, r.lost, r.pss, r.rejoin, r.steal, r.work, r.rate}
 	t.note(line)
 	if t.file == "" {
 		return nil
@@ -188,7 +190,7 @@ func losses(list []int) string {
 }
 
 // median returns the median of a non-empty list.
-func median(list []time.Duration) time.Duration {
+func median[T time.Duration | float64](list []T) T {
 	sorted := slices.Sorted(slices.Values(list))
 	n := len(sorted)
 	return (sorted[(n-1)/2] + sorted[n/2]) / 2
