@@ -8,7 +8,7 @@ BEGIN {
   split("sidecars volumes pvcTemplate topologySpreadConstraints nodeAffinity podAffinity podAntiAffinity additionalPodAffinity additionalPodAntiAffinity" \
     " env envFrom podSecurityContext securityContext volumeMounts resources tolerations imagePullSecrets", names)
   for (i in names) trimmed["spec:", names[i] ":"] = 1
-  split("conditions autoReinit catchUp primaryTransition rollout semiSync nonAckers placements", names)
+  split("conditions accounts autoReinit catchUp lastElection primaryTransition rollout semiSync nonAckers placements", names)
   for (i in names) trimmed["status:", names[i] ":"] = 1
 }
 

@@ -50,7 +50,6 @@ var advice = []func(*api.Cluster) string{
 	unscrapedMetrics,
 	ignoredName,
 	backupWithoutStore,
-	archivingRuledOut,
 	longTermWithoutWindow,
 	ignoredXtrabackupOptions,
 	insecureBackupStore,

@@ -163,17 +163,17 @@ func backupWithoutStore(c *api.Cluster) string {
 	return "spec.backup: has no store, so only Backups with their own objectStore can run. Set objectStore or volumeStore"
 }
 
-// archivingRuledOut names the setting that keeps a store from implying archiving.
-func archivingRuledOut(c *api.Cluster) string {
+// archivingRuledOut refuses a setting that would silently keep a store from implying archiving.
+func archivingRuledOut(c *api.Cluster) field.ErrorList {
 	obstacle := c.ArchivingObstacle()
 	if obstacle == "" || !c.BackupStore().IsSet() {
-		return ""
+		return nil
 	}
 	if a := c.Spec.Backup.ContinuousArchiving; a != nil && a.Enabled != nil {
-		return ""
+		return nil
 	}
-	return "spec.mysql: " + obstacle + " rules out continuous archiving, so a recovery ends at the last backup. " +
-		"Remove it, or confirm that with spec.backup.continuousArchiving.enabled: false"
+	return field.ErrorList{field.Required(spec.Child("backup", "continuousArchiving", "enabled"), obstacle+" in spec.mysql rules out "+
+		"continuous archiving, so a recovery would end at the last backup: remove it, or write continuousArchiving: {enabled: false}")}
 }
 
 func longTermWithoutWindow(c *api.Cluster) string {

@@ -41,8 +41,8 @@ func TestImpliedArchivingYieldsToEverySettingThatArchivingRefuses(t *testing.T) 
 				c, conflicts := withOnlyAStore(), len(mycnf.CheckArchiving(m.Parameters, m.AdditionalConfigFiles)) > 0
 				c.Spec.MySQL = m
 				c.Default()
-				if warned := archivingRuledOut(c) != ""; c.Archiving().Enabled == conflicts || warned != conflicts || len(archiving(c)) > 0 {
-					t.Errorf("%s=%s: archives %t, warned %t, refused %v; conflicts %t", key, value, c.Archiving().Enabled, warned, archiving(c), conflicts)
+				if hazard := len(archivingRuledOut(c)) > 0; c.Archiving().Enabled == conflicts || hazard != conflicts || len(archiving(c)) > 0 {
+					t.Errorf("%s=%s: archives %t, hazard %t, invalid %v; conflicts %t", key, value, c.Archiving().Enabled, hazard, archiving(c), conflicts)
 				}
 			}
 		}

@@ -70,6 +70,7 @@ func Cluster(c *api.Cluster) field.ErrorList { return find(c, slices.Concat(dang
 // hazards are the checks for settings that work, but can lose or expose data. Admission refuses to introduce one. A Cluster
 // that has one stays valid, so that the operator keeps scaling and updating it.
 var hazards = []func(*api.Cluster) field.ErrorList{
+	archivingRuledOut,
 	movingTag,
 	defaultBinlogClass,
 	ambiguousImport,

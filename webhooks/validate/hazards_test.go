@@ -12,6 +12,7 @@ import (
 
 func TestHazardIsRefusedOnlyWhenItIsIntroduced(t *testing.T) {
 	const source = `externalClusters: [{name: old, connectionParameters: {host: h, user: u, sslMode: REQUIRED}, password: {name: p, key: p}, volumeStore: {claimName: b}}], `
+	const tuned = `mysql: {parameters: {max_binlog_size: 100M}}, `
 	for spec, refusal := range map[string]string{
 		`imageName: "mysql:lts"`:                                        "imageName: mysql:9.7",
 		`imageName: "localhost:5000/mysql"`:                             "imageName: localhost:5000/mysql:9.7",
@@ -29,6 +30,9 @@ func TestHazardIsRefusedOnlyWhenItIsIntroduced(t *testing.T) {
 		`storage: {pvcTemplate: {storageClassName: a}}, binlogStorage: {size: 9Gi}`: "spec.binlogStorage.storageClass",
 		`storage: {storageClass: a}, binlogStorage: {size: 9Gi, storageClass: b}`:   "",
 		`binlogStorage: {size: 9Gi}`:                                                "",
+
+		tuned + `backup: {volumeStore: {claimName: b}}`:                                        "continuousArchiving: {enabled: false}",
+		tuned + `backup: {volumeStore: {claimName: b}, continuousArchiving: {enabled: false}}`: "",
 
 		source + `bootstrap: {initdb: {import: {source: old}}}`:               "spec.bootstrap.initdb.import.source",
 		source + `bootstrap: {initdb: {import: {source: old, backupID: b1}}}`: "",

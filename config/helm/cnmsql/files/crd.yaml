@@ -5814,29 +5814,18 @@ spec:
                   Accounts are the accounts of managed roles, Databases and DatabaseUsers. One that is removed stays listed until it
                   has been locked.
                 items:
-                  description: AccountStatus is an account that is declared, or was
-                    until recently.
                   properties:
                     host:
-                      description: Host is the host pattern.
                       type: string
                     keepsPassword:
-                      description: KeepsPassword is true if the account is taken over
-                        with its password, so that no Secret is generated for it.
                       type: boolean
                     name:
-                      description: Name is the user name.
                       type: string
                     ownerKind:
-                      description: 'OwnerKind is the kind of the object that declares
-                        the account: Cluster, Database or DatabaseUser.'
                       type: string
                     ownerName:
-                      description: OwnerName is the name of that object.
                       type: string
                     pendingLock:
-                      description: PendingLock is why a removed account has not been
-                        locked yet.
                       type: string
                   required:
                   - host
@@ -6686,41 +6675,23 @@ spec:
                   promotion, and why each was or was not chosen.
                 properties:
                   at:
-                    description: |-
-                      At is when the election was held. For consecutive elections with the same verdict and no winner, it is the time
-                      of the first.
                     format: date-time
                     type: string
                   candidates:
-                    description: Candidates are the instances that were considered.
                     items:
-                      description: Candidate is one instance in an election.
                       properties:
                         eligible:
-                          description: |-
-                            Eligible is true if the instance could be promoted: it won, or an instance with the same transactions ranks
-                            higher.
                           type: boolean
                         instance:
-                          description: Instance is the candidate's name.
                           type: string
                         lag:
-                          description: Lag is the instance's heartbeat lag when the
-                            primary failed; absent if unknown.
                           type: string
                         missing:
-                          description: Missing counts the primary's last known transactions
-                            that this instance does not have; absent if unknown.
                           format: int64
                           type: integer
                         reason:
-                          description: Reason is why the instance was ineligible or
-                            not chosen.
                           type: string
                         refused:
-                          description: |-
-                            Refused is true if the instance was elected in this failover but did not take over. It is retried after the other
-                            candidates.
                           type: boolean
                       required:
                       - eligible
@@ -6728,19 +6699,11 @@ spec:
                       type: object
                     type: array
                   verdict:
-                    description: Verdict explains why the winner may be promoted and
-                      what may be lost, or why there is no winner.
                     type: string
                   waitingSince:
-                    description: |-
-                      WaitingSince is when the election started waiting for unreachable instances that are expected back and may have
-                      more transactions than the reachable ones. Time without an eligible candidate counts too. The election proceeds
-                      without them after 45 s, or after 10 minutes if all instances went down together. Absent if it has not waited.
                     format: date-time
                     type: string
                   winner:
-                    description: Winner is the chosen instance; absent if there is
-                      none.
                     type: string
                 required:
                 - at
