@@ -78,7 +78,7 @@ func aFencedReplicaIsOutOfServiceUntilTheFenceEnds(t *testing.T, e *framework.En
 	}
 }
 
-// Each primary is fenced in turn until no instance is left, and later all are fenced at once. The first instance to
+// The primary, its successor and the last instance are fenced in turn, and later all at once. The first instance to
 // return lacks writes that were acknowledged after it was fenced, and is not promoted.
 func fencesOfAllInstancesLoseNothing(t *testing.T, e *framework.Environment, key client.ObjectKey) {
 	c := status(t, e, key)
@@ -90,22 +90,22 @@ func fencesOfAllInstancesLoseNothing(t *testing.T, e *framework.Environment, key
 		}
 	}
 	whileWriting(t, e, key, func() {
-		fence := func(name string) (successor string) {
-			plugin(t, e, key, "fence", "on", key.Name, name, "--wait", "--yes")
-			successor, err := e.AwaitPrimary(t.Context(), key, name, readyWithin)
-			must(t, err)
-			return successor
-		}
+		fence := func(name string) { plugin(t, e, key, "fence", "on", key.Name, name, "--wait", "--yes") }
 		earliest := c.Status.CurrentPrimary
-		middle := fence(earliest)
+		fence(earliest)
+		middle, err := e.AwaitPrimary(t.Context(), key, earliest, readyWithin)
+		must(t, err)
+		last := slices.DeleteFunc(replicasOf(c), func(name string) bool { return name == middle })[0]
 		written := func() string { return asked(t, e, key, middle, "SELECT COUNT(*) FROM "+tableName(t)) }
 		g.Eventually(written, "60s", "100ms").ShouldNot(Equal(written()), "%s takes writes", middle)
-		last := fence(middle)
-		plugin(t, e, key, "fence", "on", key.Name, last, "--wait", "--yes")
+		fence(middle)
+		fence(last)
 		allFenced()
 
 		plugin(t, e, key, "fence", "off", key.Name, earliest)
-		g.Eventually(func() string { return status(t, e, key).Status.PhaseReason }, readyWithin, "200ms").Should(ContainSubstring("unfence " + last))
+		g.Eventually(func() api.ClusterStatus { return status(t, e, key).Status }, readyWithin, "200ms").Should(And(
+			HaveField("Phase", api.PhaseBlocked), HaveField("StoppedInstances", ConsistOf(middle, last)),
+			HaveField("PhaseReason", And(ContainSubstring(last), ContainSubstring("accept-loss "+key.Name+" "+earliest)))))
 		plugin(t, e, key, "fence", "off", key.Name, last)
 		plugin(t, e, key, "fence", "off", key.Name, middle)
 	})
