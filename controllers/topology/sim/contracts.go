@@ -68,6 +68,8 @@ func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus, risk core.Ri
 		case more.IsEmpty():
 		case specChanged && (partition || st.Excluded(i.Name)):
 			// The spec has changed since it was read, so the API server refuses this decision.
+		case st.Excluded(i.Name) && s.Cluster.Status.Acknowledgements() != w.api.cluster.c.Status.Acknowledgements():
+			// So it does after the acknowledgement count has changed.
 		case st.Excluded(i.Name):
 			w.passedOver(ordinal(i.Name), ordinal(t.To))
 		case partition && (risk.UnreadAckers || !w.onlyHolder(ordinal(i.Name), ordinal(t.To))):

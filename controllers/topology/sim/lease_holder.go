@@ -70,13 +70,10 @@ func (k *leaseHolder) tick() {
 	now := k.m.now()
 	k.state = k.state.WithAlone(k.alone())
 	d := k.state.Due(now)
-	if d.Kill {
-		k.m.say("kills mysqld: it was not seen to be read-only in time")
-		k.m.killServer()
-		k.state = k.state.Harmless()
-	}
+	k.killIfDue(now)
 	if d.Fence && !k.w().rules.NoFence {
 		k.begin(d.Why)
+		k.killIfDue(now) // after a pause, both deadlines have passed
 	}
 	if d.Renew && !k.busy {
 		k.renew()
@@ -96,6 +93,14 @@ func (k *leaseHolder) tick() {
 			k.tick()
 		}
 	})
+}
+
+func (k *leaseHolder) killIfDue(now time.Duration) {
+	if k.state.Due(now).Kill {
+		k.m.say("kills mysqld: it was not seen to be read-only in time")
+		k.m.killServer()
+		k.state = k.state.Harmless()
+	}
 }
 
 // arm gives the watchdog the deadline until which the server may run.

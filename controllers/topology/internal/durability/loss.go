@@ -57,11 +57,12 @@ func (a *Assessment) LossWith(winner string) PossibleLoss {
 // status, nor any reachable instance. One that lost some may have lost more.
 func (a *Assessment) PrimaryIntact() bool {
 	view, primary := a.view, a.view.Status.CurrentPrimary
-	if !a.Available(primary) || a.Missing(primary) > 0 {
+	if !a.Available(primary) {
 		return false
 	}
 	reachable := view.Names(func(i *snapshot.Instance) bool { return view.IsMember(i.Name) && i.Running() && i.Joined() })
-	lost := a.Lacks(primary, view.Snapshot.Timeline.BySource(a.HeldBy(reachable...), view.Status.CurrentPrimaryServerUUID))
+	received := view.Snapshot.Timeline.BySource(a.HeldBy(reachable...), view.Status.CurrentPrimaryServerUUID)
+	lost := a.Lacks(primary, a.Known.Union(received))
 	if r := view.Instance(primary).Report.Rewind; r != nil {
 		lost = lost.Minus(r.Removed) // no client saw these succeed
 	}
