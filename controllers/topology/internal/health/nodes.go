@@ -45,7 +45,7 @@ func HolderNodeDeleted(view *plan.View) bool {
 // ExclusionNote explains that a failover depends on a replica that is down, to append to a message. It is empty if none
 // does.
 func ExclusionNote(view *plan.View, name string) string {
-	if !view.Status.Down(name) || !view.SemiSync() {
+	if !view.Status.Down(name) || !view.SemiSync() || durability.Alone(view) {
 		return ""
 	}
 	matters := durability.Required(view) || view.Cluster.FencesByAcknowledgements()
@@ -54,5 +54,9 @@ func ExclusionNote(view *plan.View, name string) string {
 	if !matters || len(counted) < durability.AckCount(view) || len(nodes) == 0 || view.Status.Excluded(name) || view.Status.NonAcker(name).Fault != "" {
 		return ""
 	}
-	return " (it may have acknowledged commits, so a failover may wait for it; if its machine is off for good, run kubectl delete node " + nodes[0] + ")"
+	const note = " (it may have acknowledged commits, so a failover may wait for it"
+	if view.InstanceOrEmpty(name).Report != nil {
+		return note + ")" // its machine runs
+	}
+	return note + "; if its machine is off for good, run kubectl delete node " + nodes[0] + ")"
 }

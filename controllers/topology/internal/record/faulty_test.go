@@ -2,6 +2,7 @@ package record_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -122,6 +123,14 @@ func TestTheStatusNamesTheNodeThatAFailoverDependsOn(t *testing.T) {
 	w := placed()
 	lostNode(w)
 	Want(t, w.Decide(), HasMessage("kubectl delete node node-c1-3"))
+}
+
+func TestTheStatusDoesNotSuggestDeletingANodeThatRuns(t *testing.T) {
+	w := placed()
+	crashed(w)
+	if message := w.Decide().Status.PhaseReason; !strings.Contains(message, "c1-3") || strings.Contains(message, "delete node") {
+		t.Errorf("with a stopped server on a running node, the status says %q; want c1-3 without advice to delete its node", message)
+	}
 }
 
 func TestAReplicaThatThePrimaryNeverKnewIsPromotedOnceItsNodeIsDeleted(t *testing.T) {
