@@ -181,7 +181,10 @@ func initialisedInTheEnd(t *testing.T, s *mysqltest.Server) {
 		if tries == 1 {
 			second = "DO 1;\nCREATE GARBAGE 'secret'"
 		}
-		content.PostInitSQL = []string{"CREATE TABLE my_app.t (id INT PRIMARY KEY, who VARCHAR(99))", second, severalStatements, oneCompoundStatement}
+		content.PostInitSQL = []string{
+			"\ufeffCREATE TABLE my_app.t (id INT PRIMARY KEY, who VARCHAR(99))", second, severalStatements, oneCompoundStatement,
+			"SET autocommit = 0", "INSERT INTO my_app.t VALUES (3, 'left open')",
+		}
 		return content, nil
 	}
 	began := time.Now()
@@ -208,17 +211,17 @@ func hasWhatWasAskedFor(t *testing.T, s *mysqltest.Server) {
 	if m.Writable() || !m.SuperReadOnly {
 		t.Error("the new server is writable")
 	}
-	// The database, its owner, the grant and seven postInitSQL statements. The built-in accounts are not logged.
-	queries, executed := mariadbContent, "0-"+m.ServerUUID+"-10"
+	// The database, its owner, the grant and eight postInitSQL statements. The built-in accounts are not logged.
+	queries, executed := mariadbContent, "0-"+m.ServerUUID+"-11"
 	if mysqltest.IsMySQL(t) {
-		queries, executed = mysqlContent, m.ServerUUID+":1-10"
+		queries, executed = mysqlContent, m.ServerUUID+":1-11"
 	}
 	if m.Executed.String() != executed {
 		t.Errorf("executed %s, want %s", m.Executed, executed)
 	}
 	expectRows(t, s, queries)
 	expectRows(t, s, map[string]string{
-		"SELECT GROUP_CONCAT(who ORDER BY id) FROM my_app.t":                                           "root@localhost,quotes;",
+		"SELECT GROUP_CONCAT(who ORDER BY id) FROM my_app.t":                                           "root@localhost,quotes;,left open",
 		"SELECT DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'my_app'":  "utf8mb4_bin",
 		"SELECT COUNT(*) FROM mysql.user WHERE user = 'root'":                                          "1",
 		"SELECT CONVERT(x509_subject USING utf8mb4) FROM mysql.user WHERE user = 'cnmsql_replication'": mysqltest.ReplicationSubject,

@@ -12,16 +12,23 @@ import (
 	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/sql/sqltoken"
+	"cnmsql.co/operator/internal/text/savedtext"
 )
 
-// runPostInitSQL runs the items in order, in one session of root.
+// runPostInitSQL runs the items in order, in one session of root. It commits what they leave open, as after SET autocommit = 0.
 func runPostInitSQL(ctx context.Context, s *mysql.Server, root string, items []string) error {
 	session := s.As("root", root)
 	defer session.Close()
 	for i, item := range items {
-		if err := runScript(ctx, session, item); err != nil {
+		if err := runScript(ctx, session, savedtext.String(item)); err != nil {
 			return fmt.Errorf("spec.bootstrap.initdb.postInitSQL[%d]: %w", i, err)
 		}
+	}
+	if len(items) == 0 {
+		return nil
+	}
+	if err := session.Execute(ctx, "COMMIT"); err != nil {
+		return fmt.Errorf("spec.bootstrap.initdb.postInitSQL leaves a transaction open that cannot be committed: %w", err)
 	}
 	return nil
 }

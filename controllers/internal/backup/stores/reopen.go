@@ -79,7 +79,7 @@ func readKey(ctx context.Context, secrets client.Reader, namespace string, from 
 	secret, err := getSecret(ctx, secrets, namespace, "encryptionKey", from.Name)
 	switch {
 	case err == nil:
-		return strings.TrimSpace(string(secret.Data[from.Key])), nil
+		return secretText(secret, from.Key), nil
 	case protocol.CauseOf(err) == protocol.CauseStoreMisconfigured:
 		return "", nil
 	}

@@ -13,6 +13,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/text/savedtext"
 )
 
 // Resolve reads the Secrets that s names and fills in its defaults. field is the path of the object that has
@@ -53,13 +54,17 @@ func Resolve(ctx context.Context, secrets client.Reader, namespace, field string
 			}
 			read[v.from.Name] = secret
 		}
-		// kubectl create secret --from-file keeps the file's final newline.
-		if *v.to = strings.TrimSpace(string(read[v.from.Name].Data[v.from.Key])); *v.to == "" {
+		if *v.to = secretText(read[v.from.Name], v.from.Key); *v.to == "" {
 			return protocol.Store{}, misconfigured("%s.%s: key %q of Secret %s is missing or empty; add it or correct the reference",
 				field, v.field, v.from.Key, v.from.Name)
 		}
 	}
 	return out, nil
+}
+
+// secretText returns a value without what kubectl create secret --from-file keeps of a file: its encoding and final newline.
+func secretText(secret *corev1.Secret, key string) string {
+	return strings.TrimSpace(savedtext.String(string(secret.Data[key])))
 }
 
 // value is one setting that comes from a Secret.

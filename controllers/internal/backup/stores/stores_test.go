@@ -23,7 +23,7 @@ type secrets struct{ client.Reader }
 func (secrets) Get(_ context.Context, key client.ObjectKey, o client.Object, _ ...client.GetOption) error {
 	switch key.Name {
 	case "s3":
-		o.(*corev1.Secret).Data = map[string][]byte{"id": []byte("AKID\n"), "key": []byte("hunter2"), "ca": []byte("PEM"), "age": []byte("AGE"), "blank": []byte("\n")}
+		o.(*corev1.Secret).Data = map[string][]byte{"id": []byte("AKID\n"), "key": []byte("hunter2"), "ca": []byte("\ufeffPEM\r\n"), "age": []byte("\xff\xfeA\x00G\x00E\x00"), "blank": []byte("\n")}
 		return nil
 	case "outage":
 		return errors.New("connection refused")
