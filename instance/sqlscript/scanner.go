@@ -18,6 +18,10 @@ type Statement struct {
 	SQL []byte
 	// Line is where SQL begins, counted from 1.
 	Line int
+	// Comments is the part of Raw before SQL.
+	Comments []byte
+	// Unfinished is set if the input ends before the statement's delimiter, or inside a comment.
+	Unfinished bool
 
 	mode sqltoken.Mode
 }
@@ -61,12 +65,18 @@ func (s *Scanner) Next() (Statement, error) {
 		case s.err == nil:
 			s.readLine()
 		case errors.Is(s.err, io.EOF) && len(s.buf) > 0:
-			return s.cut(len(s.buf), len(s.buf)), nil
+			unfinished := s.start >= 0 || s.lexer.Unclosed()
+			statement := s.cut(len(s.buf), len(s.buf))
+			statement.Unfinished = unfinished
+			return statement, nil
 		default:
 			return Statement{}, s.err
 		}
 	}
 }
+
+// Delimiter returns the text that ends the next statement.
+func (s *Scanner) Delimiter() string { return string(s.delimiter) }
 
 // byteOrderMark is what some editors put before a script. The clients skip it.
 const byteOrderMark = "\ufeff"
@@ -177,8 +187,9 @@ func (s *Scanner) cut(sqlEnd, end int) Statement {
 	if s.buf[end-1] != '\n' {
 		end = len(s.buf) - len(bytes.TrimLeft(s.buf[end:], " \t\r\n"))
 	}
-	out := Statement{Raw: s.buf[:end], Line: s.line, mode: s.lexer.Mode}
+	out := Statement{Raw: s.buf[:end], Comments: s.buf[:end], Line: s.line, mode: s.lexer.Mode}
 	if s.start >= 0 {
+		out.Comments = s.buf[:s.start]
 		out.SQL = bytes.TrimRight(s.buf[s.start:sqlEnd], " \t\r\n")
 		out.Line += bytes.Count(s.buf[:s.start], []byte("\n"))
 	}

@@ -15,11 +15,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/sqlscript"
 )
 
-// drain runs a command in the Pod, prints the marker in $0 when it has exited, and discards the rest of the input.
-// The container runtime may not end an exec session whose input is still waiting to be read.
-const drain = `"$@"; code=$?; echo "$0" >&2; cat >/dev/null; exit $code`
+// receive runs a client in the Pod, with sqlscript.Guard after its input. It prints the marker in $0 twice: with the client's
+// process ID, and alone when the client has exited. Then it discards the rest of the input, because the container runtime
+// may not end an exec session whose input is still waiting to be read.
+const receive = `{ cat; printf %s '` + sqlscript.Guard + `'; } |
+{ sh -c 'echo "$0$$" >&2; exec "$@"' "$0" "$@"; code=$?; echo "$0" >&2; cat >/dev/null; exit $code; }`
+
+// stopTimeout bounds the exec that stops the client of an interrupted script.
+const stopTimeout = 10 * time.Second
 
 // containerPoll is how often the container of a running script is checked.
 const containerPoll = 2 * time.Second
@@ -27,14 +33,19 @@ const containerPoll = 2 * time.Second
 // errContainerExited is the cause that makes feed kill kubectl.
 var errContainerExited = errors.New("the server's container exited during the script, which may be partly applied; see kubectl cnmsql status")
 
-// errScriptInterrupted reports an interrupt, which reaches kubectl but not the client in the Pod.
-var errScriptInterrupted = interruption{errors.New("interrupted, but the client in the Pod continues with the statements that it has received; " +
-	"to stop it, find its session with SHOW PROCESSLIST and KILL it")}
+// The errors of an interrupted script, by whether its client is known to have stopped.
+var (
+	errScriptStopped = interruption{errors.New("interrupted, so the script may be partly applied; its last statement may still be running, " +
+		"see SHOW PROCESSLIST")}
+	errScriptContinues = interruption{errors.New("interrupted, but the client in the Pod may continue with the statements that it has received; " +
+		"to stop it, find its session with SHOW PROCESSLIST and KILL it")}
+)
 
-// feed runs a kubectl exec, and sends it the input until the remote command exits. It does not wait for a blocked Read.
+// feed runs a kubectl exec, and sends it a script until the remote client exits or ctx ends. It does not wait for a blocked Read.
 func feed(ctx context.Context, kubectl *exec.Cmd, in io.Reader, errOut io.Writer) error {
-	marker := rand.Text()
-	kubectl.Args = slices.Insert(kubectl.Args, slices.Index(kubectl.Args, "--")+1, "sh", "-c", drain, marker)
+	marker, remote := rand.Text(), slices.Index(kubectl.Args, "--")+1
+	own := slices.Clone(kubectl.Args[1:remote])
+	kubectl.Args = slices.Insert(kubectl.Args, remote, "sh", "-c", receive, marker)
 	stdin, err := kubectl.StdinPipe()
 	if err != nil {
 		return err
@@ -46,32 +57,46 @@ func feed(ctx context.Context, kubectl *exec.Cmd, in io.Reader, errOut io.Writer
 	if err := kubectl.Start(); err != nil {
 		return err
 	}
-	exited := func() bool { return errors.Is(context.Cause(ctx), errContainerExited) }
-	defer context.AfterFunc(ctx, func() {
-		if exited() {
-			_, _ = kubectl.Process.Kill(), stderr.Close()
-		}
-	})()
+	defer context.AfterFunc(ctx, func() { _, _ = kubectl.Process.Kill(), stderr.Close() })()
 	go func() {
 		_, _ = io.Copy(stdin, in) // a script keeps its own error, and kubectl reports its own
 		_ = stdin.Close()
 	}()
-	for lines := bufio.NewReader(stderr); err == nil; {
-		var line string
-		line, err = lines.ReadString('\n')
-		line, marked := strings.CutSuffix(line, marker+"\n")
+	pid := followClient(stderr, errOut, marker, stdin)
+	switch err = kubectl.Wait(); {
+	case errors.Is(context.Cause(ctx), errContainerExited) && err != nil:
+		return errContainerExited
+	case errors.Is(context.Cause(ctx), errContainerExited), ctx.Err() == nil:
+		return err
+	case pid == "":
+		return errScriptContinues
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
+	defer cancel()
+	stop := exec.CommandContext(ctx, kubectl.Path, append(own, "sh", "-c", `kill "$0" || :`, pid)...) // #nosec G204 -- the same kubectl
+	if stop.Run() != nil {
+		return errScriptContinues
+	}
+	return errScriptStopped
+}
+
+// followClient copies the client's errors without the markers of receive, and closes stdin when the client has exited.
+// It returns the client's process ID, or "" if the client is not known to run.
+func followClient(stderr io.Reader, errOut io.Writer, marker string, stdin io.Closer) (pid string) {
+	for lines := bufio.NewReader(stderr); ; {
+		line, err := lines.ReadString('\n')
+		line, rest, marked := strings.Cut(line, marker)
 		_, _ = io.WriteString(errOut, line)
-		if marked {
+		if err != nil {
+			return pid
+		}
+		if !marked {
+			continue
+		}
+		if pid = strings.TrimSpace(rest); pid == "" {
 			_ = stdin.Close()
 		}
 	}
-	switch err = kubectl.Wait(); {
-	case err != nil && exited():
-		return errContainerExited
-	case err != nil && ctx.Err() != nil:
-		return errScriptInterrupted
-	}
-	return err
 }
 
 // whileContainerRuns returns a context that ends with errContainerExited when the server's container does, as after an

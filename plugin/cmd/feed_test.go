@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -17,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/instance/sqlscript"
 )
 
 // stallingKubectl runs its command. Like a container runtime, it then hangs if any input is left.
@@ -49,12 +51,34 @@ func TestAScriptEndsWithItsContainer(t *testing.T) {
 	NewWithT(t).Eventually(done, "1m").Should(Receive(MatchError(errContainerExited)))
 }
 
-func TestAnInterruptSaysThatTheScriptContinues(t *testing.T) {
+// notifier calls a function at each write.
+type notifier func()
+
+func (n notifier) Write(p []byte) (int, error) {
+	if len(p) > 0 {
+		n()
+	}
+	return len(p), nil
+}
+
+func TestAnInterruptStopsTheClientInThePod(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
-	interrupt()
-	err := feed(ctx, stallingKubectl(t, "exit 1"), strings.NewReader(""), io.Discard)
-	if !errors.Is(err, errScriptInterrupted) || Told(err) || ExitCode(err) != ExitInterrupted {
+	defer interrupt()
+	stopped := filepath.Join(t.TempDir(), "stopped")
+	kubectl := exec.CommandContext(t.Context(), "sh", "-c", `"$@"; exit`, "--",
+		"sh", "-c", `trap 'kill $!; touch "$0"' TERM; sleep 600 & echo running >&2; wait`, stopped)
+	err := feed(ctx, kubectl, strings.NewReader(""), notifier(interrupt))
+	if !errors.Is(err, errScriptStopped) || Told(err) || ExitCode(err) != ExitInterrupted {
 		t.Errorf("an interrupted script returned %v with exit code %d, want a message and %d", err, ExitCode(err), ExitInterrupted)
+	}
+	NewWithT(t).Eventually(stopped, "1m").Should(BeAnExistingFile())
+}
+
+func TestTheClientGetsTheGuardAfterItsInput(t *testing.T) {
+	var got strings.Builder
+	err := feed(t.Context(), stallingKubectl(t, "cat >&2"), strings.NewReader("UPDATE t SET a = 1"), &got)
+	if want := "UPDATE t SET a = 1" + sqlscript.Guard; err != nil || got.String() != want {
+		t.Errorf("the client read %q with the error %v, want %q", &got, err, want)
 	}
 }
 

@@ -2,6 +2,7 @@ package cmd
 
 import (
 	"context"
+	"errors"
 	"io"
 	"os/exec"
 	"slices"
@@ -55,8 +56,9 @@ func TestTheClientGetsPartOfWhatTheServerLeaves(t *testing.T) {
 func TestAStatementThatCannotFitNeverReachesTheClient(t *testing.T) {
 	text := "DO 1;\nDO '" + strings.Repeat("x", 2<<20) + "';\n"
 	for memory, fits := range map[clientMemory]bool{0: true, 20 << 20: true, 5 << 20: false} {
-		got, err := io.ReadAll(newScript(Options{In: strings.NewReader(text)}, &api.Cluster{}, flavor.Default(), nil, memory))
-		if (err == nil) != fits || strings.Contains(string(got), "x") != fits || !strings.HasPrefix(string(got), "DO 1;") {
+		sql := newScript(Options{In: strings.NewReader(text)}, &api.Cluster{}, flavor.Default(), nil, memory)
+		got, err := io.ReadAll(sql)
+		if err = errors.Join(err, sql.err()); (err == nil) != fits || strings.Contains(string(got), "x") != fits || !strings.HasPrefix(string(got), "DO 1;") {
 			t.Errorf("with %d: %d bytes, %v", memory, len(got), err)
 		}
 	}

@@ -10,12 +10,15 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/instance/sqlscript"
 	"cnmsql.co/operator/plugin/internal/dumpfilter"
 )
 
 // script is the standard input on its way to the client, without the statements that would damage the Cluster.
 type script struct {
 	filter *dumpfilter.Filter
+	// end follows the filter's last statement, and is nil before.
+	end io.Reader
 	// failure is why the rest was not passed on. Reading may outlast the client.
 	failure atomic.Pointer[error]
 }
@@ -40,12 +43,19 @@ func newScript(o Options, c *api.Cluster, d *flavor.Dialect, clientArgs []string
 	})}
 }
 
+// Read returns the statements, and then sqlscript.Disarm, because the filter also fails only between statements.
 func (s *script) Read(p []byte) (int, error) {
-	n, err := s.filter.Read(p)
-	if err != nil && !errors.Is(err, io.EOF) {
-		s.failure.Store(&err)
+	if s.end == nil {
+		n, err := s.filter.Read(p)
+		if err == nil {
+			return n, nil
+		}
+		if !errors.Is(err, io.EOF) {
+			s.failure.Store(&err)
+		}
+		s.end = strings.NewReader(sqlscript.Disarm)
 	}
-	return n, err
+	return s.end.Read(p)
 }
 
 // err is why the script was cut short, if it was.

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/sqlscript"
 )
 
 // The first lines of dumps that mysqldump 9.7 made, with and without --set-gtid-purged=OFF.
@@ -28,7 +29,7 @@ SET @@SESSION.SQL_LOG_BIN= 0;
 SET @@GLOBAL.GTID_PURGED=/*!80000 '+'*/ '11111111-1111-1111-1111-111111111111:1-9';
 CREATE TABLE t (id INT);
 `
-	without = dumped + "CREATE TABLE t (id INT);\nINSERT INTO t VALUES ('SET SQL_LOG_BIN = 0;');\nSET @OLD_SQL_LOG_BIN=1;\n"
+	without = dumped + "CREATE TABLE t (id INT);\nINSERT INTO t VALUES ('SET SQL_LOG_BIN = 0;');\nSET @OLD_SQL_LOG_BIN=1;\n-- Dump completed\n"
 )
 
 func TestDumpThatWouldNotReplicateIsNotLoaded(t *testing.T) {
@@ -71,7 +72,7 @@ func TestTheMySQLSchemaOfADumpIsSkippedWithAWarning(t *testing.T) {
 	for _, args := range [][]string{{"mysql"}, {"-Dmysql"}, {"-D", "mysql"}, {"--database=mysql", "--max-allowed-packet", "1G"}} {
 		var warnings bytes.Buffer
 		got, err := io.ReadAll(newScript(Options{In: strings.NewReader(dump), Err: &warnings}, cluster("a", "c1"), flavor.Default(), args, 0))
-		if err != nil || string(got) != "\nUSE shop;\nDROP TABLE IF EXISTS `user`;\n" {
+		if err != nil || string(got) != "\nUSE shop;\nDROP TABLE IF EXISTS `user`;\n"+sqlscript.Disarm {
 			t.Errorf("%q: error %v, output %q", args, err, got)
 		}
 		if !strings.Contains(warnings.String(), "line 1: skipping the mysql schema") {

@@ -2,6 +2,7 @@ package dumpfilter
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/sqlscript"
 	"cnmsql.co/operator/internal/sql/systemschema"
+	"cnmsql.co/operator/internal/text/savedtext"
 )
 
 const systemSchema = "mysql"
@@ -49,14 +51,16 @@ type Filter struct {
 	rules   *flavor.Scripts
 	scanner *sqlscript.Scanner
 	skipped map[string]bool // by schema
-	pending []byte
-	err     error
+	// begun is set after the first statement, and inDump between the first and the last line of a dump.
+	begun, inDump bool
+	pending       []byte
+	err           error
 }
 
 // New returns a Filter that reads from in.
 func New(in io.Reader, o Options) *Filter {
 	o.Dialect = o.Dialect.OrDefault()
-	f := &Filter{o: o, rules: o.Dialect.Scripts(), scanner: sqlscript.NewScanner(in), skipped: map[string]bool{}}
+	f := &Filter{o: o, rules: o.Dialect.Scripts(), scanner: sqlscript.NewScanner(savedtext.Reader(in)), skipped: map[string]bool{}}
 	f.scanner.MariaDBComments = f.rules.MariaDBComments
 	return f
 }
@@ -76,7 +80,13 @@ func (f *Filter) Read(p []byte) (int, error) {
 
 func (f *Filter) next() ([]byte, error) {
 	statement, err := f.scanner.Next()
-	if err != nil {
+	if errors.Is(err, io.EOF) && f.inDump {
+		return nil, ErrDumpIncomplete
+	} else if err != nil {
+		return nil, err
+	}
+	f.followDump(statement)
+	if statement, err = f.whole(statement); err != nil {
 		return nil, err
 	}
 	if size := int64(len(statement.Raw)); f.o.MaxStatement > 0 && size > f.o.MaxStatement {
@@ -121,6 +131,8 @@ func (f *Filter) protected(head []sqlscript.Token) (schema, table string) {
 	case !found:
 	// Once the script is known to be a dump of the mysql schema, all its tables are skipped.
 	case schema == systemSchema && (table == "" || f.skipped[schema] || slices.Contains(f.rules.SystemTables, table)):
+		return schema, table
+	case schema == flavor.HeartbeatDatabase && f.o.Heartbeat && table == "" && head[0].Is("DROP"):
 		return schema, table
 	// A flavor without heartbeat writes also lacks account attributes, and has a table for them.
 	case schema == flavor.HeartbeatDatabase && f.o.Heartbeat &&
