@@ -50,10 +50,12 @@ func (w *World) stallExcuse() excuse {
 }
 
 // strandedOnPrimary reports whether the old primary is partitioned from the operator or the API server, and the elected
-// replica can see transactions on it that this instance lacks.
+// replica can see transactions on it that this instance lacks. So can the operator, if that primary is read-only.
 func (w *World) strandedOnPrimary(n int) bool {
 	old, t := w.inst[w.primaryNow()].srv, w.api.cluster.c.Status.PrimaryTransition
-	if t == nil || t.To == "" || !w.cutOff(old.n) || w.dead(old.n) || !old.ready || !w.net.both(ordinal(t.To), old.n) {
+	byElected := t != nil && t.To != "" && w.net.both(ordinal(t.To), old.n)
+	byOperator := w.net.both(old.n, w.net.operator) && !old.accepting()
+	if !w.cutOff(old.n) || w.dead(old.n) || !old.ready || (!byElected && !byOperator) {
 		return false
 	}
 	held := w.inst[n].srv.contents()
