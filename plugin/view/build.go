@@ -140,6 +140,8 @@ func primary(c *api.Cluster) Primary {
 		p.Why = "promoted by a failover" + verdict(st)
 	case byFence(st):
 		p.Why = "promoted because the previous primary was fenced" + verdict(st)
+	case slices.Contains(st.Promotions, api.Promotion{Generation: p.Generation, Instance: p.Instance, Lossless: false}):
+		p.Why = "promoted by request, and commits may have been lost"
 	default:
 		p.Why = "promoted by a switchover"
 	}

@@ -18,6 +18,17 @@ func TestPrimaryThatTookTheRoleBackIsNotShownAsASwitchover(t *testing.T) {
 	}
 }
 
+func TestPrimaryAfterAnAcceptedLossIsNotShownAsASwitchover(t *testing.T) {
+	for lossless, want := range map[bool]string{true: "switchover", false: "may have been lost"} {
+		c := &api.Cluster{Status: api.ClusterStatus{
+			CurrentPrimary: "c1-2", CurrentPrimaryGeneration: 2, Promotions: []api.Promotion{{Generation: 2, Instance: "c1-2", Lossless: lossless}},
+		}}
+		if why := primary(c).Why; !strings.HasSuffix(why, want) {
+			t.Errorf("with lossless %t, the primary was %q; want %q", lossless, why, want)
+		}
+	}
+}
+
 func TestOnlyTheElectionThatStartedAPromotionExplainsIt(t *testing.T) {
 	for started, want := range map[time.Duration]bool{91 * time.Second: true, 12 * time.Second: false, time.Second: false} {
 		st := &afterFence().Cluster.Status

@@ -123,7 +123,7 @@ func summarizeWindows(f *facts, v recoverable.Verdict, next *api.ClusterStatus) 
 	case v.Known && report.State != nil:
 		rpo := time.Duration(archiving.TargetRPOSeconds) * time.Second
 		next.Backup.Recoverable = windows(report.State, report.Failure == nil && lag(report, f.now) <= rpo+uploadGrace)
-	case report.Failure != nil:
+	case report.Failure != nil, f.cluster.Status.PrimaryFailingSince != nil:
 		next.Backup.Recoverable = closed(next.Backup.Recoverable, next.ContinuousArchiving.LastArchivedTime, archiving.TargetRPOSeconds)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -95,5 +97,13 @@ func TestTheWindowEndsWhenThePrimaryCannotArchive(t *testing.T) {
 	f.primary().Archive = &protocol.Archive{Failure: &protocol.Failure{Cause: protocol.CauseStoreFull}}
 	if w := f.step(time.Hour).Backup.Recoverable; len(w) != 1 || w[0].To == nil || w[0].To.After(noon) {
 		t.Errorf("the windows are %v", w)
+	}
+}
+
+func TestTheWindowEndsWhileThePrimaryIsLost(t *testing.T) {
+	f := healthy()
+	f.reports, f.cluster.Status.PrimaryFailingSince = nil, new(metav1.NewMicroTime(noon))
+	if w := f.step(time.Minute).Backup.Recoverable; len(w) != 1 || w[0].To == nil || w[0].To.After(noon) {
+		t.Errorf("without a primary, the windows are %v; want one that ends before its loss", w)
 	}
 }
