@@ -140,12 +140,19 @@ func primary(c *api.Cluster) Primary {
 		p.Why = "promoted by a failover" + verdict(st)
 	case byFence(st):
 		p.Why = "promoted because the previous primary was fenced" + verdict(st)
-	case slices.Contains(st.Promotions, api.Promotion{Generation: p.Generation, Instance: p.Instance, Lossless: false}):
+	case mayHaveLost(st):
 		p.Why = "promoted by request, and commits may have been lost"
 	default:
 		p.Why = "promoted by a switchover"
 	}
 	return p
+}
+
+// mayHaveLost reports whether the status records the last promotion as one that may have lost commits.
+func mayHaveLost(st *api.ClusterStatus) bool {
+	current := st.CurrentPrimaryGeneration
+	return slices.ContainsFunc(st.Promotions, func(p api.Promotion) bool { return p.Generation == current && !p.Lossless }) ||
+		slices.ContainsFunc(st.MariaDBTimeline, func(e api.TimelineEntry) bool { return e.Generation == current && !e.Lossless })
 }
 
 // undecided are the reasons of the Ready condition after an election without a winner.

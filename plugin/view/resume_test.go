@@ -20,11 +20,14 @@ func TestPrimaryThatTookTheRoleBackIsNotShownAsASwitchover(t *testing.T) {
 
 func TestPrimaryAfterAnAcceptedLossIsNotShownAsASwitchover(t *testing.T) {
 	for lossless, want := range map[bool]string{true: "switchover", false: "may have been lost"} {
-		c := &api.Cluster{Status: api.ClusterStatus{
-			CurrentPrimary: "c1-2", CurrentPrimaryGeneration: 2, Promotions: []api.Promotion{{Generation: 2, Instance: "c1-2", Lossless: lossless}},
-		}}
-		if why := primary(c).Why; !strings.HasSuffix(why, want) {
-			t.Errorf("with lossless %t, the primary was %q; want %q", lossless, why, want)
+		for _, st := range []api.ClusterStatus{
+			{Promotions: []api.Promotion{{Generation: 2, Instance: "c1-2", Lossless: lossless}}},
+			{MariaDBTimeline: []api.TimelineEntry{{Generation: 2, Instance: "c1-2", Lossless: lossless}}},
+		} {
+			st.CurrentPrimary, st.CurrentPrimaryGeneration = "c1-2", 2
+			if why := primary(&api.Cluster{Status: st}).Why; !strings.HasSuffix(why, want) {
+				t.Errorf("with lossless %t, the primary was %q; want %q", lossless, why, want)
+			}
 		}
 	}
 }
