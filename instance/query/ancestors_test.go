@@ -10,14 +10,22 @@ import (
 
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/repository"
+	"cnmsql.co/operator/instance/internal/backup/search"
 	"cnmsql.co/operator/instance/internal/binlog"
 	"cnmsql.co/operator/instance/protocol"
 )
 
 // recoveredFrom mounts the store of a Cluster that was recovered from parent's archive to end, and creates its archive.
 func recoveredFrom(t *testing.T, parent protocol.Destination, id, end string) (string, protocol.Destination, *repository.Repository) {
-	dir, d := t.TempDir(), parent
-	d.ArchiveID, d.Parent, d.ParentEnd = id, parent.ArchiveID, end
+	d := parent
+	d.ArchiveID, d.Adopted, d.Parent, d.ParentEnd = id, "", parent.ArchiveID, end
+	return created(t, d)
+}
+
+// created mounts a destination, and creates its archive.
+func created(t *testing.T, d protocol.Destination) (string, protocol.Destination, *repository.Repository) {
+	t.Helper()
+	dir := t.TempDir()
 	text, err := json.Marshal(d)
 	must(t, errors.Join(err, os.WriteFile(filepath.Join(dir, protocol.ArchiveFile), text, 0o600)))
 	r, err := repository.Open(d)
@@ -35,7 +43,17 @@ func testInheritedHistory(t *testing.T, parent protocol.Destination, all []binlo
 
 	child, d, _ := recoveredFrom(t, parent, "child", end.String())
 	grandchild, _, _ := recoveredFrom(t, d, "grandchild", end.String())
-	dirs := []string{child, grandchild}
+	d = parent
+	d.ArchiveID, d.Adopted = "adopter", parent.ArchiveID
+	adopter, d, adopted := created(t, d)
+	earlier, err := search.Open(t.Context(), parent)
+	must(t, err)
+	_, err = adopted.PutManifest(t.Context(), format.Manifest{
+		ID: "own", Method: format.MethodClone, GTIDs: end.Position(), Timeline: earlier.Content.Timeline(), ConsistentAt: all[8].Commit,
+	})
+	must(t, err)
+	afterAdopter, _, _ := recoveredFrom(t, d, "after-adopter", end.String())
+	dirs := []string{child, grandchild, adopter, afterAdopter}
 	if !(protocol.Target{GTIDs: end}).IsPosition() {
 		// A released version did not record the end of the recovery.
 		released, _, r := recoveredFrom(t, parent, "released", "")
@@ -70,6 +88,8 @@ func testInheritedHistory(t *testing.T, parent protocol.Destination, all []binlo
 			{query: protocol.PlanQuery{BackupID: "last", Target: protocol.Target{Kind: protocol.TargetImmediate}}, refusal: protocol.CauseTargetDisowned},
 		} {
 			switch a := ask(t, dir, protocol.Query{Plan: &c.query}); {
+			case c.query.Target.IsPosition() && dir == adopter && a.Failure != nil && a.Failure.Cause == protocol.CauseTargetBeyondArchive && c.refusal != "":
+				// MariaDB may yet give that number to a transaction of the adopter.
 			case c.refusal != "":
 				if a.Failure == nil || a.Failure.Cause != c.refusal {
 					t.Errorf("%+v: %+v, %v", c.query, a.Plan, a.Failure)

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
@@ -40,6 +41,9 @@ type Info struct {
 	// Adopted is the archive of the Cluster whose volumes it took over, if any.
 	Adopted string `json:"adopted,omitempty"`
 }
+
+// Predecessor returns the archive whose history this one continues, by an adoption or a recovery; "" if there is none.
+func (i Info) Predecessor() string { return cmp.Or(i.Adopted, i.Parent) }
 
 // The Method of a data directory that was copied by the clone plugin, and of one that mariadb-backup copied and prepared.
 const (

@@ -32,7 +32,7 @@ func Lineage(all []Catalog) ([]Catalog, error) {
 			return nil, Ambiguous(line, "several unrelated Clusters of this name wrote to the store")
 		case child.Info.Namespace != parent.Info.Namespace:
 			return nil, Ambiguous(line, "Clusters of this name in different namespaces wrote to the store")
-		case parent.lastActive().After(child.firstActive()):
+		case parent.lastActive().After(child.began()):
 			return nil, Ambiguous(line, "a Cluster of this name kept running after another was recovered from it")
 		}
 	}
@@ -43,10 +43,10 @@ func Lineage(all []Catalog) ([]Catalog, error) {
 func ancestry(all []Catalog) func(Catalog) []string {
 	parents := map[string]string{}
 	for _, c := range all {
-		parents[c.Info.ID] = c.Info.Parent
+		parents[c.Info.ID] = c.Info.Predecessor()
 	}
 	return func(c Catalog) (ids []string) {
-		for id := c.Info.Parent; id != "" && !slices.Contains(ids, id); id = parents[id] {
+		for id := c.Info.Predecessor(); id != "" && !slices.Contains(ids, id); id = parents[id] {
 			ids = append(ids, id)
 		}
 		return ids

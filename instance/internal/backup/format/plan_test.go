@@ -163,6 +163,10 @@ func TestArchivesOfOneNameMustFormOneLine(t *testing.T) {
 	if err != nil || !slices.EqualFunc(line, []string{"c", "a"}, func(c Catalog, id string) bool { return c.Info.ID == id }) {
 		t.Errorf("got %v, %v; want c, then a", line, err)
 	}
+	adopter := Catalog{Info: Info{ID: "b", Adopted: "a"}, Bases: []Manifest{{ID: "b"}}}
+	if line, err := Lineage([]Catalog{of("a", ""), adopter, of("c", "b")}); err != nil || len(line) != 3 || line[0].Info.ID != "c" {
+		t.Errorf("with an adoption: got %v, %v; want c, b and a", line, err)
+	}
 	for name, all := range map[string][]Catalog{
 		"unrelated": {of("a", ""), of("b", "")},
 		"siblings":  {of("a", ""), of("b", "a"), of("c", "a")},

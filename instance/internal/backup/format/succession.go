@@ -22,10 +22,6 @@ const (
 //
 // It is stricter than Lineage, because no user reviews the choice: an ancestor never stands in for the newest archive.
 func Succession(all []Catalog, namespace, from string) ([]Catalog, error) {
-	all = slices.Clone(all)
-	for n, c := range all {
-		all[n].Info.Parent = cmp.Or(c.Info.Adopted, c.Info.Parent)
-	}
 	ancestors := ancestry(all)
 	descends := func(c Catalog, id string) bool { return slices.Contains(ancestors(c), id) }
 	elsewhere := func(c Catalog) bool { return c.Info.Namespace != "" && c.Info.Namespace != namespace }
@@ -88,11 +84,11 @@ func NewestUnrelated(others []Catalog, own string) (newest Catalog, found bool) 
 
 // givenUp reports whether the archive has no backup, and the user has since recovered its parent again.
 func (c Catalog) givenUp(all []Catalog) bool {
-	if c.Index == nil || c.Info.Parent == "" || len(c.Bases)+len(c.Unreadable) > 0 {
+	if c.Index == nil || c.Info.Predecessor() == "" || len(c.Bases)+len(c.Unreadable) > 0 {
 		return false
 	}
 	return slices.ContainsFunc(all, func(other Catalog) bool {
-		return len(other.Bases) > 0 && other.Info.Parent == c.Info.Parent && other.Info.Namespace == c.Info.Namespace &&
+		return len(other.Bases) > 0 && other.Info.Predecessor() == c.Info.Predecessor() && other.Info.Namespace == c.Info.Namespace &&
 			other.began().After(later(c.lastActive(), c.Info.CreatedAt))
 	})
 }

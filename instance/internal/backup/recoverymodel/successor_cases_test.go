@@ -182,6 +182,22 @@ func TestASuccessorFollowsAnAdoptionOfVolumes(t *testing.T) {
 	})
 }
 
+func TestARecoveryFollowsAnAdoptionOfVolumes(t *testing.T) {
+	withArchive(t, newHost(t), func(w *world, c *cluster) {
+		earlier, at := w.tip(), time.Now()
+		time.Sleep(time.Minute)
+		c.insert()
+		c.settle()
+		c.info.ID, c.info.Adopted = "adopter", c.info.ID
+		c.mountSecret()
+		restart(w, c)
+		c.settle()
+		begin(w, c)
+		w.expect(query{protocol.Recovery{Cluster: clusterName, Target: protocol.Target{Kind: protocol.TargetLatest}}, []*state{w.tip()}, true})
+		w.expect(query{protocol.Recovery{Cluster: clusterName, Target: protocol.Target{Kind: protocol.TargetTime, Time: at}}, []*state{earlier}, true})
+	})
+}
+
 func TestALossBeforeTheFirstBackupNamesTheWayBack(t *testing.T) {
 	withArchive(t, newHost(t), func(w *world, c *cluster) {
 		child := w.another("shop", c)

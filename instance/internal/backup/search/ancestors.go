@@ -33,13 +33,13 @@ func Open(ctx context.Context, d protocol.Destination) (a Archive, err error) {
 	return a, err
 }
 
-// ancestors yields the archives of the same Cluster name that this one was recovered from, the parent first. One of
+// ancestors yields the archives of the same Cluster name that this one was recovered from or has adopted, the newest first. One of
 // another name or in another store is empty.
 func (a Archive) ancestors(ctx context.Context) iter.Seq2[Archive, error] {
 	return func(yield func(Archive, error) bool) {
 		for seen := []string{a.destination.ArchiveID}; ; {
 			d := a.destination
-			d.ArchiveID, d.Parent, d.ParentEnd = cmp.Or(a.Content.Info.Parent, d.Parent), "", ""
+			d.ArchiveID, d.Adopted, d.Parent, d.ParentEnd = cmp.Or(a.Content.Info.Predecessor(), d.Adopted, d.Parent), "", "", ""
 			end, known := a.parentEnd()
 			if d.ArchiveID == "" || !known || slices.Contains(seen, d.ArchiveID) {
 				return
@@ -59,9 +59,11 @@ func (a Archive) ancestors(ctx context.Context) iter.Seq2[Archive, error] {
 }
 
 // parentEnd returns what the archive's Cluster was recovered to. Older archives do not record that. On MySQL their own
-// sets show it; on MariaDB they do not, since both Clusters continue the same numbers.
+// sets show it; on MariaDB they do not, since both Clusters continue the same numbers. Adopted volumes continue the
+// same history, so all of it up to the archive's own sets counts.
 func (a Archive) parentEnd() (end gtid.Set, known bool) {
-	if text := cmp.Or(a.Content.Info.ParentEnd, a.destination.ParentEnd); text != "" {
+	adopted := cmp.Or(a.Content.Info.Adopted, a.destination.Adopted) != ""
+	if text := cmp.Or(a.Content.Info.ParentEnd, a.destination.ParentEnd); text != "" && !adopted {
 		end, err := gtid.ParseAny(text)
 		return end, err == nil
 	}
@@ -71,7 +73,7 @@ func (a Archive) parentEnd() (end gtid.Set, known bool) {
 	for _, s := range a.spans() {
 		end = end.Union(s.Before)
 	}
-	return end, len(a.Content.Timeline()) == 0 && !end.IsEmpty()
+	return end, (adopted || len(a.Content.Timeline()) == 0) && !end.IsEmpty()
 }
 
 // relevant returns the part of a set that belongs to the Cluster's history.
@@ -91,6 +93,9 @@ func (a Archive) spans() []format.Span {
 
 // existedAt reports whether the archive shows that its Cluster existed at a time.
 func (a Archive) existedAt(t time.Time) bool {
+	if info := a.Content.Info; info.Adopted != "" && t.Before(info.CreatedAt) {
+		return false // its volumes brought the earlier commits
+	}
 	return slices.ContainsFunc(a.spans(), func(s format.Span) bool { return s.FirstCommit.Before(t) }) ||
 		slices.ContainsFunc(a.Content.Bases, func(m format.Manifest) bool { return m.ConsistentAt.Before(t) })
 }

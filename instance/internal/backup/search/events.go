@@ -130,7 +130,9 @@ func (r *eventReader) statement(database, text string) {
 	text = redact.Passwords(text)
 	tables := tablesOf(text, database)
 	for _, t := range tables {
-		r.note(t)
+		if t.name != noTable {
+			r.note(t)
+		}
 	}
 	if !r.matched && r.filter.hasTable(tables...) && r.filter.hasText(text) {
 		r.found, r.matched = text, true

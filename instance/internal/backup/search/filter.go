@@ -14,6 +14,9 @@ const maxShown = 1024
 // anyTable stands for all tables of a database, in a filter and in DROP DATABASE.
 const anyTable = "*"
 
+// noTable stands for another part of a database, such as a routine. Only a filter for the whole database matches it.
+const noTable = ""
+
 type table struct{ database, name string }
 
 func (t table) String() string {

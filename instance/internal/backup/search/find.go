@@ -41,6 +41,10 @@ func Find(ctx context.Context, own Archive, q protocol.FindQuery) (*protocol.Fin
 		if err != nil {
 			return nil, fmt.Errorf("the earlier archive %s: %w", a.destination.ArchiveID, err)
 		}
+		// Adopted volumes bring their binary logs, so both archives can have a transaction.
+		older.Matches = slices.DeleteFunc(older.Matches, func(m protocol.Match) bool {
+			return slices.ContainsFunc(found.Matches, func(newer protocol.Match) bool { return newer.GTID.Equal(m.GTID) })
+		})
 		for n := range older.Matches {
 			older.Matches[n].ArchiveID = a.destination.ArchiveID
 		}

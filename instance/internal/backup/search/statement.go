@@ -39,14 +39,38 @@ func (p headParser) object() []table {
 		case p.TakeAny("TABLE", "TABLES", "VIEW", "SEQUENCE"):
 			p.Skip("IF", "NOT", "EXISTS")
 			return p.names()
-		case p.TakeAny("INDEX", "TRIGGER"):
+		case p.TakeAny("INDEX"):
 			p.SkipPast("ON")
 			return p.names()
-		case p.TakeAny("(", "PROCEDURE", "FUNCTION", "EVENT", "USER", "ROLE", "DATABASE", "SCHEMA", "TABLESPACE"):
+		case p.TakeAny("TRIGGER"):
+			database := p.databaseOfObject()
+			if p.SkipPast("ON"); p.Done() {
+				return []table{{database, noTable}} // DROP TRIGGER names no table
+			}
+			p.database = database
+			return p.names()
+		case p.TakeAny("PROCEDURE", "FUNCTION", "EVENT", "PACKAGE", "LIBRARY"):
+			return []table{{p.databaseOfObject(), noTable}}
+		case p.TakeAny("DATABASE", "SCHEMA"):
+			p.Skip("IF", "NOT", "EXISTS")
+			if p.TakeAny("DEFAULT", "CHARACTER", "CHARSET", "COLLATE") { // ALTER DATABASE needs no name
+				return []table{{p.database, noTable}}
+			}
+			return []table{{p.Value(), noTable}}
+		case p.TakeAny("(", "USER", "ROLE", "TABLESPACE"):
 			return nil
 		}
 	}
 	return nil
+}
+
+// databaseOfObject reads the name of a stored program, and returns its database.
+func (p headParser) databaseOfObject() string {
+	p.Skip("BODY", "IF", "NOT", "EXISTS")
+	if names := p.names(); len(names) > 0 {
+		return names[0].database
+	}
+	return p.database
 }
 
 // names reads "a, db.b" or "a TO b, c TO d".

@@ -21,12 +21,27 @@ func TestTablesAreReadFromTheHeadOfAStatement(t *testing.T) {
 		"DELETE LOW_PRIORITY FROM t WHERE a = 1":                            "[db.t]",
 		`CREATE DEFINER='it\'s'@'%' VIEW v AS SELECT 1`:                     "[db.v]",
 		"DROP SCHEMA IF EXISTS shop":                                        "[shop.*]",
-		"CREATE PROCEDURE p() DROP TABLE t":                                 "[]",
+		"CREATE PROCEDURE p() DROP TABLE t":                                 "[db.]",
+		"DROP FUNCTION IF EXISTS x.f":                                       "[x.]",
+		"CREATE OR REPLACE DEFINER=`root`@`%` FUNCTION `f`() RETURNS INT":   "[db.]",
+		"DROP TRIGGER IF EXISTS x.g":                                        "[x.]",
+		"CREATE TRIGGER x.g BEFORE INSERT ON t FOR EACH":                    "[x.t]",
+		"ALTER EVENT e ON SCHEDULE EVERY 1 DAY":                             "[db.]",
+		"ALTER DATABASE x COLLATE utf8mb4_bin":                              "[x.]",
+		"ALTER DATABASE COLLATE utf8mb4_bin":                                "[db.]",
 		"GRANT SELECT ON TABLE t TO u":                                      "[]",
 		"DROP TABLE `":                                                      "[]",
 	} {
 		if got := fmt.Sprint(tablesOf(statement, "db")); got != want {
 			t.Errorf("%s: %s, want %s", statement, got, want)
+		}
+	}
+}
+
+func TestAStoredProgramMatchesOnlyAFilterForItsDatabase(t *testing.T) {
+	for name, want := range map[string]bool{"db.*": true, "db.f": false, "other.*": false} {
+		if got := newFilter(protocol.FindQuery{Table: name}).hasTable(tablesOf("DROP FUNCTION f", "db")...); got != want {
+			t.Errorf("the filter %s matches DROP FUNCTION db.f: %t, want %t", name, got, want)
 		}
 	}
 }
