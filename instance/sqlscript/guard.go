@@ -6,8 +6,10 @@ package sqlscript
 const (
 	// Guard makes a syntax error of any beginning of a statement, also of one that ends in a quote or a comment.
 	Guard = "\n" + guardText + "\n"
-	// Disarm turns a following Guard into an empty statement, which clients ignore.
-	Disarm = "\nDELIMITER " + guardText + "\n"
 
 	guardText = "*/)("
 )
+
+// Disarm returns the text that turns a following Guard into an empty statement, which clients ignore. It first ends whatever
+// the client still holds, such as a comment, with the script's last delimiter.
+func Disarm(delimiter string) string { return "\n" + delimiter + "\nDELIMITER " + guardText + "\n" }

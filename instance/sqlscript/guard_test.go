@@ -33,8 +33,8 @@ func TestOnlyWholeStatementsOfACutScriptRun(t *testing.T) {
 	if !mysqltest.IsMySQL(t) {
 		program = slices.Concat(program, []string{"--skip-ssl", "--sandbox"})
 	}
-	run := func(script string) (output []byte, row2 string, err error) {
-		client := exec.CommandContext(t.Context(), program[0], program[1:]...)
+	run := func(script string, options ...string) (output []byte, row2 string, err error) {
+		client := exec.CommandContext(t.Context(), program[0], slices.Concat(program[1:], options)...)
 		client.Stdin = strings.NewReader(script + sqlscript.Guard)
 		output, err = client.CombinedOutput()
 		if err := db.QueryRowContext(t.Context(), "SELECT a FROM d.t WHERE i = 2").Scan(&row2); err != nil {
@@ -43,8 +43,14 @@ func TestOnlyWholeStatementsOfACutScriptRun(t *testing.T) {
 		return output, row2, err
 	}
 	script := strings.Join(oneRowUpdates, "")
-	if output, row2, err := run(script + sqlscript.Disarm); err != nil || len(output) > 0 || row2 != "kept" {
-		t.Fatalf("the whole script: error %v, output %q and row 2 = %q; want a silent success that keeps it", err, output, row2)
+	for ending, delimiter := range map[string]string{
+		"": ";", "DO 1; -- end": ";", "/* end */": ";", "/* the\nend */\r\n": ";", "# end\n": ";", "DELIMITER $$": "$$", "USE d": ";", "DO 1\n": ";",
+	} {
+		for _, option := range []string{"--comments", "--skip-comments", "--binary-mode"} {
+			if output, row2, err := run(script+ending+sqlscript.Disarm(delimiter), option); err != nil || len(output) > 0 || row2 != "kept" {
+				t.Errorf("ending in %q, with %s: error %v, output %q and row 2 = %q; want a silent success", ending, option, err, output, row2)
+			}
+		}
 	}
 	cuts := rand.New(rand.NewPCG(1, 0)).Perm(len(script) + 1) // #nosec G404 -- runs must be repeatable
 	if testing.Short() {

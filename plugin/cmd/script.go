@@ -53,7 +53,7 @@ func (s *script) Read(p []byte) (int, error) {
 		if !errors.Is(err, io.EOF) {
 			s.failure.Store(&err)
 		}
-		s.end = strings.NewReader(sqlscript.Disarm)
+		s.end = strings.NewReader(sqlscript.Disarm(s.filter.Delimiter()))
 	}
 	return s.end.Read(p)
 }

@@ -72,7 +72,7 @@ func TestTheMySQLSchemaOfADumpIsSkippedWithAWarning(t *testing.T) {
 	for _, args := range [][]string{{"mysql"}, {"-Dmysql"}, {"-D", "mysql"}, {"--database=mysql", "--max-allowed-packet", "1G"}} {
 		var warnings bytes.Buffer
 		got, err := io.ReadAll(newScript(Options{In: strings.NewReader(dump), Err: &warnings}, cluster("a", "c1"), flavor.Default(), args, 0))
-		if err != nil || string(got) != "\nUSE shop;\nDROP TABLE IF EXISTS `user`;\n"+sqlscript.Disarm {
+		if err != nil || string(got) != "\nUSE shop;\nDROP TABLE IF EXISTS `user`;\n"+sqlscript.Disarm(";") {
 			t.Errorf("%q: error %v, output %q", args, err, got)
 		}
 		if !strings.Contains(warnings.String(), "line 1: skipping the mysql schema") {

@@ -26,23 +26,23 @@ func (f *Filter) followDump(statement sqlscript.Statement) {
 	}
 }
 
-// whole returns a piece with its delimiter, or refuses one that may be only the beginning of a statement.
+// Delimiter returns the text that would end a further statement.
+func (f *Filter) Delimiter() string { return f.scanner.Delimiter() }
+
+// whole returns the piece to pass on, or refuses one that may be only the beginning of a statement.
 func (f *Filter) whole(statement sqlscript.Statement) (sqlscript.Statement, error) {
 	first := !f.begun
 	f.begun = f.begun || len(statement.SQL) > 0
 	switch {
 	case first && bytes.HasPrefix(statement.Raw, []byte(gzipMagic)):
 		return statement, &Refusal{Line: 1, Reason: "the input is compressed: pipe it through gunzip"}
-	case !statement.Unfinished:
+	case !statement.Unfinished, first && isQueryLine(statement):
 		return statement, nil
 	case isQuit(statement):
 		return sqlscript.Statement{}, nil
-	case first && isQueryLine(statement):
-		statement.Raw = append(bytes.Clone(statement.Raw), f.scanner.Delimiter()...)
-		return statement, nil
 	}
 	return statement, &Refusal{Line: statement.Line, Reason: fmt.Sprintf(
-		"the input ends inside this statement or comment, so it may have been cut off. If it is complete, end it with %s", f.scanner.Delimiter())}
+		"the input ends inside this statement or comment, so it may have been cut off. If it is complete, end it with %s", f.Delimiter())}
 }
 
 // isQueryLine reports whether a statement is a query that ends with its line, as from echo.

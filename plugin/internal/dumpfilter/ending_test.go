@@ -39,7 +39,7 @@ func TestALastStatementWithoutItsDelimiter(t *testing.T) {
 		script, want string
 		refused      bool
 	}{
-		{"SELECT 1\n", "SELECT 1\n;", false},
+		{"SELECT 1\n", "SELECT 1\n", false},
 		{"DO 1;\nquit\n", "DO 1;\n", false},
 		{"DO 1;\n-- the end", "DO 1;\n-- the end", false},
 		{"SELECT 1", "", true},
