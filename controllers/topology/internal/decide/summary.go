@@ -205,6 +205,8 @@ func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) stri
 		return name + " has no Pod"
 	case i == nil || i.Pod == nil || i.Report != nil && i.Report.Provision != nil:
 		return health.Progress(name, i)
+	case i.Stopping() && i.Unreachable() && i.Pod.Node != "":
+		return name + " is being stopped, and is unreachable; if that lasts, check its node " + i.Pod.Node
 	case i.Stopping():
 		return name + " is being stopped"
 	case p.Standing(name).Replica().NotOnline != "":

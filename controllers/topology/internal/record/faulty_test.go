@@ -125,6 +125,12 @@ func TestTheStatusNamesTheNodeThatAFailoverDependsOn(t *testing.T) {
 	Want(t, w.Decide(), HasMessage("kubectl delete node node-c1-3"))
 }
 
+func TestTheStatusNamesTheNodeOfAReplicaThatCannotBeStopped(t *testing.T) {
+	w := placed()
+	w.UnreachableFor(3, 30*time.Second).Inst(3).Pod.Terminating = true
+	Want(t, w.Decide(), HasMessage("check its node node-c1-3"))
+}
+
 func TestTheStatusDoesNotSuggestDeletingANodeThatRuns(t *testing.T) {
 	w := placed()
 	crashed(w)
