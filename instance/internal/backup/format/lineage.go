@@ -114,10 +114,10 @@ func Ambiguous(all []Catalog, fact string) error {
 	return protocol.Failf(protocol.CauseAmbiguousArchive, "%s: set bootstrap.recovery.archiveID to one of %s", fact, Describe(all))
 }
 
-// Describe lists archives for a user who must choose.
+// Describe lists archives for a user who must choose, the last active first.
 func Describe(all []Catalog) string {
 	choices := make([]string, len(all))
-	for i, c := range all {
+	for i, c := range slices.SortedStableFunc(slices.Values(all), func(a, b Catalog) int { return b.lastActive().Compare(a.lastActive()) }) {
 		newest := "no backup"
 		if n := len(c.Bases); n > 0 {
 			newest = "newest backup " + stamp(c.Bases[n-1].ConsistentAt)

@@ -177,6 +177,15 @@ func TestArchivesOfOneNameMustFormOneLine(t *testing.T) {
 	}
 }
 
+func TestAChoiceOfArchivesBeginsWithTheLastActive(t *testing.T) {
+	at := func(id string, day int) Catalog {
+		return Catalog{Info: Info{ID: id}, Bases: []Manifest{{ConsistentAt: time.Date(2030, 1, day, 0, 0, 0, 0, time.UTC)}}}
+	}
+	if got := Describe([]Catalog{at("a", 1), at("b", 3), at("c", 2)}); !strings.HasPrefix(got, "b (") {
+		t.Errorf("got %q, want b first", got)
+	}
+}
+
 func TestOnlyTheSameSeriesWithTheSameFixedOptionsRestoresABackup(t *testing.T) {
 	server := func(version, pageSize string) Server {
 		return Server{Flavor: "mysql", Version: version, Options: map[string]string{"innodb_page_size": pageSize}}
