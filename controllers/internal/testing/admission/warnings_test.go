@@ -38,8 +38,8 @@ func aStoreAloneGetsNoWarning(t *testing.T, s *apitest.Server) {
 	u, g := newUser(t, s), NewWithT(t)
 	const store = `backup: {volumeStore: {claimName: nfs}}`
 	g.Expect(u.warningsFor("{" + store + "}")).To(BeEmpty())
-	g.Expect(u.warningsFor("{mysql: {parameters: {binlog_expire_logs_seconds: '3600'}}, " + store + "}")).
-		To(ContainElement(ContainSubstring("continuousArchiving.enabled: false")))
+	g.Expect(u.Create(t.Context(), u.cluster("{mysql: {parameters: {binlog_expire_logs_seconds: '3600'}}, "+store+"}"))).
+		To(MatchError(ContainSubstring("continuousArchiving: {enabled: false}")))
 }
 
 func earlierVolumesGetAWarning(t *testing.T, s *apitest.Server) {

@@ -205,10 +205,8 @@ func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) stri
 		return name + " has no Pod"
 	case i == nil || i.Pod == nil || i.Report != nil && i.Report.Provision != nil:
 		return health.Progress(name, i)
-	case i.Stopping() && i.Unreachable() && i.Pod.Node != "":
-		return name + " is being stopped, and is unreachable; if that lasts, check its node " + i.Pod.Node
 	case i.Stopping():
-		return name + " is being stopped"
+		return stopping(i)
 	case p.Standing(name).Replica().NotOnline != "":
 		return name + " " + p.Standing(name).Replica().NotOnline
 	case i.Ready():
@@ -223,6 +221,14 @@ func shortfall(p *plan.Plan, name string, i *snapshot.Instance, first bool) stri
 		return health.Progress(name, i)
 	}
 	return name + " is not Ready"
+}
+
+// stopping describes an instance whose Pod is being stopped. That never ends on a node that is off.
+func stopping(i *snapshot.Instance) string {
+	if i.Unreachable() && i.Pod.Node != "" {
+		return i.Name + " is being stopped, and is unreachable; if that lasts, check its node " + i.Pod.Node
+	}
+	return i.Name + " is being stopped"
 }
 
 // firstProblem is the reason of the first problem of any instance; empty when there is none.
