@@ -2,6 +2,7 @@ package suite
 
 import (
 	"context"
+	"encoding/json"
 	"os"
 	"os/exec"
 	"strings"
@@ -15,7 +16,7 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-// The last release creates two Clusters with a store: one with the profile, and one with the smallest manifest. The
+// The last release creates two Clusters with a store: one with the profile, and one with the smallest manifest and a NodePort. The
 // checkout's operator takes them over without a restart or a deletion, and clients notice nothing.
 func TestOperatorUpgrade(t *testing.T) {
 	extended(featureOperator).require(t)
@@ -28,6 +29,7 @@ func TestOperatorUpgrade(t *testing.T) {
 	profile := create(t, e, c)
 	c = framework.Smallest(newCluster("upgrade-smallest", 2))
 	c.Spec.Backup = &api.BackupConfiguration{Store: newBucket(t, namespace, "upgrade-smallest").Store()}
+	must(t, json.Unmarshal([]byte(`{"services":{"additional":[{"name":"outside","selectorType":"rw","serviceTemplate":{"spec":{"type":"NodePort"}}}]}}`), &c.Spec.Managed))
 	smallest := createReady(t, e, c)
 	explainFailure(t, e, profile)
 	ready(t, e, profile)
@@ -48,9 +50,23 @@ func TestOperatorUpgrade(t *testing.T) {
 		})
 	})
 	g.Expect(ownedObjects(t, e, smallest)).To(ContainElements(objects))
+	clearTextStillWorks(t, e, smallest)
 
 	t.Run("the old managers fail over and are upgraded in place", func(t *testing.T) { oldManagersFailOver(t, e, profile, oldImage) })
 	t.Run("the smallest manifest gets the defaults with a restart", func(t *testing.T) { defaultsAwaitARestart(t, e, smallest) })
+}
+
+// clearTextStillWorks checks that the upgrade has kept TLS optional for a Cluster that already had a NodePort Service.
+func clearTextStillWorks(t *testing.T, e *framework.Environment, key client.ObjectKey) {
+	t.Helper()
+	g, c := NewWithT(t), status(t, e, key)
+	g.Expect(c.Spec.MySQL.Parameters).To(HaveKeyWithValue(api.ParameterSecureTransport, "OFF"))
+	db, err := e.Database(t.Context(), key)
+	must(t, err)
+	server, err := db.WithoutTLS().Open(c.Status.CurrentPrimary)
+	must(t, err)
+	defer func() { must(t, server.Close()) }()
+	g.Expect(server.PingContext(t.Context())).To(Succeed(), "a login in clear text")
 }
 
 // ownedObjects lists a Cluster's Pods, volumes, Secrets, ConfigMaps and Services, each with its UID.
@@ -78,6 +94,7 @@ func defaultsAwaitARestart(t *testing.T, e *framework.Environment, key client.Ob
 		plugin(t, e, key, "restart", key.Name, "--yes", "--wait")
 		awaitProtected(t, e, key)
 	})
+	clearTextStillWorks(t, e, key)
 	becomesTrue(t, e, key, api.ConditionContinuousArchiving)
 	must(t, e.AwaitArchived(t.Context(), db, readyWithin))
 	becomesTrue(t, e, key, api.ConditionRecoverable)
