@@ -180,6 +180,8 @@ type CloneSQL struct {
 	Status string
 	// Progress returns the number of copy stages, and their estimated and copied bytes.
 	Progress string
+	// CopyingPages returns more than 0 while the clone copies the pages that changed during its file copy.
+	CopyingPages string
 	// Dropped returns more than 0 once the recipient has begun to drop its data.
 	Dropped string
 }

@@ -220,7 +220,8 @@ var mysqlClone = CloneSQL{
 	Status:   "SELECT STATE, ERROR_NO, ERROR_MESSAGE FROM performance_schema.clone_status",
 	Progress: `SELECT COUNT(*), COALESCE(SUM(GREATEST(ESTIMATE, DATA)), 0), COALESCE(SUM(DATA), 0)
  FROM performance_schema.clone_progress WHERE STAGE LIKE '%COPY'`,
-	Dropped: "SELECT COUNT(*) FROM performance_schema.clone_progress WHERE STAGE = 'DROP DATA' AND STATE <> 'Not Started'",
+	CopyingPages: "SELECT COUNT(*) FROM performance_schema.clone_progress WHERE STAGE = 'PAGE COPY' AND STATE = 'In Progress'",
+	Dropped:      "SELECT COUNT(*) FROM performance_schema.clone_progress WHERE STAGE = 'DROP DATA' AND STATE <> 'Not Started'",
 }
 
 var mysqlMetrics = MetricsSQL{

@@ -46,6 +46,13 @@ func (c *clone) progress(ctx context.Context) (copied, total int64) {
 	return copied, total
 }
 
+// delaysDDL is true during the page copy. An index build writes no redo log, so InnoDB makes it wait for that stage.
+// The donor also archives its redo log until then.
+func (c *clone) delaysDDL(ctx context.Context) bool {
+	var stages int
+	return c.recipient.QueryRowContext(ctx, c.Dialect.Clone.CopyingPages).Scan(&stages) == nil && stages > 0
+}
+
 func (c *clone) limit(ctx context.Context, rate float64) {
 	want := int(math.Round(rate / mib))
 	if want == c.current {

@@ -30,6 +30,8 @@ type Donor struct {
 type throttle interface {
 	// progress returns the copied bytes and their estimated total; zeros if they are unknown.
 	progress(ctx context.Context) (copied, total int64)
+	// delaysDDL reports whether the donor's DDL waits for the present stage of the copy, which is then not limited.
+	delaysDDL(ctx context.Context) bool
 	// limit sets the bytes per second; 0 for no limit.
 	limit(ctx context.Context, rate float64)
 }
@@ -75,7 +77,8 @@ func (d Donor) govern(ctx context.Context, t throttle) {
 			streamedRedo += int64(now.redoBytes - last.redoBytes) // It is in the stream, and not in the estimate.
 		}
 		rate := 0.0
-		if spare := writable || d.Critical(); spare && total+streamedRedo-copied > tailBytes {
+		spare, nearEnd := writable || d.Critical(), total+streamedRedo-copied <= tailBytes
+		if spare && !nearEnd && !t.delaysDDL(ctx) {
 			rate = g.next(now)
 		} else {
 			g = governor{}

@@ -31,6 +31,9 @@ type stream struct {
 
 func (s *stream) progress(context.Context) (copied, total int64) { return s.written.Load(), s.size }
 
+// delaysDDL is false, because mariadb-backup blocks DDL only after the InnoDB files, within tailBytes of its end.
+func (*stream) delaysDDL(context.Context) bool { return false }
+
 func (s *stream) limit(_ context.Context, rate float64) { s.rate.Store(int64(rate)) }
 
 func (s *stream) Write(p []byte) (int, error) {
