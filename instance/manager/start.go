@@ -42,10 +42,14 @@ func (s *serverCallbacks) PrepareStart(ctx context.Context) (mysqld.Command, err
 }
 
 func (s *serverCallbacks) AwaitLogin(ctx context.Context) error {
-	return s.accounts.Builtin.AwaitLogin(ctx, func() {
+	err := s.accounts.Builtin.AwaitLogin(ctx, func() {
 		s.configuration.Answered()
 		s.replication.Answered()
 	})
+	if err != nil {
+		return err
+	}
+	return s.replication.AfterStart(ctx)
 }
 
 func (s *serverCallbacks) PinPeers() func() { return s.control.Resolver.PinPeers() }

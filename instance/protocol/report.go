@@ -243,7 +243,7 @@ type Server struct {
 	// managers report neither.
 	Hang Hang `json:"hang,omitempty"`
 	Busy bool `json:"busy,omitempty"`
-	// StartDelay is what a crashed primary waits for before it starts mysqld. State is ServerStarting meanwhile.
+	// StartDelay is what a crashed instance waits for before or after it starts mysqld. State is ServerStarting meanwhile.
 	StartDelay string `json:"startDelay,omitempty"`
 	// ConfigHash is the hash of the my.cnf in effect in the running server. WantedConfigHash is the hash of the my.cnf
 	// rendered from this instance's revision. They differ until a reload or a restart.

@@ -34,7 +34,30 @@ type MariaDBGTID struct {
 	Transactional bool
 	// CommitID is the same for the transactions of one commit group. It is 0 for one that committed alone.
 	CommitID uint64
+	// XA is the step of an XA transaction that this is, and XID names that transaction.
+	XA  XAStep
+	XID XID
 }
+
+// XAStep is one of the two halves of an XA transaction. Its values are the flags of the GTID event.
+type XAStep byte
+
+// The steps. XA COMMIT ... ONE PHASE is logged as an ordinary transaction.
+const (
+	NotXA XAStep = 0
+	// XAPrepare has the changes, and XADecision is XA COMMIT or XA ROLLBACK.
+	XAPrepare  XAStep = 64
+	XADecision XAStep = 128
+)
+
+// XID identifies an XA transaction. GTRID and BQual are any bytes.
+type XID struct {
+	GTRID, BQual string
+	Format       uint32
+}
+
+// String returns the XID as the XA statements take it.
+func (x XID) String() string { return fmt.Sprintf("X'%x',X'%x',%d", x.GTRID, x.BQual, x.Format) }
 
 // ParseMariaDBGTID decodes a whole event of type MariaDBGTIDEvent and verifies its checksum.
 func ParseMariaDBGTID(event []byte, checksummed bool) (MariaDBGTID, error) {
@@ -53,6 +76,10 @@ func ParseMariaDBGTID(event []byte, checksummed bool) (MariaDBGTID, error) {
 	g.Standalone, g.Transactional = flags&flagStandalone != 0, flags&(flagStandalone|flagTransactional|flagDDL) == flagTransactional
 	if flags&flagCommitID != 0 {
 		g.CommitID = d.fixed(8)
+	}
+	if g.XA = XAStep(flags) & (XAPrepare | XADecision); g.XA != NotXA {
+		format, gtrid, bqual := d.fixed(4), d.fixed(1), d.fixed(1)
+		g.XID = XID{Format: uint32(format), GTRID: string(d.bytes(gtrid)), BQual: string(d.bytes(bqual))}
 	}
 	g.Position, err = gtid.ParseMariaDB(g.String())
 	if err != nil || d.short || h.Type != MariaDBGTIDEvent || g.Sequence == 0 {

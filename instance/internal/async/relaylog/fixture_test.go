@@ -113,11 +113,11 @@ func (i *instance) start(t *testing.T) {
 			return c, err
 		},
 		Ready: func(ctx context.Context) error {
-			err := i.SQL.WaitReady(ctx)
-			if err == nil {
-				i.guard.Answered()
+			if err := i.SQL.WaitReady(ctx); err != nil {
+				return err
 			}
-			return err
+			i.guard.Answered()
+			return i.guard.AfterStart(ctx)
 		},
 	})
 	i.Run(t)

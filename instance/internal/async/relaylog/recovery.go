@@ -10,6 +10,7 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/clock"
 	"cnmsql.co/operator/instance/internal/divergence/rewind"
+	"cnmsql.co/operator/instance/internal/mariadb/xa"
 	"cnmsql.co/operator/instance/role"
 )
 
@@ -18,6 +19,9 @@ const (
 	livePoll  = 500 * time.Millisecond
 	cachePoll = 20 * time.Millisecond
 )
+
+// reconcileRetry is the pause after a failure of AfterStart.
+const reconcileRetry = 2 * time.Second
 
 // BeforeStart settles what crash recovery does with the tail of the binary log, and returns the extra options for the
 // next start. It must succeed before any server starts on the volume. A crashed primary waits here, for as long as
@@ -98,7 +102,7 @@ func startDelay(crash role.Crash) string {
 	return "waiting to learn whether this instance is still the primary"
 }
 
-// StartDelay returns what BeforeStart is waiting for, or "".
+// StartDelay returns what BeforeStart or AfterStart is waiting for, or "".
 func (g *Guard) StartDelay() string {
 	if why := g.delay.Load(); why != nil {
 		return *why
@@ -112,7 +116,7 @@ func (g *Guard) delayStart(why string) {
 	}
 	g.delay.Store(&why)
 	if why != "" {
-		g.o.Log.Info("delaying crash recovery, which would commit unacknowledged transactions", "reason", why)
+		g.o.Log.Info("delaying crash recovery", "reason", why)
 	}
 	if g.o.Changed != nil {
 		g.o.Changed()
@@ -121,6 +125,25 @@ func (g *Guard) delayStart(why string) {
 
 // Answered must be called when the server accepts connections. Until then, no further start truncates.
 func (g *Guard) Answered() { g.truncating.Store(false) }
+
+// AfterStart finishes MariaDB's crash recovery, once the manager can log in. It must succeed before the server counts as
+// running, so it tries again until ctx ends.
+func (g *Guard) AfterStart(ctx context.Context) error {
+	if !g.Dialect().IsMariaDB() {
+		return nil
+	}
+	defer g.delayStart("")
+	for {
+		err := xa.Reconcile(ctx, g.Server, g.o.LogDir, g.o.Log)
+		if err == nil || ctx.Err() != nil {
+			return ctx.Err()
+		}
+		g.delayStart(fmt.Sprintf("cannot recover the XA transactions: %v; if that lasts, re-clone the instance with kubectl cnmsql reinit", err))
+		if !clock.Sleep(ctx, reconcileRetry) {
+			return ctx.Err()
+		}
+	}
+}
 
 // truncate first records the successor's handoff. The tail may be the second copy of a confirmed commit, so this
 // instance must not count in another failover until it has that again. Without the record it keeps the tail.

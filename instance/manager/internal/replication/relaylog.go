@@ -128,6 +128,14 @@ func (s *Subsystem) Answered() {
 	}
 }
 
+// AfterStart finishes crash recovery. The server does not count as running until it returns.
+func (s *Subsystem) AfterStart(ctx context.Context) error {
+	if s.Async == nil {
+		return nil
+	}
+	return s.Async.relayLog.AfterStart(ctx)
+}
+
 // AfterStop is called once the server has stopped and will not restart.
 func (s *Subsystem) AfterStop() {
 	if a := s.Async; a != nil {

@@ -1,0 +1,106 @@
+package xa
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/go-logr/logr"
+
+	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/instance/internal/binlog"
+	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/sql/sqlconn"
+)
+
+// name is what makes an XID unique: the server ignores its format.
+type name struct{ gtrid, bqual string }
+
+func nameOf(x binlog.XID) name { return name{x.GTRID, x.BQual} }
+
+// engine is what InnoDB has after crash recovery.
+type engine struct {
+	prepared map[name]bool
+	// applied is gtid_slave_pos, which a replica records after InnoDB has run a step.
+	applied gtid.Set
+	// syncsLog is true if the binary log cannot have lost a step that InnoDB has run.
+	syncsLog bool
+}
+
+// Reconcile finishes the XA statements that a crash interrupted. The server must have started, and have admitted no
+// client and started no replication since. It reads no transaction after a clean shutdown.
+func Reconcile(ctx context.Context, server *mysql.Server, logDir string, log logr.Logger) error {
+	files, err := crashedFiles(logDir)
+	if err != nil || len(files) == 0 {
+		return err
+	}
+	session, release, err := mysql.LargeSession(ctx, server)
+	if err != nil {
+		return err
+	}
+	defer release()
+	e, err := readEngine(ctx, session)
+	if err != nil {
+		return fmt.Errorf("listing the prepared transactions: %w", err)
+	}
+	steps, err := unfinished(files, e)
+	if err != nil {
+		return fmt.Errorf("reading the binary log: %w", err)
+	}
+	for _, s := range steps {
+		log.Info("finishing an XA statement that the crash interrupted", "statement", s.statement(), "gtid", s.String())
+		switch err := s.finish(ctx, session); {
+		case err != nil && !e.syncsLog && sqlconn.Errno(err) != 0:
+			log.Error(err, "the binary log may have lost the end of this transaction, because sync_binlog is not 1", "gtid", s.String())
+		case err != nil:
+			return fmt.Errorf("repeating %s of transaction %s: %w", s.statement(), s, err)
+		}
+	}
+	return nil
+}
+
+func readEngine(ctx context.Context, session *sql.Conn) (engine, error) {
+	e := engine{prepared: map[name]bool{}}
+	var applied string
+	err := session.QueryRowContext(ctx, "SELECT @@global.gtid_slave_pos, @@global.sync_binlog = 1").Scan(&applied, &e.syncsLog)
+	if err == nil {
+		e.applied, err = gtid.ParseMariaDB(applied)
+	}
+	if err != nil {
+		return e, err
+	}
+	return e, sqlconn.Each(ctx, session, "XA RECOVER", func(rows *sql.Rows) error {
+		var format, gtrid, bqual int
+		var data string
+		if err := rows.Scan(&format, &gtrid, &bqual, &data); err != nil {
+			return err
+		}
+		if len(data) != gtrid+bqual {
+			return fmt.Errorf("the XID %q does not have %d bytes", data, gtrid+bqual)
+		}
+		e.prepared[name{data[:gtrid], data[gtrid:]}] = true
+		return nil
+	})
+}
+
+// unfinished returns the steps that are in the files and that InnoDB lacks, in the order of the log.
+func unfinished(files []logFile, e engine) ([]step, error) {
+	missing := map[name]step{}
+	for _, file := range files {
+		err := eachStep(file, func(s step) {
+			id := nameOf(s.XID)
+			if done := e.prepared[id] == (s.XA == binlog.XAPrepare); done || e.applied.Contains(s.Position) {
+				delete(missing, id)
+			} else {
+				missing[id] = s
+			}
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return slices.SortedFunc(maps.Values(missing), func(a, b step) int { return cmp.Compare(a.Sequence, b.Sequence) }), nil
+}
