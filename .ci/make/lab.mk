@@ -73,7 +73,7 @@ soak: ## Run both flavors under faults, and check that nothing leaks (SOAK=1h)
 
 chaos: build image bin/kubectl ## Inject random faults while clients read and write (SEED= DURATION=)
 	@cd e2e && $(TELL) "compiling the chaos runner" go build -o ../bin/chaos ./chaos
-	@bin/chaos -flavor $(FLAVOR) -mode $(MODE) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(if $(SYSBENCH),-sysbench) $(if $(HEAVY),-heavy) $(if $(filter 1,$(PROXY)),-proxy) $(if $(FENCING),-fencing $(FENCING)) $(if $(AUTO_REINIT),-auto-reinit) $(if $(SMALLEST),-smallest -instances $(SMALLEST)) $(CHAOS)
+	@bin/chaos -flavor $(FLAVOR) -mode $(MODE) -mariadb-version $(MARIADB_VERSION) -mysql-version '$(MYSQL_VERSION)' -archive bin/operator.tar -nodes $${NODES:-3} -seed $(SEED) -duration $(DURATION) $(if $(ARCHIVE),-archiving) $(if $(SYSBENCH),-sysbench) $(if $(HEAVY),-heavy) $(if $(XA),-xa) $(if $(filter 1,$(PROXY)),-proxy) $(if $(FENCING),-fencing $(FENCING)) $(if $(AUTO_REINIT),-auto-reinit) $(if $(SMALLEST),-smallest -instances $(SMALLEST)) $(CHAOS)
 
 test-lab-end: ## Check that a stopped or crashed lab leaves nothing behind
 	@if $(LAB) status >/dev/null 2>&1; then echo "this check starts its own lab: run make lab-down first" >&2; exit 1; else e2e/lab/check.sh leftovers; fi
@@ -88,5 +88,6 @@ test-cgroup2: ## Run a lab node on cgroup v2 under qemu (not in test-all)
 ## MODE=groupReplication  for chaos
 ## SMALLEST=3             or 2; for chaos on the smallest manifest with that many instances
 ## HEAVY=1                for chaos
+## XA=1                   for chaos
 ## RACE=1                 for e2e and chaos
 ## KUBERNETES_VERSION     1.33, 1.34 or 1.36

@@ -27,7 +27,7 @@ func (r *runner) identical(ctx context.Context, c *api.Cluster) (err error) {
 		query := fmt.Sprintf("%s WHERE id < %d", checksumQuery(table, "id, server, written"), ledger.Next())
 		err = errors.Join(err, awaitEqual(ctx, servers, table, query))
 	}
-	return errors.Join(err, r.identicalLoad(ctx, servers), r.checkHeavyWork(ctx, servers))
+	return errors.Join(err, r.identicalLoad(ctx, servers), r.checkHeavyWork(ctx, servers), r.checkXA(ctx, servers))
 }
 
 func checksumQuery(table, columns string) string {

@@ -46,6 +46,8 @@
 // With -heavy, repeated crashes of the primary replace the scenarios and the single faults. Every instance must have
 // each acknowledged result of the heavy statements, and gets ten minutes for its backlog.
 //
+// With -xa, every instance must have exactly the rows that the transaction manager committed, and nothing prepared.
+//
 // With -smallest, the primary goes on alone while no replica can acknowledge. If it is lost then, the failover blocks
 // until the repair brings it back; the checks are the same. With -instances 2 there is no api-after-node.
 //

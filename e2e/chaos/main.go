@@ -35,9 +35,12 @@ type options struct {
 	flavor    framework.Flavor
 	sysbench  bool
 	heavy     bool
+	xa        bool
 	rate      int
 	flush     api.RelayLogFlush
 	fencing   api.FencingMethod
+	// failoverDelay lets a killed primary keep its role.
+	failoverDelay time.Duration
 	// autoReinit leaves every repair to the operator.
 	autoReinit bool
 	// profile replaces all settings of replication and repair with spec.profile.
@@ -67,6 +70,8 @@ func main() {
 	flag.BoolVar(&o.archiving, "archiving", false, "archive the binary log to an S3 server, and end in a recovery that must match the ledger")
 	flag.BoolVar(&o.sysbench, "sysbench", false, "run sysbench's oltp_write_only through the -rw Service, beside the ledger")
 	flag.BoolVar(&o.heavy, "heavy", false, "run a long ALTER TABLE, large updates or a DELETE without a key before and during each round, and crash the primary repeatedly")
+	flag.BoolVar(&o.xa, "xa", false, "run XA transactions in eight sessions, and end them after errors as a transaction manager does")
+	flag.DurationVar(&o.failoverDelay, "failover-delay", 0, "spec.failoverDelay; with 30s, a killed primary keeps its role")
 	flag.IntVar(&o.rate, "sysbench-rate", 100, "sysbench's `transactions` a second")
 	flag.StringVar((*string)(&o.flush), "relay-log-flush", string(api.FlushBackground), "semiSync.relayLogFlush: background or everyEvent")
 	flag.StringVar((*string)(&o.fencing), "fencing", string(api.FencingLease), "failoverPolicy.fencing: lease or acknowledgements")
@@ -129,6 +134,8 @@ func (o *options) validate() error {
 	switch {
 	case o.heavy && o.group:
 		return errors.New("-heavy exceeds a group's transaction size limit: remove -heavy or -mode")
+	case o.xa && o.async:
+		return errors.New("-xa expects that no commit is lost: remove -async")
 	case o.profile && o.async:
 		return errors.New("-profile enables semi-sync: remove -async")
 	case o.flush != api.FlushBackground && o.flush != api.FlushEveryEvent:

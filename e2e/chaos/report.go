@@ -137,6 +137,9 @@ func (s *summary) print(out io.Writer, r *runner) {
 	if r.heavy {
 		_, _ = fmt.Fprintf(out, "%d jobs of heavy work succeeded, and %d were interrupted\n", r.work.succeeded, r.work.failed)
 	}
+	if r.xa {
+		_, _ = fmt.Fprintln(out, r.manager)
+	}
 	if r.sysbench {
 		_, _ = fmt.Fprintln(out, describeLoad(r.load.totals))
 	}

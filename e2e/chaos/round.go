@@ -137,8 +137,9 @@ func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 	res := &result{plan: p}
 	defer r.load.pause()
 	defer r.work.pause()
+	defer r.manager.pause()
 	var s *scene
-	err := r.resumeLoad(ctx)
+	err := errors.Join(r.resumeLoad(ctx), r.manager.resume(ctx, &r.clients.gate))
 	if err == nil {
 		s, err = r.stage(ctx)
 	}
@@ -165,6 +166,7 @@ func (r *runner) round(ctx context.Context, p plan.Round) (*result, error) {
 	end := time.Now()
 	res.load = r.load.pause()
 	r.work.pause()
+	r.manager.pause()
 	res.took = end.Sub(s.began)
 	res.since, res.service = r.clients.service.Pause(s.began, end)
 	res.direct = r.clients.direct.Gap(s.began, end)

@@ -46,6 +46,8 @@ type runner struct {
 	clients *clients
 	load    load
 	work    heavyWork
+	// manager is nil without -xa.
+	manager *transactionManager
 	db      *framework.Database
 
 	// With archiving: the store, and the ID of the backup from before the first fault.
@@ -163,7 +165,7 @@ func (r *runner) setUp(ctx, recording context.Context) error {
 	if err := r.startClients(ctx); err != nil {
 		return err
 	}
-	if err := r.prepareLoad(ctx); err != nil {
+	if err := errors.Join(r.prepareLoad(ctx), r.prepareXA(ctx)); err != nil {
 		r.clients.stop()
 		return err
 	}
@@ -275,6 +277,12 @@ func (r *runner) only() string {
 	if r.heavy {
 		text += " with -heavy"
 	}
+	if r.xa {
+		text += " with -xa"
+	}
+	if r.failoverDelay > 0 {
+		text += " with -failover-delay " + r.failoverDelay.String()
+	}
 	if r.flush != api.FlushBackground {
 		text += " with -relay-log-flush " + string(r.flush)
 	}
@@ -328,6 +336,7 @@ func brief(err error) string {
 
 // withReplication applies the options of replication and repair.
 func (o *options) withReplication(c *api.Cluster) *api.Cluster {
+	c.Spec.FailoverDelay = int32(o.failoverDelay.Seconds())
 	if o.group {
 		c = framework.AsGroup(c)
 	}
