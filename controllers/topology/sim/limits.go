@@ -83,6 +83,7 @@ func (w *World) checkLimits(before *api.ClusterStatus, t *api.PrimaryTransition)
 	last, limit := w.writtenAt[lost[len(lost)-1].id], time.Duration(w.cfg.MaxLag+1)*time.Second
 	operator := &w.nodes[w.net.operator]
 	gained := operator.local(w.t) - operator.local(last) - (w.t - last)
+	w.clockEndedBlock = w.cfg.MaxLag > 0 && gained > time.Second
 	switch span := last - w.writtenAt[lost[0].id]; {
 	case w.cfg.MaxLag == 0 || span <= limit:
 	case span <= limit+gained:

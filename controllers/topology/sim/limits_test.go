@@ -1,6 +1,9 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestLimitingRepairsEveryCrash(t *testing.T) {
 	for seed := range uint64(5000) {
@@ -9,5 +12,21 @@ func TestLimitingRepairsEveryCrash(t *testing.T) {
 				t.Fatalf("seed %d has the fault %q, want it repaired", seed, f)
 			}
 		}
+	}
+}
+
+// The operator's fast clock ends a block by maxReplicationLag. The last fault moves the deadline across that election.
+func TestAnElectionJustBeforeTheDeadlineGetsTimeToFinish(t *testing.T) {
+	late := 0
+	for at := 38 * time.Second; at < 44*time.Second; at += 200 * time.Millisecond {
+		p := Limiting(11012619, nil).with(Fault{Kind: CutOperator, At: at, For: time.Millisecond})
+		r := Run(p, &Sets{}, nil)
+		if r.Violation != nil {
+			t.Errorf("with the last fault at %s: %v", at, r.Violation)
+		}
+		late += oneIf(r.used[clockHidesLag])
+	}
+	if late == 0 {
+		t.Error("no election was unfinished at the deadline; move the last fault")
 	}
 }

@@ -168,7 +168,7 @@ func (w *World) recover(end time.Duration) bool {
 		{stopAwaited, w.mayAwaitStop, stopWait},
 		{timeoutRepeats, w.mayTimeOutTwice, ackTimeout(w.api.cluster.c)},
 		// The loss limit may have blocked the election until just now.
-		{clockHidesLag, func() bool { return w.used[clockHidesLag] }, progressTimeout},
+		{clockHidesLag, func() bool { return w.used[clockHidesLag] || w.clockEndedBlock }, progressTimeout},
 	} {
 		if w.violation != nil || w.excused() || !delay.applies() {
 			continue

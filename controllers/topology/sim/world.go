@@ -95,6 +95,8 @@ type shared struct {
 	forced bool
 	cases  ReplicaCases
 
+	// clockEndedBlock is true if the last election may have passed maxReplicationLag only because the operator's clock is fast.
+	clockEndedBlock bool
 	// used are the excuses that the checks have needed.
 	used      excuses
 	violation *Violation
