@@ -50,7 +50,7 @@ func describeChange(p *plan.Plan, v View, restarted bool) api.PrimaryTransition 
 
 // promote records a new generation, which ends the pending transition.
 func promote(p *plan.Plan, v View, t api.PrimaryTransition) {
-	st, server := p.Status, p.Instance(v.Primary).Report.MySQL
+	st := p.Status
 	began := t.StartedAt.Time
 	if since := st.PrimaryFailingSince; since != nil && since.Time.Before(began) {
 		began = since.Time
@@ -59,7 +59,7 @@ func promote(p *plan.Plan, v View, t api.PrimaryTransition) {
 	transition.TargetElected(p, v.Primary, t.To)
 	st.CurrentPrimary, st.CurrentPrimaryTimestamp = v.Primary, new(p.Now())
 	st.CurrentPrimaryGeneration++
-	st.PromotionGTIDExecuted, st.CurrentPrimaryServerUUID = server.Executed.String(), server.ServerUUID
+	st.PromotionGTIDExecuted, st.CurrentPrimaryServerUUID = v.reporter.Report.MySQL.Executed.String(), v.Member(v.Primary).ServerUUID
 	st.Failback, st.PrimaryUnroutedSince = nil, nil
 	transition.Withdraw(p) // the group has chosen, whichever target was asked for
 	keepMembers(p, v.Primary)

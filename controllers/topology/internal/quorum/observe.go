@@ -32,6 +32,9 @@ func Observe(p *plan.Plan) {
 		checkExcluded(p)
 		updateAdmitted(p, v)
 	} else {
+		if known {
+			restorePrimary(p)
+		}
 		recordNoView(p)
 		restoreExclusions(p, latestHistory(p))
 		checkExcluded(p)

@@ -30,6 +30,19 @@ func restoreMembers(p *plan.Plan) bool {
 	return true
 }
 
+// restorePrimary names the primary of a running group in a status that has lost it, if only the other members report.
+// It then keeps its label, or is replaced as any primary that the operator cannot reach.
+func restorePrimary(p *plan.Plan) {
+	if p.Status.CurrentPrimary != "" || p.Pending() != nil || p.Hibernated() {
+		return
+	}
+	if v, ok := followedUnseen(p.View); ok {
+		recordView(p, v)
+		mirror(p, v)
+		restoreHistory(p, v)
+	}
+}
+
 // inherit adds the instances that have volumes as members, once no adoption is left to commit.
 func inherit(p *plan.Plan) bool { return p.Snapshot.Adoption == nil && primary.Inherit(p) }
 

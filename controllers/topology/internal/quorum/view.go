@@ -14,8 +14,9 @@ import (
 type View struct {
 	ID      protocol.ViewID
 	Primary string
-	// Group is the primary's report of it.
+	// Group is the report of it by reporter. In an agreed view, that is the primary.
 	*protocol.Group
+	reporter *snapshot.Instance
 }
 
 // Agreed returns the view to trust: a majority of its members, including the primary, report it with the same primary.
@@ -41,13 +42,33 @@ func viewWithPrimary(view *plan.View, i *snapshot.Instance) (View, bool) {
 	if !g.Serves() || g.Primary() != i.Name || g.View == "" {
 		return View{}, false
 	}
+	return confirmed(view, i)
+}
+
+// confirmed returns the view that an instance reports, and whether a majority of its members reports the same.
+func confirmed(view *plan.View, i *snapshot.Instance) (View, bool) {
+	g := groupOf(view, i)
 	votes := 0
 	for _, m := range g.Members {
-		if other := groupOf(view, view.Instance(m.Instance)); other.Joined() && other.View == g.View && other.Primary() == i.Name {
+		if other := groupOf(view, view.Instance(m.Instance)); other.Joined() && other.View == g.View && other.Primary() == g.Primary() {
 			votes++
 		}
 	}
-	return View{ID: g.View, Primary: i.Name, Group: g}, 2*votes > len(g.Members)
+	return View{ID: g.View, Primary: g.Primary(), Group: g, reporter: i}, 2*votes > len(g.Members)
+}
+
+// followedUnseen returns a view that a majority reports, and whose primary the operator cannot reach.
+func followedUnseen(view *plan.View) (View, bool) {
+	for n := range view.Snapshot.Instances {
+		i := &view.Snapshot.Instances[n]
+		if g := groupOf(view, i); !g.Serves() || g.View == "" || !view.Instance(g.Primary()).Unreachable() {
+			continue
+		}
+		if v, ok := confirmed(view, i); ok && !excluded(view, v.Primary) {
+			return v, true
+		}
+	}
+	return View{}, false
 }
 
 // credible rejects stale views, and those of a group that should not exist.

@@ -69,3 +69,20 @@ func TestAGroupIsNotRestartedOnAnIsolatedInstance(t *testing.T) {
 		}
 	}
 }
+
+func TestALostStatusDoesNotStopAPrimaryThatTheOperatorCannotReach(t *testing.T) {
+	mustHold(t, Lasting(11007179))
+	for seed := range uint64(12) {
+		// The other members may have elected the unreachable one, which then has no label.
+		p := Plan{Config: Config{Instances: 3}, Seed: seed, Faults: []Fault{
+			{Kind: CutOperator, A: int(seed % 3), At: time.Second, Lasts: true},
+			{Kind: LoseStatus, At: 6 * time.Second},
+		}}
+		if seed >= 6 {
+			p = Plan{Config: p.Config, Seed: seed, Faults: append(p.Faults, Fault{Kind: KillServer, At: 6 * time.Second})}
+		}
+		if r := mustHold(t, p); r.Resumed != 1 {
+			t.Errorf("%swrites did not resume: %+v", p, r)
+		}
+	}
+}
