@@ -46,6 +46,16 @@ type StoreCheck struct {
 	NewestBaseAt time.Time `json:"newestBaseAt,omitzero"`
 	// OldestBase is the MariaDB position of the oldest base backup.
 	OldestBase gtid.Set `json:"oldestBase,omitzero"`
+	// Inherited is nil unless the Cluster continues the archives of earlier Clusters of its name.
+	Inherited *Inherited `json:"inherited,omitempty"`
+}
+
+// Inherited is what a Cluster can recover from the archives that it continues.
+type Inherited struct {
+	// Windows are oldest first, and end before the Cluster's own.
+	Windows []Window `json:"windows,omitempty"`
+	// NewestBaseAt is the time of the newest usable base backup of the volumes that the Cluster has adopted.
+	NewestBaseAt time.Time `json:"newestBaseAt,omitzero"`
 }
 
 // ArchiveState is the archive as its writer knows it.

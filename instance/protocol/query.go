@@ -17,8 +17,8 @@ type Query struct {
 // CatalogQuery lists the base backups in the store.
 type CatalogQuery struct{}
 
-// PlanQuery plans a recovery. An empty ArchiveID is this Cluster's archive, with what it inherited from earlier Clusters
-// of the same name.
+// PlanQuery plans a recovery. An empty ArchiveID is this Cluster's archive. Every archive includes what it inherited
+// from earlier Clusters of the same name.
 type PlanQuery struct {
 	ArchiveID string `json:"archiveID,omitempty"`
 	BackupID  string `json:"backupID,omitempty"`
@@ -58,6 +58,10 @@ type CatalogAnswer struct {
 	Missing   gtid.Set       `json:"missing,omitzero"`
 	// Logical are the logical backups, oldest first. An older instance does not list them.
 	Logical []StoredBackup `json:"logical,omitempty"`
+	// Continues is the archive that this one's Cluster was recovered from, or whose volumes it adopted.
+	Continues string `json:"continues,omitempty"`
+	// Earlier are the archives that the Cluster continues, newest first, with the backups and windows that it inherited.
+	Earlier []CatalogAnswer `json:"earlier,omitempty"`
 	// Others have only the long-term backups of the other archives under the Cluster's name.
 	Others []CatalogAnswer `json:"others,omitempty"`
 }

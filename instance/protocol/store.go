@@ -82,6 +82,8 @@ type Destination struct {
 	ParentBackup string `json:"parentBackup,omitempty"`
 	// Adopted is the archive of the Cluster whose volumes it took over, if any.
 	Adopted string `json:"adopted,omitempty"`
+	// AdoptedEarlier are the archives of the Clusters that had those volumes before, newest first.
+	AdoptedEarlier []string `json:"adoptedEarlier,omitempty"`
 	// Snapshots are the Cluster's VolumeSnapshots that exist. A base backup in any other cannot be restored.
 	Snapshots SnapshotNames `json:"snapshots,omitempty"`
 	// OldArchiver is set if a manager lacks CapabilityAuthentication. A new archive then cannot require it.
@@ -109,6 +111,9 @@ type Recovery struct {
 	ArchiveID string `json:"archiveID,omitempty"`
 	BackupID  string `json:"backupID,omitempty"`
 	Target    Target `json:"target"`
+	// Adopted are the archives of the Clusters whose volumes that of ArchiveID took over, newest first. They are used
+	// until its own archive records them.
+	Adopted []string `json:"adopted,omitempty"`
 	// Snapshots are the source's VolumeSnapshots from which the recovering Cluster can create a volume.
 	Snapshots SnapshotNames `json:"snapshots,omitempty"`
 	// Successor is set for bootstrap.recoverIfExists. ArchiveID then includes the archives that descend from it.

@@ -57,28 +57,22 @@ func answer(ctx context.Context, dir string, stdin io.Reader) (a protocol.Answer
 	if err != nil {
 		return a, err
 	}
-	named := q.Plan != nil && q.Plan.ArchiveID != ""
-	if named {
-		d.ArchiveID = q.Plan.ArchiveID
+	if q.Catalog != nil {
+		a.Catalog, err = search.History(ctx, d)
+		return a, err
+	}
+	if q.Plan != nil && q.Plan.ArchiveID != "" && q.Plan.ArchiveID != d.ArchiveID {
+		d = protocol.Destination{Store: d.Store, Cluster: d.Cluster, ArchiveID: q.Plan.ArchiveID, Snapshots: d.Snapshots}
 	}
 	own, err := search.Open(ctx, d)
-	var plan format.Plan
-	switch {
-	case err != nil:
+	if err != nil {
 		return a, err
-	case q.Find != nil:
+	}
+	if q.Find != nil {
 		a.Find, err = search.Find(ctx, own, *q.Find)
 		return a, err
-	case q.Catalog != nil:
-		if a.Catalog, err = search.Describe(ctx, own.Repository, own.Content); err == nil {
-			a.Catalog.Others, err = search.OtherLongTerm(ctx, d)
-		}
-		return a, err
-	case named:
-		plan, err = own.Plan(ctx, own.Opening(own.Content, imageServer(ctx)), q.Plan.BackupID, q.Plan.Target)
-	default:
-		plan, err = search.PlanInLineage(ctx, own, *q.Plan, imageServer(ctx))
 	}
+	_, plan, err := own.PlanInHistory(ctx, imageServer(ctx), q.Plan.BackupID, q.Plan.Target)
 	return protocol.Answer{Plan: search.Plan(plan)}, err
 }
 

@@ -105,7 +105,7 @@ func (r *recovery) run(cmd *cobra.Command, o Options, sourceName, name string) e
 		plan = view.Plan(*a.Plan)
 		if own := cluster.Recovery(); a.Plan.ArchiveID != "" && a.Plan.ArchiveID != own.ArchiveID {
 			own.ArchiveID = a.Plan.ArchiveID
-			plan = slices.Insert(plan, 0, fmt.Sprintf("Use the archive %s, from before %s was recovered.", own.ArchiveID, source.Name))
+			plan = slices.Insert(plan, 0, fmt.Sprintf("Use the archive %s, of an earlier Cluster named %s.", own.ArchiveID, source.Name))
 		}
 	case cmd.Context().Err() != nil:
 		return err

@@ -3,6 +3,7 @@ package view
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"cnmsql.co/operator/instance/protocol"
@@ -11,10 +12,17 @@ import (
 // Catalog is what the store holds of one Cluster.
 type Catalog protocol.CatalogAnswer
 
-// Text lists the base backups and the recoverable time ranges.
+// Text lists the base backups and the recoverable time ranges, with those of the archives that it continues.
 func (c Catalog) Text(on Screen) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Archive %s\n\n", c.ArchiveID)
+	if fmt.Fprintf(&b, "Archive %s", c.ArchiveID); c.Continues != "" {
+		fmt.Fprintf(&b, ", which continues %s", c.Continues)
+	}
+	b.WriteString("\n\n")
+	for _, earlier := range c.Earlier {
+		c.Backups, c.Logical = slices.Concat(earlier.Backups, c.Backups), slices.Concat(earlier.Logical, c.Logical)
+		c.Windows = slices.Concat(earlier.Windows, c.Windows)
+	}
 	t := c.table()
 	if len(t.rows) == 0 {
 		b.WriteString("The store has no base backup.\n")
@@ -94,7 +102,7 @@ func (m Matches) Text(on Screen) string {
 			fmt.Fprintf(&b, "  Backup     %s, which selects its history\n", t.BackupID)
 		}
 		if t.ArchiveID != "" {
-			fmt.Fprintf(&b, "  Archive    %s, from before the recovery\n", t.ArchiveID)
+			fmt.Fprintf(&b, "  Archive    %s, of an earlier Cluster of this name\n", t.ArchiveID)
 		}
 		if len(t.Tables) > 0 {
 			fmt.Fprintf(&b, "  Tables     %s\n", strings.Join(t.Tables, ", "))

@@ -2,6 +2,7 @@ package view
 
 import (
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
 
@@ -30,4 +31,12 @@ func TestBothListsShowWhyEachBackupIsKept(t *testing.T) {
 func TestTheStoreListShowsTheLongTermBackupsOfOtherArchives(t *testing.T) {
 	c := Catalog{Others: []protocol.CatalogAnswer{{ArchiveID: "first", Backups: []protocol.StoredBackup{{ID: "b1", KeptAs: []protocol.Tier{"yearly"}}}}}}
 	NewWithT(t).Expect(c.Text(Screen{})).To(MatchRegexp(`(?s)--archive-id first.*b1 .* yearly `))
+}
+
+func TestTheStoreListShowsOneHistory(t *testing.T) {
+	at := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
+	c := Catalog{ArchiveID: "second", Continues: "first", Backups: []protocol.StoredBackup{{ID: "b2"}}, Earlier: []protocol.CatalogAnswer{
+		{ArchiveID: "first", Backups: []protocol.StoredBackup{{ID: "b1"}}, Windows: []protocol.Window{{From: at, To: at.Add(time.Hour)}}},
+	}}
+	NewWithT(t).Expect(c.Text(Screen{})).To(MatchRegexp(`(?s)second, which continues first.*b1 .*b2 .*Recoverable\n  2026-03-01T00:00:00Z to `))
 }

@@ -130,7 +130,7 @@ func (r *reconciler) startAlone(ctx context.Context, spec jobs.Spec) error {
 }
 
 func (r *reconciler) deleteSpec(ctx context.Context, b *api.Backup) (jobs.Spec, error) {
-	c, err := r.cluster(ctx, b)
+	c, err := r.retaining(ctx, b)
 	if err != nil {
 		return jobs.Spec{}, err
 	}
@@ -199,7 +199,7 @@ func (r *reconciler) retryDelete(ctx context.Context, b *api.Backup, state jobs.
 		return 0, err
 	}
 	pause := min(max(state.Created.Sub(b.DeletionTimestamp.Time), shortestDeleteRetry), longestDeleteRetry)
-	c, err := r.cluster(ctx, b)
+	c, err := r.retaining(ctx, b)
 	if err != nil {
 		return 0, err
 	}

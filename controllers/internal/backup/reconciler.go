@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -154,14 +155,24 @@ func (r *reconciler) forget(backup client.ObjectKey) {
 // cluster returns the Backup's Cluster with its defaults, also while it is being deleted; nil if there is none. Once
 // the Backup has started, another Cluster of the same name does not count.
 func (r *reconciler) cluster(ctx context.Context, b *api.Backup) (*api.Cluster, error) {
+	c, err := r.retaining(ctx, b)
+	if c != nil && b.Status.ArchiveID != "" && b.Status.ArchiveID != string(c.UID) {
+		return nil, nil
+	}
+	return c, err
+}
+
+// retaining returns the Cluster whose retention policy applies to the Backup: its own, or the one that has adopted its
+// volumes; nil if there is none.
+func (r *reconciler) retaining(ctx context.Context, b *api.Backup) (*api.Cluster, error) {
 	c := &api.Cluster{}
 	err := r.client.Get(ctx, clusterKey(b), c)
-	switch {
+	switch id := b.Status.ArchiveID; {
 	case apierrors.IsNotFound(err):
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("reading Cluster %s: %w", b.Spec.Cluster.Name, err)
-	case b.Status.ArchiveID != "" && b.Status.ArchiveID != string(c.UID):
+	case id != "" && id != string(c.UID) && !slices.Contains(c.Status.AdoptedUIDs(), id):
 		return nil, nil
 	}
 	c.Default()

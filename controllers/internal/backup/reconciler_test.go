@@ -51,6 +51,7 @@ func TestOnAnAPIServer(t *testing.T) {
 		"a held back deletion keeps the data":                  {nil, deleteHeld},
 		"deleting a running Backup stops its Job first":        {nil, deleteRunning},
 		"deleting a failed Backup removes its parts":           {onVolume, deleteFailed},
+		"the window of adopted volumes keeps a deleted Backup": {nil, deleteAdopted},
 		"a failed deletion is retried and Retain releases it":  {nil, deleteDenied},
 		"a Backup is deleted after its Cluster":                {nil, deleteWithoutCluster},
 		"a Backup is deleted from its own store":               {nil, deleteFromOwnStore},
@@ -286,6 +287,18 @@ func deleteFailed(w *world) {
 	w.Expect(pod.Spec.Containers[0].Image).To(Equal("operator"))
 	w.Expect(pod.Spec.Volumes[len(pod.Spec.Volumes)-1].PersistentVolumeClaim.ClaimName).To(Equal("nfs"))
 	w.finishDelete(b, protocol.DeleteResult{})
+}
+
+func deleteAdopted(w *world) {
+	b := w.completed("b1", nil)
+	adopter := w.cluster.DeepCopy()
+	adopter.Status.AdoptedFrom = "earlier"
+	w.Expect(w.Client.Status().Patch(w.t.Context(), adopter, client.MergeFrom(w.cluster))).To(Succeed())
+	w.Expect(w.Client.Status().Patch(w.t.Context(), b, client.RawPatch(client.Merge.Type(), []byte(`{"status":{"archiveID":"earlier"}}`)))).To(Succeed())
+	w.delete(b)
+	task := w.deleteTask(b)
+	w.Expect(task.Destination.ArchiveID).To(Equal("earlier"))
+	w.Expect(*task.Delete).To(Equal(protocol.DeleteJob{BackupID: b.Status.BackupID, Live: true}))
 }
 
 func deleteDenied(w *world) {

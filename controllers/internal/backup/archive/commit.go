@@ -101,10 +101,15 @@ func (p *pass) announce(before, after *api.ClusterStatus) {
 		case !changed, repeated, was == nil && is.Reason == api.ReasonArchiveLinear:
 		case c.kind == api.ConditionStoreAccessible && is.Reason != api.ReasonStoreChecked:
 			p.emit(corev1.EventTypeWarning, is.Reason, "%s", is.Message)
-		case is.Status == c.healthy, is.Reason == api.ReasonNoArchive, is.Reason == api.ReasonNoBaseBackup && after.Backup.LastSuccessful == nil:
+		case is.Status == c.healthy, is.Reason == api.ReasonNoArchive, is.Reason == api.ReasonNoBaseBackup && !p.hadOwnBackup(after):
 			p.emit(corev1.EventTypeNormal, is.Reason, "%s", is.Message)
 		default:
 			p.emit(corev1.EventTypeWarning, is.Reason, "%s", is.Message)
 		}
 	}
+}
+
+// hadOwnBackup reports whether a backup has completed, other than that of adopted volumes.
+func (f *facts) hadOwnBackup(s *api.ClusterStatus) bool {
+	return s.Backup.LastSuccessful != nil && s.Backup.LastSuccessful.After(f.inherited().NewestBaseAt)
 }

@@ -25,6 +25,14 @@ func (f *facts) check() *protocol.StoreCheck {
 	return &protocol.StoreCheck{}
 }
 
+// inherited is what the primary has found in the archives that the Cluster continues.
+func (f *facts) inherited() protocol.Inherited {
+	if check := f.check(); check != nil && check.Inherited != nil {
+		return *check.Inherited
+	}
+	return protocol.Inherited{}
+}
+
 // sawBackup reports whether the primary has listed the store since a Backup completed.
 func (f *facts) sawBackup(b *api.Backup) bool {
 	check := f.check()
@@ -39,6 +47,9 @@ func (f *facts) verdict(s *api.ClusterBackupStatus) recoverable.Verdict {
 		v = recoverable.Verdict{Known: true, Reason: string(protocol.CauseIncompatibleServer), NeedsBackup: true, FromPrimary: true,
 			Message: "the newest backup does not count, because the primary's server version cannot open it; a recovery would start from an older one. " +
 				"If the image's tag has moved, set spec.imageName to a patch version. The operator creates a new base backup"}
+	}
+	if v.Reason == api.ReasonNoBaseBackup && !f.inherited().NewestBaseAt.IsZero() {
+		v.Message = "only the data from before the volumes were adopted can be recovered; the operator creates a base backup for later commits"
 	}
 	if f.cluster.Archiving().Enabled {
 		if f.archiver().State == nil && v.Recoverable {
@@ -122,7 +133,7 @@ func summarizeWindows(f *facts, v recoverable.Verdict, next *api.ClusterStatus) 
 		next.Backup.Recoverable = nil
 	case v.Known && report.State != nil:
 		rpo := time.Duration(archiving.TargetRPOSeconds) * time.Second
-		next.Backup.Recoverable = windows(report.State, report.Failure == nil && lag(report, f.now) <= rpo+uploadGrace)
+		next.Backup.Recoverable = windows(f.inherited().Windows, report.State, report.Failure == nil && lag(report, f.now) <= rpo+uploadGrace)
 	case report.Failure != nil, f.cluster.Status.PrimaryFailingSince != nil:
 		next.Backup.Recoverable = closed(next.Backup.Recoverable, next.ContinuousArchiving.LastArchivedTime, archiving.TargetRPOSeconds)
 	}

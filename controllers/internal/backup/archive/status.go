@@ -61,7 +61,7 @@ func (f *facts) archivingAwaitsRestart() *metav1.Condition {
 		"the instance managers are too old to archive by default; restart the instances with: kubectl cnmsql restart "+f.cluster.Name)
 }
 
-// lastSuccessful outlasts the Backup that it came from, but not a change of store.
+// lastSuccessful outlasts the Backup that it came from, but not a change of store. Adopted volumes bring theirs.
 func (f *facts) lastSuccessful(stored *metav1.Time) *metav1.Time {
 	var last *metav1.Time
 	if b := f.newest(api.BackupCompleted); b != nil {
@@ -72,6 +72,9 @@ func (f *facts) lastSuccessful(stored *metav1.Time) *metav1.Time {
 	})
 	if stored != nil && !elsewhere && (last == nil || last.Before(stored)) {
 		return stored
+	}
+	if adopted := f.inherited().NewestBaseAt; last == nil && !adopted.IsZero() {
+		return seconds(adopted)
 	}
 	return last
 }
@@ -157,13 +160,15 @@ func forked(s *protocol.ArchiveState) *metav1.Condition {
 	return condition(metav1.ConditionFalse, api.ReasonArchiveLinear, "the archive holds one history")
 }
 
-// windows rounds inwards to whole seconds, so that every time shown is a valid target.
-func windows(s *protocol.ArchiveState, keepsUp bool) []api.RecoverableWindow {
+// windows rounds inwards to whole seconds, so that every time shown is a valid target. earlier are those of the archives
+// that the Cluster continues.
+func windows(earlier []protocol.Window, s *protocol.ArchiveState, keepsUp bool) []api.RecoverableWindow {
 	var list []api.RecoverableWindow
-	for i, w := range s.Windows {
+	all := slices.Concat(earlier, s.Windows)
+	for i, w := range all {
 		from, to := seconds(w.From.Add(time.Second-1)), seconds(w.To)
 		switch {
-		case i == len(s.Windows)-1 && s.Recoverable && keepsUp:
+		case i == len(all)-1 && len(s.Windows) > 0 && s.Recoverable && keepsUp:
 			list = append(list, api.RecoverableWindow{From: *from})
 		case !to.Before(from):
 			list = append(list, api.RecoverableWindow{From: *from, To: to})

@@ -172,3 +172,35 @@ func TestARemovedStoreIsReportedUnderTheProfile(t *testing.T) {
 		g.Expect(f.step(time.Second)).To(Equal(s))
 	}
 }
+
+func TestTheStatusHasTheHistoryOfAdoptedVolumes(t *testing.T) {
+	g, f := NewWithT(t), healthy()
+	from, to := noon.Add(-48*time.Hour), noon.Add(-time.Hour)
+	check := f.checked(protocol.CauseBackupNotFound, true)
+	check.Inherited = &protocol.Inherited{Windows: []protocol.Window{{From: from, To: to}}, NewestBaseAt: from}
+	f.state().Windows = nil
+	s := f.step(time.Minute)
+	earlier := api.RecoverableWindow{From: *seconds(from), To: seconds(to)}
+	g.Expect(s.Backup.LastSuccessful).To(Equal(seconds(from)))
+	g.Expect(s.Backup.Recoverable).To(Equal([]api.RecoverableWindow{earlier}))
+	g.Expect(s.Conditions).To(ContainElement(HaveField("Message", ContainSubstring("before the volumes were adopted"))))
+	b, _ := nextBackup(f, s)
+	g.Expect(b).NotTo(BeNil(), "the present data still needs a backup")
+
+	f.checked("", false).Inherited = check.Inherited
+	f.state().Windows = []protocol.Window{{From: noon, To: noon}}
+	g.Expect(f.step(time.Minute).Backup.Recoverable).To(Equal([]api.RecoverableWindow{earlier, {From: *seconds(noon)}}))
+}
+
+func TestTheBackupsOfAdoptedVolumesExpireWithTheirData(t *testing.T) {
+	f := healthy()
+	for name, archive := range map[string]string{"expired": "adopted", "yearly": "adopted", "base": "adopted", "unrelated": "other"} {
+		s := &f.add(name, api.BackupCompleted, noon).Status
+		s.ArchiveID, s.BackupID, s.ConsistentAt = archive, name, new(metav1.NewMicroTime(noon))
+		if name == "yearly" {
+			s.KeptAs, s.BaseBackupID = []string{"yearly"}, "base"
+		}
+	}
+	gone := expiredAdopted(f, map[string]time.Time{"adopted": noon.Add(time.Hour)})
+	NewWithT(t).Expect(gone).To(ConsistOf(HaveField("Name", "expired")))
+}

@@ -37,6 +37,9 @@ func (p *pass) source(ctx context.Context) (q protocol.Recovery, store api.Store
 	case q.ArchiveID == "" && q.BackupID == "":
 		q.ArchiveID = string(c.UID)
 	}
+	if spec.Source == "" && q.ArchiveID == string(c.UID) {
+		q.Adopted = c.Status.AdoptedUIDs()
+	}
 	q.Store, err = stores.Resolve(ctx, p.live, c.Namespace, field, store)
 	return q, store, err
 }

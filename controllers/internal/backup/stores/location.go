@@ -20,6 +20,9 @@ const labelClaim = "mysql.cnmsql.co/store-claim"
 // Destination is the archive of c in s.
 func Destination(c *api.Cluster, s protocol.Store) protocol.Destination {
 	d := protocol.Destination{Store: s, Cluster: c.Name, Namespace: c.Namespace, ArchiveID: string(c.UID), Adopted: c.Status.AdoptedFrom}
+	if adopted := c.Status.AdoptedUIDs(); len(adopted) > 1 {
+		d.AdoptedEarlier = adopted[1:]
+	}
 	if r := c.Status.Recovery; r != nil {
 		d.Parent, d.ParentEnd, d.ParentBackup = r.ArchiveID, r.EndGTID, r.BackupID
 	}

@@ -20,6 +20,8 @@ const (
 	maxCheckInterval = 6 * time.Hour
 	// timePerRequest spaces the checks of a large archive without archiving, and bounds the time of every check.
 	timePerRequest = 10 * time.Second
+	// inheritanceTimeout bounds the time that the archives of earlier Clusters add to a check.
+	inheritanceTimeout = 5 * time.Minute
 )
 
 // checker verifies in the store that a recovery would work. A check runs beside the uploads, one at a time.
@@ -44,6 +46,31 @@ type outcome struct {
 	repository.Inspection
 	// catalog is set if the check has read its own.
 	catalog format.Catalog
+	inheritance
+}
+
+// inheritance is what a check found in the archives of earlier Clusters. Only retention changes them, so later checks
+// reuse it.
+type inheritance struct {
+	inherited *protocol.Inherited
+	// readAt is zero if they could not be read. revision is the view's at that time.
+	readAt   time.Time
+	revision string
+}
+
+// refreshed reads the earlier archives again if that is due. One that cannot be read is not recoverable, and does not
+// affect the Cluster's own.
+func (i inheritance) refreshed(ctx context.Context, own repository.Archive, view View) inheritance {
+	if i.revision == view.Revision && time.Since(i.readAt) < maxCheckInterval || view.Server == nil {
+		return i
+	}
+	ctx, cancel := context.WithTimeout(ctx, inheritanceTimeout)
+	defer cancel()
+	inherited, err := own.Inheritance(ctx, view.Server.program())
+	if err != nil {
+		return inheritance{}
+	}
+	return inheritance{inherited: inherited, readAt: time.Now(), revision: view.Revision}
 }
 
 // restart forgets everything, for a new term or new settings of the store.
@@ -85,7 +112,7 @@ func (a *Archiver) check(ctx context.Context) {
 	if c.running != nil || c.inspector == nil || a.view.Final || !a.checkDue() {
 		return
 	}
-	o, r, inspector, own := outcome{view: a.view}, a.destination.repository, c.inspector, a.term == nil
+	o, r, inspector, own := outcome{view: a.view, inheritance: c.last.inheritance}, a.destination.repository, c.inspector, a.term == nil
 	catalog := c.last.catalog
 	if !own {
 		catalog = a.term.catalog
@@ -99,6 +126,9 @@ func (a *Archiver) check(ctx context.Context) {
 			reading, cancel := context.WithTimeout(ctx, checkTimeout(catalog))
 			catalog, o.err = r.Catalog(reading)
 			cancel()
+		}
+		if o.err == nil {
+			o.inheritance = o.refreshed(ctx, r.With(catalog), o.view)
 		}
 		ctx, cancel := context.WithTimeout(ctx, checkTimeout(catalog))
 		defer cancel()
@@ -125,6 +155,8 @@ func (a *Archiver) checkDue() bool {
 		return true
 	case c.last.err != nil:
 		return age >= maxBackoff
+	case c.last.inherited != nil && c.last.revision != a.view.Revision && a.view.Server != nil:
+		return true // Retention may have shortened the earlier archives.
 	case a.term != nil:
 		return false // refresh decides.
 	}
@@ -178,6 +210,9 @@ func (a *Archiver) assess() (state *protocol.ArchiveState, check protocol.StoreC
 		}
 	case c.pending && (check.Failure == nil || state == nil):
 		check = protocol.StoreCheck{}
+	}
+	if check.Done && err == nil {
+		check.Inherited = c.last.inherited
 	}
 	check.Generation = a.view.Generation
 	return state, check

@@ -40,6 +40,9 @@ type Info struct {
 	ParentBackup string `json:"parentBackup,omitempty"`
 	// Adopted is the archive of the Cluster whose volumes it took over, if any.
 	Adopted string `json:"adopted,omitempty"`
+	// AdoptedEarlier are the archives of the Clusters that had those volumes before, newest first. They bridge one that
+	// was deleted or never written. Older archives lack it.
+	AdoptedEarlier []string `json:"adoptedEarlier,omitempty"`
 }
 
 // Predecessor returns the archive whose history this one continues, by an adoption or a recovery; "" if there is none.

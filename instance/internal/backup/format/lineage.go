@@ -39,20 +39,6 @@ func Lineage(all []Catalog) ([]Catalog, error) {
 	return line, nil
 }
 
-// ancestry returns a function that lists the archives from which one descends, its parent first.
-func ancestry(all []Catalog) func(Catalog) []string {
-	parents := map[string]string{}
-	for _, c := range all {
-		parents[c.Info.ID] = c.Info.Predecessor()
-	}
-	return func(c Catalog) (ids []string) {
-		for id := c.Info.Predecessor(); id != "" && !slices.Contains(ids, id); id = parents[id] {
-			ids = append(ids, id)
-		}
-		return ids
-	}
-}
-
 // firstActive is the earliest time at which the archive's Cluster is known to have run.
 func (c Catalog) firstActive() time.Time {
 	times := []time.Time{c.Info.CreatedAt, c.index().Until}

@@ -21,10 +21,15 @@ import (
 
 // Verify restores the previous base backup, replays to the newest one and compares that one's checksums. It then
 // replays to the end of the archive and runs the user's queries. If no archived logs lead from the previous base to the
-// newest, it restores the newest. One long-term backup follows.
+// newest, it restores the newest. One long-term backup follows. Until adopted volumes have a new backup, it verifies
+// their earlier archive.
 func Verify(ctx context.Context, repo *repository.Repository, space scratch.Scratch, job protocol.VerifyJob, progress transfer.Report) (protocol.VerifyResult, error) {
 	progress.Start(protocol.StepPlanning, 0)
-	c, err := repo.Catalog(ctx)
+	a, err := repo.Read(ctx)
+	if err == nil {
+		a, err = a.WithNewestBase(ctx)
+	}
+	repo, c := a.Repository, a.Content
 	if err == nil && len(c.Bases) == 0 {
 		_, err = c.Latest() // It names the cause, and needs no server.
 	}

@@ -94,6 +94,7 @@ func (c *cluster) mountSecret() {
 	c.secret.sync(map[string]file{protocol.ArchiveFile: {content: must(json.Marshal(protocol.Destination{
 		Store: protocol.Store{EncryptionKey: c.world.key}, Cluster: clusterName, Namespace: c.info.Namespace, ArchiveID: c.info.ID, Parent: c.info.Parent,
 		ParentEnd: c.info.ParentEnd, ParentBackup: c.info.ParentBackup, Snapshots: c.world.snapshotNames(),
+		Adopted: c.info.Adopted, AdoptedEarlier: c.info.AdoptedEarlier,
 	}))}})
 }
 

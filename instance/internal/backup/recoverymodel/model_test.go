@@ -47,8 +47,8 @@ func bubble(t *testing.T, f func()) {
 	synctest.Test(t, func(*testing.T) { f() })
 }
 
-// search runs the histories from seed up to end, and returns the first that fails.
-func search(t *testing.T, host *host, seed, end uint64) (h history, found *violation) {
+// searchHistories runs the histories from seed up to end, and returns the first that fails.
+func searchHistories(t *testing.T, host *host, seed, end uint64) (h history, found *violation) {
 	t.Helper()
 	for seed < end && found == nil {
 		bubble(t, func() {
@@ -66,7 +66,7 @@ func search(t *testing.T, host *host, seed, end uint64) (h history, found *viola
 func TestRandomHistoriesRecoverWhatWasCommitted(t *testing.T) {
 	host, end := newHost(t), *firstSeed+*histories
 	for seed, left := *firstSeed, *failures; left > 0; left-- {
-		h, v := search(t, host, seed, end)
+		h, v := searchHistories(t, host, seed, end)
 		if v == nil {
 			return
 		}
@@ -88,7 +88,7 @@ func TestRareHistoriesGiveNoOtherData(t *testing.T) {
 		28147: "a commit dated a year ahead makes the archiver doubt a backup, and the store fails before any upload",
 		82084: "a backupID from after a rollback of the volume, with a targetTime before it",
 	} {
-		if _, v := search(t, host, seed, seed+1); v != nil {
+		if _, v := searchHistories(t, host, seed, seed+1); v != nil {
 			t.Errorf("%s: %s: %s", what, v.code, v.message)
 		}
 	}

@@ -66,11 +66,17 @@ func (w *world) recover(request protocol.Recovery) (r recovered, err error) {
 	if repo, r.plan, err = repository.ResolveIn(w.ctx, w.bucket, w.codec(w.key), request, w.software(release)); err != nil {
 		return r, err
 	}
-	base := r.plan.Base
+	return w.carryOut(repo, r.plan, request.Snapshots)
+}
+
+// carryOut restores the base of a plan, and replays its binary logs.
+func (w *world) carryOut(repo *repository.Repository, plan format.Plan, snapshots protocol.SnapshotNames) (r recovered, err error) {
+	r.plan = plan
+	base, release := plan.Base, w.production.primary.release
 	if i := slices.IndexFunc(w.backups, func(b *backup) bool { return b.manifest.ID == base.ID }); i >= 0 && !release.opens(w.backups[i].release) {
 		return r, fmt.Errorf("the server cannot open backup %s of version %s", base.ID, base.Server.Version)
 	}
-	parts := w.snapshotContent(base, request.Snapshots)
+	parts := w.snapshotContent(base, snapshots)
 	for n, p := range base.Parts {
 		content, err := repo.Part(w.ctx, nil, base.ID, n, p)
 		if err != nil {

@@ -19,7 +19,12 @@ func (r *Repository) Init(ctx context.Context) error { return r.InitFormat(ctx, 
 // without one.
 func (r *Repository) InitFormat(ctx context.Context, version int) error {
 	info, e, err := getEnveloped[format.Info](ctx, r, format.InfoKey)
-	intact := err == nil && info.Format >= version
+	// A Pod may have written it before its mounted Secret named the adoption.
+	lacksAdoption := err == nil && info.Adopted == "" && r.info.Adopted != ""
+	if lacksAdoption {
+		info = r.completed(info)
+	}
+	intact := err == nil && info.Format >= version && !lacksAdoption
 	if lost(err) {
 		info, err = r.newInfo(ctx)
 	}

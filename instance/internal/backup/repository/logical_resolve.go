@@ -3,6 +3,7 @@ package repository
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,8 +12,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// ResolveLogical picks the archive that has the logical backup which a request means. Without a backupID, only one
-// archive may have logical backups: a guess could import a rehearsal or another Cluster's data.
+// ResolveLogical picks the archive that has the logical backup which a request means. Without a backupID, only the
+// archives of one set of volumes may have logical backups: a guess could import a rehearsal or another Cluster's data.
 func ResolveLogical(ctx context.Context, q protocol.Recovery) (*Repository, error) {
 	s, codec, err := connect(q.Store)
 	if err != nil {
@@ -25,16 +26,53 @@ func ResolveLogical(ctx context.Context, q protocol.Recovery) (*Repository, erro
 	case len(holders) == 0:
 		return nil, protocol.Failf(protocol.CauseBackupNotFound, "the store has no %s of Cluster %s: take a Backup with method logical, "+
 			"or check the bucket, the path, the source's name, archiveID and backupID", strings.TrimSpace("logical backup "+q.BackupID), q.Cluster)
-	case len(holders) > 1 && q.BackupID == "":
-		return nil, protocol.Failf(protocol.CauseAmbiguousArchive,
-			"several Clusters named %s wrote logical backups to the store: set archiveID to one of %s", q.Cluster, strings.Join(choices, ", "))
+	case len(holders) == 1, q.BackupID != "", q.ArchiveID != "":
+		return holders[0], nil
 	}
-	return holders[0], nil
+	for _, r := range holders {
+		a, err := r.Read(ctx)
+		if err != nil {
+			continue // It may need another key.
+		}
+		replaced, err := a.replaced(ctx)
+		if err != nil {
+			return nil, err
+		}
+		unrelated := func(other *Repository) bool {
+			return other != r && !slices.ContainsFunc(replaced, func(e Archive) bool { return e.ID() == other.ID() })
+		}
+		if !slices.ContainsFunc(holders, unrelated) {
+			return r, nil
+		}
+	}
+	return nil, protocol.Failf(protocol.CauseAmbiguousArchive,
+		"several Clusters named %s wrote logical backups to the store: set archiveID to one of %s", q.Cluster, strings.Join(choices, ", "))
+}
+
+// logicalArchives returns the IDs of the archives that a request may mean. A named one comes first, then those whose
+// volumes it has adopted.
+func logicalArchives(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery) ([]string, error) {
+	ids, err := archiveIDs(ctx, s, q)
+	if err != nil || q.ArchiveID == "" {
+		return ids, err
+	}
+	r := named(s, codec, q)
+	info, err := get[format.Info](ctx, r, format.InfoKey)
+	if err != nil && !unreadable(err) {
+		return nil, err
+	}
+	r.completed(info).WalkAncestors(func(l format.Link) (format.Info, bool) {
+		if l.Adopted && checkNames(l.ID) == nil {
+			ids = append(ids, l.ID)
+		}
+		return format.Info{}, l.Adopted
+	})
+	return ids, nil
 }
 
 // withLogical returns the archives that have the requested logical backup, or any, with a description of each.
 func withLogical(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery) (holders []*Repository, choices []string, err error) {
-	ids, err := archiveIDs(ctx, s, q)
+	ids, err := logicalArchives(ctx, s, codec, q)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -51,6 +89,9 @@ func withLogical(ctx context.Context, s store.Store, codec *store.Codec, q proto
 			id += " (newest " + all.Complete[n-1].ConsistentAt.UTC().Format(time.RFC3339) + ")"
 		}
 		holders, choices = append(holders, r), append(choices, id)
+		if q.ArchiveID != "" {
+			break
+		}
 	}
 	return holders, choices, nil
 }

@@ -41,7 +41,7 @@ func Open(d protocol.Destination) (*Repository, error) {
 	}
 	r := New(s, codec, format.Info{
 		ID: d.ArchiveID, Cluster: d.Cluster, Namespace: d.Namespace,
-		Parent: d.Parent, ParentEnd: d.ParentEnd, ParentBackup: d.ParentBackup, Adopted: d.Adopted,
+		Parent: d.Parent, ParentEnd: d.ParentEnd, ParentBackup: d.ParentBackup, Adopted: d.Adopted, AdoptedEarlier: d.AdoptedEarlier,
 	})
 	r.oldArchiver = d.OldArchiver
 	return WithSnapshots(r, d.Snapshots), nil

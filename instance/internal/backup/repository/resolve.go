@@ -3,6 +3,7 @@ package repository
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"cnmsql.co/operator/instance/internal/backup/format"
 	"cnmsql.co/operator/instance/internal/backup/store"
@@ -45,6 +46,9 @@ func ResolveIn(ctx context.Context, s store.Store, codec *store.Codec, q protoco
 	if q.Successor != nil {
 		return resolveSuccessor(ctx, s, codec, q, server)
 	}
+	if q.ArchiveID != "" {
+		return resolveNamed(ctx, s, codec, q, server)
+	}
 	line, err := lineage(ctx, s, codec, q)
 	if err != nil {
 		return nil, format.Plan{}, err
@@ -52,25 +56,57 @@ func ResolveIn(ctx context.Context, s store.Store, codec *store.Codec, q protoco
 	if format.ReusedInLineage(line, q.Target) {
 		return nil, format.Plan{}, format.Ambiguous(line, fmt.Sprintf("%s names different transactions in a Cluster and the one recovered from it", q.Target.GTIDs))
 	}
-	var first error
-	for n, c := range line {
-		r := WithSnapshots(New(s, codec, c.Info), q.Snapshots)
-		plan, err := r.Plan(ctx, r.Opening(c, server), q.BackupID, q.Target)
-		if err == nil {
-			plan.Unauthenticated, err = r.judgeChoice(ctx, line[n:])
-			return r, plan, err
-		}
-		if first == nil {
-			first = err
-		}
-		if !ancestorMayHave(q.Target, protocol.CauseOf(err)) {
-			break
+	// Without an archiveID no Cluster is meant, so what an ancestor wrote after a recovery's target counts too.
+	open := func(c format.Catalog) Archive { return WithSnapshots(New(s, codec, c.Info), q.Snapshots).With(c) }
+	ancestors := func(yield func(Archive, error) bool) {
+		for _, c := range line[1:] {
+			if !yield(open(c), nil) {
+				return
+			}
 		}
 	}
-	if len(line) > 1 && protocol.CauseOf(first) == protocol.CauseBackupNotFound {
-		first = format.Ambiguous(line, first.Error())
+	a, plan, err := open(line[0]).planAlong(ctx, ancestors, server, q.BackupID, q.Target)
+	switch {
+	case len(line) > 1 && protocol.CauseOf(err) == protocol.CauseBackupNotFound:
+		return nil, format.Plan{}, format.Ambiguous(line, err.Error())
+	case err != nil:
+		return nil, format.Plan{}, err
 	}
-	return nil, format.Plan{}, first
+	plan.Unauthenticated, err = a.judgeChoice(ctx, line[slices.IndexFunc(line, func(c format.Catalog) bool { return c.Info.ID == a.ID() }):])
+	return a.Repository, plan, err
+}
+
+// resolveNamed plans a recovery in the history of the archive that a request names.
+func resolveNamed(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery, server format.Server) (*Repository, format.Plan, error) {
+	if err := checkNames(q.Cluster, q.ArchiveID); err != nil {
+		return nil, format.Plan{}, err
+	}
+	own, err := named(s, codec, q).Read(ctx)
+	if err != nil {
+		return nil, format.Plan{}, fmt.Errorf("archive %s: %w", q.ArchiveID, err)
+	}
+	a, plan, err := own.PlanInHistory(ctx, server, q.BackupID, q.Target)
+	switch {
+	case protocol.CauseOf(err) == protocol.CauseBackupNotFound && !own.hasBase() && own.Content.Since().IsZero() && len(q.Adopted) == 0:
+		return nil, format.Plan{}, noBackup(q.Cluster)
+	case err != nil:
+		return nil, format.Plan{}, err
+	}
+	plan.Unauthenticated, err = a.judgeChoice(ctx, []format.Catalog{a.Content})
+	return a.Repository, plan, err
+}
+
+// named returns the archive that a request names.
+func named(s store.Store, codec *store.Codec, q protocol.Recovery) *Repository {
+	info := format.Info{ID: q.ArchiveID, Cluster: q.Cluster}
+	if len(q.Adopted) > 0 {
+		info.Adopted, info.AdoptedEarlier = q.Adopted[0], q.Adopted[1:]
+	}
+	return WithSnapshots(New(s, codec, info), q.Snapshots)
+}
+
+func noBackup(cluster string) error {
+	return protocol.Failf(protocol.CauseBackupNotFound, "the store has no backup of Cluster %s: check the bucket, the path, the source's name and archiveID", cluster)
 }
 
 // judgeChoice returns the warning about this archive, which is the first of a lineage. Anyone can add an archive that
@@ -112,20 +148,6 @@ func (r *Repository) ignoredDocuments(ctx context.Context, c format.Catalog) str
 	return ""
 }
 
-// ancestorMayHave reports whether a target that an archive refused is looked for in the archive it was recovered from.
-// The latest point never is: the ancestor's is older data.
-func ancestorMayHave(t protocol.Target, refusal protocol.Cause) bool {
-	byGTID := t.Kind == protocol.TargetGTID || t.Kind == protocol.TargetBeforeGTID
-	switch refusal {
-	case protocol.CauseTargetBeforeBackup, protocol.CauseBackupNotFound:
-		return byGTID || t.Kind == protocol.TargetTime
-	case protocol.CauseTargetBeyondArchive:
-		return byGTID
-	default:
-		return false
-	}
-}
-
 // lineage reads the archives that a request may mean, last descendant first.
 func lineage(ctx context.Context, s store.Store, codec *store.Codec, q protocol.Recovery) ([]format.Catalog, error) {
 	ids, err := archiveIDs(ctx, s, q)
@@ -152,7 +174,7 @@ func lineage(ctx context.Context, s store.Store, codec *store.Codec, q protocol.
 	}
 	line, err := format.Lineage(all)
 	if err == nil && len(line) == 0 {
-		err = protocol.Failf(protocol.CauseBackupNotFound, "the store has no backup of Cluster %s: check the bucket, the path, the source's name and archiveID", q.Cluster)
+		err = noBackup(q.Cluster)
 	}
 	return line, err
 }

@@ -10,7 +10,7 @@ import (
 
 // Catalog describes an archive. Backups with an unreadable manifest come last.
 func Catalog(c format.Catalog) *protocol.CatalogAnswer {
-	a := &protocol.CatalogAnswer{ArchiveID: c.Info.ID, Backups: []protocol.StoredBackup{}}
+	a := &protocol.CatalogAnswer{ArchiveID: c.Info.ID, Continues: c.Info.Predecessor(), Backups: []protocol.StoredBackup{}}
 	var usable []format.Manifest
 	for _, history := range c.Histories() {
 		usable = append(usable, history.Usable()...)

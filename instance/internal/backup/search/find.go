@@ -24,34 +24,34 @@ const buffered = 1 << 20
 
 // Find returns the newest transactions that match, including those that the Cluster inherited from earlier Clusters of
 // the same name.
-func Find(ctx context.Context, own Archive, q protocol.FindQuery) (*protocol.FindAnswer, error) {
+func Find(ctx context.Context, own repository.Archive, q protocol.FindQuery) (*protocol.FindAnswer, error) {
 	if q.Limit < 1 || q.Limit > protocol.MaxFindLimit {
 		return nil, fmt.Errorf("limit: %d is not between 1 and %d", q.Limit, protocol.MaxFindLimit)
 	}
-	found, err := own.find(ctx, q)
-	if err != nil || own.Content.Index != nil && (found.More || own.existedAt(q.Since)) {
+	found, err := find(ctx, own, q)
+	if err != nil || own.Content.Index != nil && (found.More || own.ExistedAt(q.Since)) {
 		return found, err
 	}
 	archived := own.Content.Index != nil
-	for a, err := range own.ancestors(ctx) {
+	for a, err := range own.Ancestors(ctx) {
 		if err != nil {
 			return nil, err
 		}
-		older, err := a.find(ctx, q)
+		older, err := find(ctx, a, q)
 		if err != nil {
-			return nil, fmt.Errorf("the earlier archive %s: %w", a.destination.ArchiveID, err)
+			return nil, fmt.Errorf("the earlier archive %s: %w", a.ID(), err)
 		}
-		// Adopted volumes bring their binary logs, so both archives can have a transaction.
-		older.Matches = slices.DeleteFunc(older.Matches, func(m protocol.Match) bool {
-			return slices.ContainsFunc(found.Matches, func(newer protocol.Match) bool { return newer.GTID.Equal(m.GTID) })
+		// Adopted volumes bring their binary logs, so both archives can have a transaction. The earlier one has its backup.
+		found.Matches = slices.DeleteFunc(found.Matches, func(m protocol.Match) bool {
+			return slices.ContainsFunc(older.Matches, func(o protocol.Match) bool { return o.GTID.Equal(m.GTID) && o.Statement == m.Statement })
 		})
 		for n := range older.Matches {
-			older.Matches[n].ArchiveID = a.destination.ArchiveID
+			older.Matches[n].ArchiveID = a.ID()
 		}
 		all := slices.Concat(older.Matches, found.Matches)
 		found.Matches, found.More = all[max(0, len(all)-q.Limit):], older.More || len(all) > q.Limit
 		found.Missing, archived = found.Missing.Union(older.Missing), archived || a.Content.Index != nil
-		if archived && (found.More || a.existedAt(q.Since)) {
+		if archived && (found.More || a.ExistedAt(q.Since)) {
 			break
 		}
 	}
@@ -62,13 +62,13 @@ func Find(ctx context.Context, own Archive, q protocol.FindQuery) (*protocol.Fin
 }
 
 // find searches the histories of one archive, from the newest back.
-func (a Archive) find(ctx context.Context, q protocol.FindQuery) (found *protocol.FindAnswer, err error) {
+func find(ctx context.Context, a repository.Archive, q protocol.FindQuery) (found *protocol.FindAnswer, err error) {
 	histories := a.Content.Histories()
-	if a.inherited != nil {
+	if a.Inherited != nil {
 		histories = histories[:1] // A GTID set does not show which history it is from.
 	}
 	for _, c := range histories {
-		older, err := a.findIn(ctx, c, q)
+		older, err := findIn(ctx, a, c, q)
 		if err != nil {
 			return nil, err
 		}
@@ -90,6 +90,14 @@ func (a Archive) find(ctx context.Context, q protocol.FindQuery) (found *protoco
 	return found, nil
 }
 
+// relevant returns the part of a set that belongs to the Cluster's history.
+func relevant(a repository.Archive, set gtid.Set) gtid.Set {
+	if a.Inherited == nil {
+		return set
+	}
+	return set.Intersect(*a.Inherited)
+}
+
 // backupBefore is the newest base backup of a history that lacks a transaction, else its oldest; empty without any.
 func backupBefore(c format.Catalog, transaction gtid.Set) (id string) {
 	for _, m := range c.Usable() {
@@ -101,14 +109,14 @@ func backupBefore(c format.Catalog, transaction gtid.Set) (id string) {
 }
 
 // findIn searches one history. It reads spans from the newest back, and stops once no older one can change the answer.
-func (a Archive) findIn(ctx context.Context, c format.Catalog, q protocol.FindQuery) (*protocol.FindAnswer, error) {
+func findIn(ctx context.Context, a repository.Archive, c format.Catalog, q protocol.FindQuery) (*protocol.FindAnswer, error) {
 	r := a.Repository
 	if c.Index == nil {
 		return &protocol.FindAnswer{Matches: []protocol.Match{}}, nil
 	}
 	f := &finder{query: q, reader: eventReader{filter: newFilter(q)}}
 	defer f.reader.close()
-	f.answer = protocol.FindAnswer{Matches: []protocol.Match{}, ArchivedUntil: c.Index.Until, Missing: branch.Plain(a.relevant(c.Index.Missing))}
+	f.answer = protocol.FindAnswer{Matches: []protocol.Match{}, ArchivedUntil: c.Index.Until, Missing: branch.Plain(relevant(a, c.Index.Missing))}
 	spans := slices.Clone(c.Index.Spans)
 	slices.Reverse(spans) // Of two with the same time, the later one was written last.
 	slices.SortStableFunc(spans, func(a, b format.Span) int { return b.LastCommit.Compare(a.LastCommit) })
@@ -117,7 +125,7 @@ func (a Archive) findIn(ctx context.Context, c format.Catalog, q protocol.FindQu
 		if f.answer.More && s.LastCommit.Before(f.answer.Matches[0].Commit) {
 			break
 		}
-		want := a.relevant(s.GTIDs.Minus(skip))
+		want := relevant(a, s.GTIDs.Minus(skip))
 		if want.IsEmpty() || !f.overlaps(s.FirstCommit, s.LastCommit) {
 			continue
 		}
