@@ -113,7 +113,7 @@ func (w *world) recoverTruthfully() {
 // recoverWrongly sends a request that the operator has to refuse.
 func (w *world) recoverWrongly() {
 	s := &w.api.cluster.Status
-	attempt, awaited := transitionOf(s).Attempt, s.InstanceNames[:1]
+	attempt, awaited := transitionOf(s).Attempt, s.InstanceNames[:min(len(s.InstanceNames), 1)] // The status may be lost.
 	if r := groupStatus(s).Restart; r != nil && len(r.Awaited) > 0 {
 		awaited = r.Awaited
 	}
