@@ -29,6 +29,9 @@ const (
 	// RefuseClients disconnects and refuses all accounts without the privilege CONNECTION_ADMIN.
 	RefuseClients = "SET GLOBAL offline_mode = ON"
 	AdmitClients  = "SET GLOBAL offline_mode = OFF"
+	// EnableRedoLog is not written to the binary log. RedoLogStatus is the status variable that shows its effect.
+	EnableRedoLog = "ALTER INSTANCE ENABLE INNODB REDO_LOG"
+	RedoLogStatus = "Innodb_redo_log_enabled"
 	// StartStranger starts a receiver with an account that no source has. It retries until it is stopped.
 	StartStranger = "START REPLICA IO_THREAD USER = 'cnmsql_nobody' PASSWORD = 'none'"
 	// EndDelay is for a stopped applier. The relay log stays if the receiver runs.

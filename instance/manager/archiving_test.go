@@ -141,9 +141,9 @@ func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
 	m.await("archived", time.Minute, covering(executed))
 	m.await("recoverable", time.Minute, func(r protocol.Report) bool { return covering(executed)(r) && r.Archive.State.Recoverable })
 
-	c.must(m.server.Execute(t.Context(), "SET GLOBAL sync_binlog = 0"))
-	m.await("pausing without sync_binlog", time.Minute, m.waitsForSettings)
-	c.must(m.server.Execute(t.Context(), "SET GLOBAL sync_binlog = 1"))
+	c.must(m.server.Execute(t.Context(), "SET GLOBAL binlog_format = MIXED"))
+	m.await("pausing without ROW", time.Minute, m.waitsForSettings)
+	c.must(m.server.Execute(t.Context(), "SET GLOBAL binlog_format = ROW"))
 	m.await("resuming", time.Minute, covering(executed))
 
 	c.must(m.backup.Archiver.Running().Kill())

@@ -38,4 +38,6 @@ const (
 	DeviationChanged DeviationKind = "changed"
 	// DeviationPersisted means that SET PERSIST_ONLY stored a value, which the server never loads.
 	DeviationPersisted DeviationKind = "persisted"
+	// DeviationUnsafe means that a client has turned durability off, and the manager has yet to restore it.
+	DeviationUnsafe DeviationKind = "unsafe"
 )

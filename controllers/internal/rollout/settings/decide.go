@@ -76,6 +76,9 @@ func describe(d protocol.Deviation) (reason, text string) {
 	case protocol.DeviationPersisted:
 		return api.ReasonSettingNotPersistent, d.Variable +
 			" has a persisted value, which the server never loads; put it in spec.mysql.parameters and run RESET PERSIST"
+	case protocol.DeviationUnsafe:
+		return api.ReasonSettingNotInEffect, fmt.Sprintf("a client has set %s to %s, so a crash can lose data; the instance manager sets it back to %s; "+
+			"if this lasts, end the running DDL or backup, or see the instance's log for the cause", d.Variable, d.Actual, d.Expected)
 	case protocol.DeviationTimeZonesMissing:
 		return api.ReasonSettingNotInEffect, "the time zone tables are not loaded, so named time zones do not work yet; " +
 			"if this lasts, see the primary's log for the cause"

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-
-	api "cnmsql.co/operator/api/v1alpha1"
 )
 
 const (
@@ -51,9 +49,6 @@ func (l *life) execute(ctx context.Context, statements ...string) error {
 // load creates the case's rows and tables on the only instance.
 func (l *life) load(ctx context.Context, _ figures) error {
 	before, after := schema(), []string{"DROP TABLE seed"}
-	if l.flavor.Name == api.FlavorMySQL {
-		before, after = append(before, "ALTER INSTANCE DISABLE INNODB REDO_LOG"), append(after, "ALTER INSTANCE ENABLE INNODB REDO_LOG")
-	}
 	if err := l.execute(ctx, before...); err != nil {
 		return err
 	}

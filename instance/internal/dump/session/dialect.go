@@ -60,7 +60,7 @@ func DialectOf(d *flavor.Dialect) Dialect {
 		// The hash of the server's own mysql.sys.
 		NoPassword:  " IDENTIFIED WITH caching_sha2_password AS '$A$005$THISISACOMBINATIONOFINVALIDSALTANDPASSWORDTHATMUSTNEVERBRBEUSED'",
 		DisableRedo: "ALTER INSTANCE DISABLE INNODB REDO_LOG",
-		EnableRedo:  "ALTER INSTANCE ENABLE INNODB REDO_LOG",
+		EnableRedo:  flavor.EnableRedoLog,
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/config"
 	"cnmsql.co/operator/instance/internal/config/drift"
+	"cnmsql.co/operator/instance/internal/config/durability"
 	"cnmsql.co/operator/instance/internal/config/upgrade"
 	"cnmsql.co/operator/instance/internal/control/peers"
 	"cnmsql.co/operator/instance/internal/control/report"
@@ -35,6 +36,7 @@ type Subsystem struct {
 	Configurer *config.Configurer
 	Settings   *drift.Watcher
 
+	durability *durability.Keeper
 	timeZones  *zoneLoader
 	bufferPool *BufferPoolKeeper
 	versions   *upgrade.Guard
@@ -54,7 +56,7 @@ func New(o Options) *Subsystem {
 	// Configurer.Reloader closes this subsystem's one cycle. The reloader writes the Configurer's files and waits for the
 	// time zone tables, while the Configurer reports its outcome and the loader sets time_zone through it.
 	s.Configurer.Reloader = s.newReloader()
-	s.bufferPool = s.newBufferPoolKeeper()
+	s.bufferPool, s.durability = s.newBufferPoolKeeper(), s.newDurabilityKeeper()
 	s.versions = &upgrade.Guard{
 		StateDir: func() string { return o.Layout.State }, Log: o.Log.WithName("upgrade"),
 		Expected: func(image flavor.Server) bool { return upgrade.Expected(o.Cluster(), o.Instance, image) },
@@ -66,7 +68,7 @@ func New(o Options) *Subsystem {
 // Hooks connects the subsystem to the manager.
 func (s *Subsystem) Hooks() subsystem.Hooks {
 	return subsystem.Hooks{
-		Loops: []subsystem.Loop{s.Settings.Run, s.inspector.Run, s.tables.Run, s.Configurer.Reloader.Run, s.timeZones.Run, s.bufferPool.Run},
+		Loops: []subsystem.Loop{s.Settings.Run, s.inspector.Run, s.tables.Run, s.Configurer.Reloader.Run, s.timeZones.Run, s.bufferPool.Run, s.durability.Run},
 		Report: func(o *report.Options) {
 			o.Configuration, o.Settings = s.Configurer.Configuration, s.settingsReport
 			o.Upgrade, o.BufferPoolLoad = s.upgradeReport, s.bufferPool.Report

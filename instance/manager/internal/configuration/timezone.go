@@ -54,14 +54,14 @@ func (s *Subsystem) TimeZoneIntent() zoneIntent {
 	return in
 }
 
-// settingsReport adds the state of the time zone tables to the watcher's report.
+// settingsReport adds the states of durability and of the time zone tables to the watcher's report.
 func (s *Subsystem) settingsReport() *protocol.Settings {
-	watched, missing := s.Settings.Report(), s.timeZones.Deviations()
-	if watched == nil || len(missing) == 0 {
+	watched, others := s.Settings.Report(), slices.Concat(s.durability.Deviations(), s.timeZones.Deviations())
+	if watched == nil || len(others) == 0 {
 		return watched
 	}
 	out := *watched
-	out.Deviations = slices.SortedStableFunc(slices.Values(slices.Concat(watched.Deviations, missing)), func(a, b protocol.Deviation) int {
+	out.Deviations = slices.SortedStableFunc(slices.Values(slices.Concat(watched.Deviations, others)), func(a, b protocol.Deviation) int {
 		return cmp.Compare(a.Variable, b.Variable)
 	})
 	return &out

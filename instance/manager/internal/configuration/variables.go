@@ -2,9 +2,13 @@ package configuration
 
 import (
 	"context"
+	"fmt"
+	"os"
 
 	"cnmsql.co/operator/instance/internal/config/drift"
+	"cnmsql.co/operator/instance/internal/config/durability"
 	"cnmsql.co/operator/instance/internal/config/reload"
+	"cnmsql.co/operator/instance/mycnf"
 )
 
 func (s *Subsystem) newSettingsWatcher() *drift.Watcher {
@@ -23,6 +27,34 @@ func (s *Subsystem) newReloader() *reload.Reloader {
 		Changed:   s.Reports.Wake,
 		Log:       s.Log.WithName("reload"),
 	})
+}
+
+func (s *Subsystem) newDurabilityKeeper() *durability.Keeper {
+	return &durability.Keeper{
+		Server: s.Server.SQL, Configured: s.configured, SetGlobal: s.Configurer.Reloader.Set, Changed: s.Reports.Wake, Log: s.Log.WithName("durability"),
+		Serving: func() bool {
+			r := s.Reports.Report()
+			return r.MySQL != nil && r.Provision == nil && !r.Stopping
+		},
+	}
+}
+
+// configured returns the values that the running my.cnf and this instance's revision give an option.
+func (s *Subsystem) configured(option string) (values []string, _ error) {
+	text, err := os.ReadFile(s.Configurer.File())
+	if err != nil {
+		return nil, fmt.Errorf("reading my.cnf: %w", err)
+	}
+	if value, set := mycnf.Value(nil, map[string]string{"": string(text)}, option); set {
+		values = append(values, value)
+	}
+	if c := s.Cluster(); c != nil {
+		own := c.ForInstance(s.Instance).Spec.MySQL
+		if value, set := mycnf.Value(own.Parameters, own.AdditionalConfigFiles, option); set {
+			values = append(values, value)
+		}
+	}
+	return values, nil
 }
 
 func (s *Subsystem) settledInRole() bool {
