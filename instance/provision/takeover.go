@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/instance/flavor/grantsql"
 	"cnmsql.co/operator/instance/internal/backup/scratch"
 	"cnmsql.co/operator/internal/sql/errno"
 	"cnmsql.co/operator/internal/sql/randompassword"
@@ -110,7 +111,8 @@ func (a Accounts) resetStatements(d *flavor.Dialect) []string {
 	for _, root := range roots {
 		list = append(list, d.Accounts.ResetRoot(root, a.Root)...)
 	}
-	return list
+	// A replica cluster has no writable primary that could exempt root later.
+	return append(list, grantsql.NeverExpire(grantsql.Name{User: "root", Host: "localhost"}))
 }
 
 // clearHeartbeats empties a copy's heartbeat table. Its rows carry the source's generations, which would outrank this Cluster's.

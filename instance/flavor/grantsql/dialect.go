@@ -34,6 +34,8 @@ type Dialect struct {
 	ParseAccount func(row []string) (Account, error)
 	// ReadExpired returns a row if the account's password has expired.
 	ReadExpired func(Name) string
+	// ReadAgeing returns a row if default_password_lifetime is set and applies to the account.
+	ReadAgeing func(Name) string
 	// ReadSchemaGrants returns the user, the host, the schema and Mark.Owner of each grant on a schema with _ in its name.
 	// It is empty without PartialRevokes.
 	ReadSchemaGrants string

@@ -29,6 +29,7 @@ var mariadb = Dialect{
 	ReadAccount:   func(n Name) string { return "SELECT Priv FROM mysql.global_priv" + n.where() + allRows },
 	ParseAccount:  mariadbParseAccount,
 	ReadExpired:   mariadbReadExpired,
+	ReadAgeing:    mariadbReadAgeing,
 	ReadDeadlines: "SELECT User, Host, JSON_VALUE(annotation, '$.cnmsql.discardAt') AS deadline FROM heartbeat.accounts HAVING deadline > 0" + allRows,
 	ReadOwned: "SELECT a.User, a.Host, JSON_CONTAINS(p.Priv, 'true', '$.account_locked') AND JSON_CONTAINS(a.annotation, 'true', '$.cnmsql.removed')" +
 		" FROM mysql.global_priv p JOIN heartbeat.accounts a ON a.User = p.User AND a.Host = p.Host" +
@@ -87,6 +88,11 @@ func mariadbReadExpired(n Name) string {
 	)
 	return "SELECT 1 FROM mysql.global_priv" + n.where() + " AND (" + changed + " = 0 OR UNIX_TIMESTAMP() - " + changed +
 		" >= 86400 * NULLIF(" + days + ", 0))" + allRows
+}
+
+func mariadbReadAgeing(n Name) string {
+	return "SELECT 1 FROM mysql.global_priv" + n.where() +
+		" AND COALESCE(JSON_VALUE(Priv, '$.password_lifetime'), '-1') = '-1' AND @@global.default_password_lifetime > 0" + allRows
 }
 
 func mariadbParseAccount(row []string) (Account, error) {

@@ -26,6 +26,9 @@ var mysql = Dialect{
 		return "SELECT 1 FROM mysql.user" + n.where() + " AND (password_expired = 'Y' OR " +
 			"TIMESTAMPDIFF(DAY, password_last_changed, NOW()) >= NULLIF(" + days + ", 0))" + allRows
 	},
+	ReadAgeing: func(n Name) string {
+		return "SELECT 1 FROM mysql.user" + n.where() + " AND password_lifetime IS NULL AND @@global.default_password_lifetime > 0" + allRows
+	},
 	ReadSchemaGrants: "SELECT User, Host, Db, User_attributes->>'$.metadata.cnmsql.owner' FROM mysql.db JOIN mysql.user USING (User, Host)" +
 		" WHERE LOCATE('_', Db) > 0" + allRows,
 	ReadDeadlines: "SELECT User, Host, JSON_EXTRACT(User_attributes, '$.metadata.cnmsql.discardAt') AS deadline FROM mysql.user" +

@@ -91,6 +91,9 @@ func Unlock(n Name) string { return "ALTER USER " + n.SQL() + " ACCOUNT UNLOCK" 
 // Lock returns the statement that locks an account.
 func Lock(n Name) string { return "ALTER USER " + n.SQL() + " ACCOUNT LOCK" }
 
+// NeverExpire returns the statement that exempts an account from default_password_lifetime.
+func NeverExpire(n Name) string { return "ALTER USER IF EXISTS " + n.SQL() + " PASSWORD EXPIRE NEVER" }
+
 // DropUser returns the statement that drops an account.
 func DropUser(n Name) string { return "DROP USER IF EXISTS " + n.SQL() }
 

@@ -89,6 +89,21 @@ func (a *Applier) Lock(ctx context.Context, user, host string) error {
 	})
 }
 
+// ExemptFromExpiry exempts an account on the writable primary from default_password_lifetime, once that is set. A
+// password that has expired by it is valid again. An account with a lifetime of its own keeps that.
+func (a *Applier) ExemptFromExpiry(ctx context.Context, user, host string) error {
+	n := grantsql.Name{User: user, Host: host}
+	generation, _ := a.o.Primary()
+	changes, err := a.converge(ctx, generation, func(ctx context.Context) (any, []plan.Step, error) {
+		rows, err := a.rows(ctx, "the password's lifetime", a.d.ReadAgeing(n))
+		if err != nil || len(rows) == 0 {
+			return nil, nil, err
+		}
+		return rows, a.marked(n, []plan.Step{{Change: "exempted the password from expiry", SQL: []string{grantsql.NeverExpire(n)}}}), nil
+	})
+	return a.logged(n, changes, err)
+}
+
 // change converges one account, regardless of its owner.
 func (a *Applier) change(ctx context.Context, n grantsql.Name, password string, next func(plan.Have) []plan.Step) error {
 	generation, _ := a.o.Primary()

@@ -1,7 +1,6 @@
 package rotation
 
 import (
-	"context"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -16,9 +15,8 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-func TestTheOwnerIsComparedWithTheServer(t *testing.T) {
-	g, server := NewWithT(t), mysqltest.Start(t, "a", mysqltest.Options{})
-	g.Expect(server.SQL.OpenWrites(t.Context())).To(Succeed())
+// runRotator runs the Rotator of a writable primary until the test ends.
+func runRotator(t *testing.T, server *mysqltest.Server) *Keyring {
 	keyring := NewKeyring("a", func(string, string) (string, error) { return "", nil })
 	rotator := New(Options{
 		Keyring: keyring, Server: server.SQL, PublishDir: filepath.Join(t.TempDir(), "passwords"), Changed: func() {}, Log: logr.Discard(),
@@ -30,11 +28,16 @@ func TestTheOwnerIsComparedWithTheServer(t *testing.T) {
 		},
 		Interval: 5 * time.Millisecond,
 	})
-	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
-	defer running.Wait()
-	defer stop()
-	running.Go(func() { _ = rotator.Run(ctx) })
+	t.Cleanup(running.Wait)
+	running.Go(func() { _ = rotator.Run(t.Context()) })
+	return keyring
+}
+
+func TestTheOwnerIsComparedWithTheServer(t *testing.T) {
+	g, server := NewWithT(t), mysqltest.Start(t, "a", mysqltest.Options{})
+	g.Expect(server.SQL.OpenWrites(t.Context())).To(Succeed())
+	ctx, keyring := t.Context(), runRotator(t, server)
 	send := func(version string, phase protocol.RotationPhase) {
 		keyring.SetPasswords(protocol.Passwords{
 			Version: version, Primary: "a", Generation: 1,
@@ -69,4 +72,31 @@ func TestTheOwnerIsComparedWithTheServer(t *testing.T) {
 	finds(protocol.LoginExpired)
 	server.Exec(t, "ALTER USER shop ACCOUNT LOCK")
 	finds(protocol.LoginLocked)
+}
+
+func TestTheDefaultPasswordLifetimeSparesTheOperatorsAccounts(t *testing.T) {
+	mysqltest.Extended(t)
+	g, server := NewWithT(t), mysqltest.Start(t, "a", mysqltest.Options{Parameters: map[string]string{"default_password_lifetime": "90"}})
+	g.Expect(server.SQL.OpenWrites(t.Context())).To(Succeed())
+	// These are the accounts of an earlier release, 100 days after their passwords were set.
+	age := "UPDATE mysql.user SET password_last_changed = NOW() - INTERVAL 100 DAY"
+	if !mysqltest.IsMySQL(t) {
+		age = "UPDATE mysql.global_priv SET Priv = JSON_SET(Priv, '$.password_last_changed', UNIX_TIMESTAMP() - 100 * 86400)"
+	}
+	server.Exec(t, "ALTER USER root@localhost PASSWORD EXPIRE DEFAULT", "CREATE USER cnmsql_monitor@localhost IDENTIFIED BY 'm'",
+		"CREATE USER shop@localhost IDENTIFIED BY 's'", age, "FLUSH PRIVILEGES")
+	query := func(user, password string) error {
+		db := server.Local(t, user, password)
+		defer db.Close()
+		_, err := db.ExecContext(t.Context(), "SELECT 1")
+		return err
+	}
+	g.Expect(query("root", mysqltest.Accounts.Root)).NotTo(Succeed())
+
+	keyring := runRotator(t, server)
+	keyring.SetPasswords(protocol.Passwords{Version: "1", Primary: "a", Generation: 1})
+	g.Eventually(query, 20*time.Second).WithArguments("root", mysqltest.Accounts.Root).Should(Succeed())
+	g.Eventually(query, 20*time.Second).WithArguments("cnmsql_monitor", "m").Should(Succeed())
+	g.Expect(query(mysqltest.Accounts.Control.User, mysqltest.Accounts.Control.Password)).To(Succeed())
+	g.Expect(query("shop", "s")).NotTo(Succeed(), "the policy applies to the user's accounts")
 }

@@ -3,7 +3,7 @@
 //
 // Invariants:
 //
-//   - An account is changed only while the operator says that its password is being changed.
+//   - A password is changed only while the operator says that it is being changed.
 //   - Only the writable primary of the request's generation writes to the binary log. Where the flavor lets replicas
 //     change their accounts, each instance changes root and the internal ones itself, unlogged.
 //   - Every step follows from the request and the server's state, so a new primary or a restarted manager continues.

@@ -143,6 +143,16 @@ func (p pass) setLocally(ctx context.Context, account, host string, passwords ..
 	return p.o.Server.ChangeAccountsLocally(ctx, p.o.Server.Dialect().Accounts.SetPasswords(a, passwords...))
 }
 
+// exemptFromExpiry keeps default_password_lifetime from locking out the plugin and the custom queries. Their accounts
+// log in only from the Pod. Package builtin exempts the internal accounts, and root@'%' follows the user's policy.
+func (p pass) exemptFromExpiry(ctx context.Context) {
+	for _, user := range []string{"root", api.AccountMonitor} {
+		if err := p.o.Accounts.ExemptFromExpiry(ctx, user, "localhost"); err != nil {
+			p.o.Log.V(1).Info("cannot exempt an account from password expiry", "error", err.Error())
+		}
+	}
+}
+
 // superuser enables or locks root@'%'. It returns whether that account can log in, or nil if unknown.
 // Locking keeps the views, routines and events working that have it as their definer.
 func (p pass) superuser(ctx context.Context, want bool) (enabled *bool, rejected string) {

@@ -146,6 +146,9 @@ func (r *Rotator) pass(ctx context.Context, request protocol.Passwords) protocol
 	if request.Superuser != nil {
 		out.Superuser, out.SuperuserError = p.superuser(ctx, *request.Superuser)
 	}
+	if p.writable {
+		p.exemptFromExpiry(ctx)
+	}
 	if now.Leads() {
 		out.Checks = p.checks(ctx)
 	}
