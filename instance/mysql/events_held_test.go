@@ -52,3 +52,31 @@ func TestEventsThatMayHaveBeenDormantAreHeld(t *testing.T) {
 		expect(p.b, "", "app.dormant, app.live")
 	}
 }
+
+func TestEventsOfALoadedDumpRunOrAreHeld(t *testing.T) {
+	mysqltest.Extended(t)
+	t.Parallel()
+	p := newPair(t)
+	p.semiSync(t)
+	const hourly = " ON SCHEDULE EVERY 1 HOUR"
+	p.a.Exec(t, "CREATE EVENT app.live"+hourly+" DO DO 1", "CREATE EVENT app.paused"+hourly+" DISABLE DO DO 1")
+	keepEvents(t, p.a)
+	p.pass(t, p.a, p.b)
+	ofReplica := p.b.Dump(t, "app") // its events are still as they were replicated
+	keepEvents(t, p.b)
+	ofPrimary := p.b.Dump(t, "app")
+	load := func(dump string) (enabled string, held *string) {
+		p.b.Exec(t, "DROP DATABASE app")
+		keepEvents(t, p.b)
+		_, err := p.b.Tool(t, "mysql", dump)
+		must(t, err)
+		keepEvents(t, p.b)
+		return p.b.Query(t, "SELECT COALESCE(GROUP_CONCAT(EVENT_NAME), '') FROM information_schema.EVENTS WHERE STATUS = 'ENABLED'"), mysql.HeldEvents(p.b.SQL)
+	}
+
+	enabled, _ := load(ofPrimary)
+	p.Expect(enabled).To(gomega.Equal("live"), "the primary's dump, which the manual shows")
+	enabled, held := load(ofReplica)
+	p.Expect(enabled).To(gomega.BeEmpty(), "a replica does not know which events are paused")
+	p.Expect(held).To(gomega.HaveValue(gomega.Equal("app.live, app.paused")))
+}

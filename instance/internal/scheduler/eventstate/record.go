@@ -113,10 +113,15 @@ func Inherit(e Event, running, dormant []Name) Action {
 	return Enable
 }
 
-// Maintain decides for a running primary. The server does not log that a one-time event has finished, so a clone or a
-// backup that has it enabled would run it again.
+// Maintain decides for a running primary, about the events that are disabled since its last record.
 func Maintain(e Event, last Record) Action {
-	if e.Spent && e.Ran && !e.Enabled() && !e.Replicated() && !slices.Contains(last.Disabled, e.Name) {
+	switch {
+	case e.Enabled() || slices.Contains(last.Disabled, e.Name):
+	case e.Replicated():
+		// It was loaded from the dump of a replica, which does not show whether the event ran on its primary.
+		return Hold
+	case e.Spent && e.Ran:
+		// The server does not log that a one-time event has finished, so a clone or a backup would run it again.
 		return Disable
 	}
 	return Leave
