@@ -27,3 +27,5 @@ func (d Database) Statements(literal bool) []string { return d.statements(flavor
 func (p Plan) RetryStep(ctx context.Context, step func() error) error {
 	return (&provisioner{p: p}).retryStep(ctx, step)
 }
+
+var RunPostInitSQL = runPostInitSQL

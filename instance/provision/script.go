@@ -17,6 +17,10 @@ import (
 
 // runPostInitSQL runs the items in order, in one session of root. It commits what they leave open, as after SET autocommit = 0.
 func runPostInitSQL(ctx context.Context, s *mysql.Server, root string, items []string) error {
+	if endsInDump(items) {
+		return errors.New(`spec.bootstrap.initdb.postInitSQL has a dump that lacks its last line, "-- Dump completed", so nothing was run: ` +
+			"copy it again, or to load a part on purpose, remove the comment that names the dump tool")
+	}
 	session := s.As("root", root)
 	defer session.Close()
 	for i, item := range items {
@@ -31,6 +35,18 @@ func runPostInitSQL(ctx context.Context, s *mysql.Server, root string, items []s
 		return fmt.Errorf("spec.bootstrap.initdb.postInitSQL leaves a transaction open that cannot be committed: %w", err)
 	}
 	return nil
+}
+
+// endsInDump reports whether the items have the first line of a dump, and not its last. No other cut can be recognized,
+// because the last statement of an item needs no delimiter.
+func endsInDump(items []string) (inDump bool) {
+	for _, item := range items {
+		scanner := sqlscript.NewScanner(savedtext.Reader(strings.NewReader(item)))
+		for statement, err := scanner.Next(); err == nil; statement, err = scanner.Next() {
+			inDump = statement.InDump(inDump)
+		}
+	}
+	return inDump
 }
 
 // runScript runs a script as the mysql client would. It also accepts what the client does not: a single statement with

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"regexp"
 
 	"cnmsql.co/operator/instance/sqlscript"
 )
@@ -13,18 +12,8 @@ import (
 var ErrDumpIncomplete = errors.New(`the dump is incomplete, and only its beginning was loaded: it lacks its last line, "-- Dump completed". ` +
 	"Make or copy it again. To load a part on purpose, remove the comment that names the dump tool")
 
-// dumpMark matches the comment with which the dump tools begin their output, or the one with which they end it.
-var dumpMark = regexp.MustCompile(`(?m)^-- (?:((?:MySQL|MariaDB) dump \d)|Dump completed)`)
-
 // gzipMagic begins every gzip file.
 const gzipMagic = "\x1f\x8b"
-
-// followDump records whether a dump has begun and not ended.
-func (f *Filter) followDump(statement sqlscript.Statement) {
-	for _, m := range dumpMark.FindAllSubmatch(statement.Comments, -1) {
-		f.inDump = len(m[1]) > 0
-	}
-}
 
 // Delimiter returns the text that would end a further statement.
 func (f *Filter) Delimiter() string { return f.scanner.Delimiter() }

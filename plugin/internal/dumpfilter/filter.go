@@ -85,7 +85,7 @@ func (f *Filter) next() ([]byte, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	f.followDump(statement)
+	f.inDump = statement.InDump(f.inDump)
 	if statement, err = f.whole(statement); err != nil {
 		return nil, err
 	}
