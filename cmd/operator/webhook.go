@@ -8,6 +8,8 @@ import (
 	"os"
 
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
+
+	"cnmsql.co/operator/instance/pki"
 )
 
 // newWebhookServer returns a server that answers only clients with a certificate from a CA in the file clientCA, or any
@@ -37,7 +39,7 @@ func readClientCA(file string) (*x509.CertPool, error) {
 		return nil, fmt.Errorf("reading --webhook-client-ca: %w", err)
 	}
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(text) {
+	if !pool.AppendCertsFromPEM(pki.Text(text)) {
 		return nil, fmt.Errorf("--webhook-client-ca: %s has no certificate; give it the CA in PEM format", file)
 	}
 	return pool, nil

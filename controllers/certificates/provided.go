@@ -13,6 +13,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/pki"
+	"cnmsql.co/operator/internal/text/savedtext"
 )
 
 // longestWarning is the earliest warning before the expiry of a certificate that the operator does not renew. For one
@@ -185,6 +186,10 @@ func (g provided) problem(s *corev1.Secret, caCertificates func(secret, key stri
 	}
 	if g.private != "" {
 		if _, err := tls.X509KeyPair(s.Data[g.key], s.Data[g.private]); err != nil {
+			// mysqld and cert-manager read a key pair from the Secret itself, so it cannot be converted.
+			if n := slices.IndexFunc(g.keys(), func(key string) bool { return savedtext.Marked(string(s.Data[key])) }); n >= 0 {
+				return g.keys()[n] + " " + savedtext.MarkedFault
+			}
 			return fmt.Sprintf("%s and %s do not match (%s): replace them", g.key, g.private, err)
 		}
 	}

@@ -542,7 +542,10 @@ func TestUserCertificatesAreUsedOrRejected(t *testing.T) {
 	}{
 		"a key is missing": {func(s map[string]map[string][]byte) { delete(s["server"], "tls.key") }, []string{"Secret server,", "serverTLSSecret", "tls.key missing or empty"}},
 		"words":            {func(s map[string]map[string][]byte) { s["replica"]["tls.crt"] = []byte("words") }, []string{"Secret replica,", "holds no certificate"}},
-		"mismatched key":   {func(s map[string]map[string][]byte) { s["server"]["tls.key"] = s["replica"]["tls.key"] }, []string{"do not match"}},
+		"a byte order mark in a file that mysqld reads": {func(s map[string]map[string][]byte) {
+			s["server"]["tls.key"] = append([]byte("\ufeff"), s["server"]["tls.key"]...)
+		}, []string{"Secret server,", "tls.key begins with a byte order mark"}},
+		"mismatched key": {func(s map[string]map[string][]byte) { s["server"]["tls.key"] = s["replica"]["tls.key"] }, []string{"do not match"}},
 		"not for all instances": {func(s map[string]map[string][]byte) {
 			s["server"] = data(servers.Issue(t, pkitest.Leaf{CommonName: "db", Hosts: []string{"c1-1.shop.svc"}, NotAfter: end}))
 		}, []string{"not valid for c1-2.shop.svc, db.example.com, *.db.example.com"}},

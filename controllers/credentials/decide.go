@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/reconcile/apply"
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/internal/sql/reserved"
+	"cnmsql.co/operator/internal/text/savedtext"
 )
 
 // maxUsername is the server's limit, in characters.
@@ -35,6 +36,8 @@ type account struct {
 	optional bool
 	// maxPassword is in bytes of UTF-8; 0 means no limit.
 	maxPassword int
+	// established is true if the servers may have the Secret's values already.
+	established bool
 }
 
 // accounts returns all accounts of a Cluster, in a fixed order.
@@ -47,10 +50,14 @@ func accounts(c *api.Cluster) []account {
 	if app, ok := application(c); ok {
 		list = append(list, app)
 	}
-	return append(list,
+	list = append(list,
 		account{name: "replication", secret: c.ReplicationSecretName(), username: api.AccountReplication, internal: true, maxPassword: flavor.MaxReplicationPassword},
 		account{name: "control", secret: c.ControlSecretName(), username: api.AccountControl, internal: true, fixed: true},
 	)
+	for i := range list {
+		list[i].established = c.Established()
+	}
+	return list
 }
 
 // application is the application's account. A recovered Cluster has one only if recovery.secret names it: its accounts
@@ -190,9 +197,25 @@ func incomplete(a account, username, password, established bool) string {
 	return text
 }
 
-// faults describes the values that the server or its protocol would reject.
+// marked describes the values that begin with a byte order mark. One that may be in use keeps its meaning.
+func marked(a account, f found) (out []string) {
+	for _, key := range []string{api.SecretKeyUsername, api.SecretKeyPassword} {
+		value := f.value(key)
+		mayBeInUse := a.established && utf8.ValidString(value)
+		ignored := a.anonymous && key == api.SecretKeyUsername
+		if savedtext.Marked(value) && !mayBeInUse && !ignored {
+			out = append(out, fmt.Sprintf("Secret %s: the %s %s", a.secret, key, savedtext.MarkedFault))
+		}
+	}
+	return out
+}
+
+// faults describes the values that the server or its protocol would reject, or that nobody could type.
 func faults(a account, f found) []string {
-	var out []string
+	out := marked(a, f)
+	if len(out) > 0 {
+		return out
+	}
 	fault := func(format string, args ...any) {
 		out = append(out, fmt.Sprintf("Secret %s: ", a.secret)+fmt.Sprintf(format, args...))
 	}

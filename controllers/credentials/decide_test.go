@@ -43,6 +43,22 @@ func TestDecide(t *testing.T) {
 	}{
 		{"all Secrets are complete", func(*api.Cluster, []found) {}, nil, api.ReasonReconciled, nil},
 		{
+			"values with a byte order mark", func(_ *api.Cluster, f []found) { f[root], f[app] = secret("", "\ufeffp"), secret("\ufeffapp", "p") },
+			nil, api.ReasonSecretIncomplete, []string{"c1-root: the password begins with a byte order mark", "c1-app: the username begins with a byte order mark"},
+		},
+		{
+			"such a password is in use", func(c *api.Cluster, f []found) {
+				c.Status.EstablishedAt, f[root] = new(metav1.Now()), secret("", "\ufeffp")
+			},
+			nil, api.ReasonReconciled, nil,
+		},
+		{
+			"a password in UTF-16", func(c *api.Cluster, f []found) {
+				c.Status.EstablishedAt, f[root] = new(metav1.Now()), secret("", "\xff\xfep\x00")
+			},
+			nil, api.ReasonSecretIncomplete, []string{"UTF-16"},
+		},
+		{
 			"a new Cluster", func(_ *api.Cluster, f []found) { clear(f) },
 			[]string{"c1-root: create username password", "c1-app: create username password", "c1-replication: create username password", "c1-control: create username password"},
 			api.ReasonReconciled, nil,

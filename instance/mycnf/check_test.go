@@ -320,3 +320,13 @@ func file(of map[string]string) mycnf.Input {
 	}
 	return in
 }
+
+func TestAFileWithAByteOrderMarkIsRefusedByNameAndOneWithCRLFIsAccepted(t *testing.T) {
+	const file = "[mysqld]\r\nmax_connections = 50\r\n\r\n"
+	if problems := (mycnf.Target{}).CheckFile("x.cnf", file); len(problems) > 0 {
+		t.Errorf("with CRLF: got %v, want no problem", problems)
+	}
+	if problems := (mycnf.Target{}).CheckFile("x.cnf", "\ufeff"+file); len(problems) != 1 || !strings.Contains(problems[0].Reason, "byte order mark") {
+		t.Errorf("with a byte order mark: got %v, want it named", problems)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/text/savedtext"
 )
 
 // blanks are what the server trims from a line.
@@ -89,6 +90,8 @@ type reader struct {
 func (r *reader) refuses(text string) (Problem, bool) {
 	text = strings.Trim(text, blanks)
 	switch {
+	case r.server && savedtext.Marked(text):
+		return Problem{"", "the line begins with a byte order mark", "save the file as UTF-8 without one"}, true
 	case badText(strings.ReplaceAll(text, "\t", " ")) || len(text) > maxLine:
 		return Problem{"", "the line is too long, or contains a control character or invalid UTF-8", "rewrite it"}, true
 	case text == "" || text[0] == '#' || text[0] == ';':

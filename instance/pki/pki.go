@@ -12,16 +12,25 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"cnmsql.co/operator/internal/text/savedtext"
 )
 
 const blockCertificate = "CERTIFICATE"
+
+// Text returns a PEM file as plain text, however it was saved. A bundle that was joined from such files has further byte
+// order marks, and each would hide a certificate.
+func Text(saved []byte) []byte {
+	return []byte(strings.ReplaceAll(savedtext.String(string(saved)), "\ufeff", ""))
+}
 
 // Parse returns the certificates in a PEM text, in order, and skips other blocks. It returns an error if there is no
 // certificate or one cannot be parsed.
 func Parse(text []byte) ([]*x509.Certificate, error) {
 	var list []*x509.Certificate
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+	for block, rest := pem.Decode(Text(text)); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != blockCertificate {
 			continue
 		}

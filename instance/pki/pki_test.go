@@ -16,6 +16,7 @@ import (
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/pki"
 	"cnmsql.co/operator/instance/pki/pkitest"
+	"cnmsql.co/operator/internal/testing/savedtest"
 )
 
 func read(t *testing.T, path string) []byte {
@@ -108,4 +109,15 @@ func TestNewCertificateIsValidDespiteClockSkew(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = response.Body.Close()
+}
+
+func TestABundleIsReadHoweverItWasSaved(t *testing.T) {
+	a, b := string(pkitest.New(t, "a").Certificate), string(pkitest.New(t, "b").Certificate)
+	forms := savedtest.Forms(a + b)
+	forms["two files with a mark, joined"] = "\ufeff" + a + "\ufeff" + b
+	for form, saved := range forms {
+		if list, err := pki.Parse([]byte(saved)); len(list) != 2 {
+			t.Errorf("%s: got %d certificates and the error %v, want 2", form, len(list), err)
+		}
+	}
 }

@@ -9,6 +9,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/savedtest"
 )
 
 const good = `
@@ -153,4 +154,12 @@ func FuzzParse(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestAFileIsReadHoweverItWasSaved(t *testing.T) {
+	want, _ := Parse([]byte(good))
+	for form, saved := range savedtest.Forms(good) {
+		queries, problems := Parse([]byte(saved))
+		NewWithT(t).Expect(queries, problems).To(Equal(want), form)
+	}
 }

@@ -13,6 +13,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/text/savedtext"
 )
 
 // localStore is the flags that describe a store without Kubernetes.
@@ -72,7 +73,7 @@ func storeInManifest(path, name string) (api.Store, string, error) {
 	defer func() { _ = file.Close() }()
 	stores := map[string]api.Store{}
 	var names []string
-	for documents := utilyaml.NewYAMLOrJSONDecoder(file, 4096); ; {
+	for documents := utilyaml.NewYAMLOrJSONDecoder(savedtext.Reader(file), 4096); ; {
 		var c api.Cluster
 		err := documents.Decode(&c)
 		if errors.Is(err, io.EOF) {
@@ -186,7 +187,7 @@ func readSecretFile(from, path string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", from, err)
 	}
-	text := strings.TrimSpace(string(content))
+	text := strings.TrimSpace(savedtext.String(string(content)))
 	if text == "" {
 		return "", fmt.Errorf("%s: the file %s is empty", from, path)
 	}

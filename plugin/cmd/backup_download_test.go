@@ -13,6 +13,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/testing/savedtest"
 )
 
 const storedManifests = `
@@ -98,4 +99,14 @@ func TestBackupSelectsDatabasesOnlyWithMethodLogical(t *testing.T) {
 	b := &api.Backup{}
 	g.Expect(w.client.Get(t.Context(), client.ObjectKey{Namespace: "a", Name: "dump"}, b)).To(Succeed())
 	g.Expect(b.Spec).To(And(HaveField("Method", api.BackupMethodLogical), HaveField("Logical.Databases", []api.DatabaseName{"app", "other"})))
+}
+
+func TestDownloadReadsFilesHoweverTheyWereSaved(t *testing.T) {
+	for form := range savedtest.Forms("") {
+		save := func(text string) string { return writeTemp(t, savedtest.Forms(text)[form]) }
+		env := map[string]string{"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY_FILE": save("secret\n")}
+		flags := localStore{manifest: save(storedManifests), keyFile: save("AGE\n"), caFile: save("PEM\n")}
+		got, _, err := flags.resolve(Options{Getenv: func(name string) string { return env[name] }}, "shop")
+		NewWithT(t).Expect(got, err).To(And(HaveField("EncryptionKey", "AGE"), HaveField("S3.CA", "PEM"), HaveField("S3.SecretAccessKey", "secret")), form)
+	}
 }

@@ -2,6 +2,7 @@ package login
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -36,7 +37,7 @@ func (t *trust) current() (*x509.CertPool, error) {
 	defer t.mu.Unlock()
 	if t.pool == nil || !bytes.Equal(text, t.text) {
 		pool := x509.NewCertPool()
-		if !pool.AppendCertsFromPEM(text) {
+		if !pool.AppendCertsFromPEM(pki.Text(text)) {
 			return nil, fmt.Errorf("--trust-dir: %s has no certificate; mount the Secret <cluster>-trust", t.file)
 		}
 		t.text, t.pool = text, pool
@@ -69,8 +70,10 @@ func (a *Authenticator) toClient() (config *tls.Config, err error) {
 }
 
 func loadPair(flag, dir string) ([]tls.Certificate, error) {
-	pair, err := tls.LoadX509KeyPair(filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key"))
-	if err != nil {
+	certificate, certificateErr := os.ReadFile(filepath.Join(dir, "tls.crt"))
+	key, keyErr := os.ReadFile(filepath.Join(dir, "tls.key"))
+	pair, err := tls.X509KeyPair(pki.Text(certificate), pki.Text(key))
+	if err = cmp.Or(certificateErr, keyErr, err); err != nil {
 		return nil, fmt.Errorf("%s: %w; mount a TLS Secret", flag, err)
 	}
 	return []tls.Certificate{pair}, nil

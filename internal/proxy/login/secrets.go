@@ -5,7 +5,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
+
+	"cnmsql.co/operator/internal/text/savedtext"
 )
 
 // Secret is a mounted Secret with the files password and, unless User is set, username.
@@ -22,8 +25,11 @@ func (s Secret) read() (user, password string, err error) {
 	if err != nil {
 		return "", "", fmt.Errorf("--secret-dir: %w; mount a Secret with that key", err)
 	}
-	return string(name), string(text), nil
+	return line(string(name)), string(text), nil
 }
+
+// line returns a value without the encoding and the final line breaks of the file that it was created from.
+func line(saved string) string { return strings.TrimRight(savedtext.String(saved), "\r\n") }
 
 // passwords follows the Secrets.
 type passwords struct {
@@ -48,9 +54,13 @@ func (p *passwords) reload() (failure error) {
 }
 
 // of returns a user's current password, and the previous one, which the server has until the operator changes it.
-func (p *passwords) of(user string) []string {
+// Each comes as a clean line, and then byte for byte, because the account may have been created from the same bytes.
+func (p *passwords) of(user string) (all []string) {
 	_ = p.reload() // an unreadable Secret keeps its last value
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.byUser[user]
+	for _, password := range p.byUser[user] {
+		all = append(all, line(password), password)
+	}
+	return slices.Compact(all)
 }

@@ -17,6 +17,7 @@ import (
 	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/pki"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/text/savedtext"
 )
 
 // Entry returns the external cluster that the instances connect to, or nil: the server of a pending import, or else the
@@ -72,15 +73,19 @@ func Access(c *api.Cluster, secrets map[string]*corev1.Secret) (protocol.SourceA
 	r.origins = []string{fmt.Sprintf("%q %q %d %q %q", a.Name, a.Host, a.Port, a.User, a.SSLMode)}
 	dialect, _ := flavor.DialectOf(flavor.Flavor(c.Spec.Flavor))
 	a.Password = r.value("password", e.Password, func(text string) string {
+		// The source of an established Cluster may really have a password with that mark.
+		if savedtext.Marked(text) && (!c.Established() || textFault(text) != "") {
+			return savedtext.MarkedFault + "."
+		}
 		// An import has no replication channel, and so no limit on the length.
 		if c.AwaitsServerImport() {
 			return textFault(text)
 		}
 		return passwordFault(text, dialect.OrDefault())
 	})
-	a.CA = r.value("sslRootCert", e.SSLRootCert, certificateFault)
-	a.Cert = r.value("sslCert", e.SSLCert, certificateFault)
-	a.Key = r.value("sslKey", e.SSLKey, func(key string) string { return keyFault(a.Cert, key) })
+	a.CA = r.pem("sslRootCert", e.SSLRootCert, certificateFault)
+	a.Cert = r.pem("sslCert", e.SSLCert, certificateFault)
+	a.Key = r.pem("sslKey", e.SSLKey, func(key string) string { return keyFault(a.Cert, key) })
 	if len(r.problems) > 0 {
 		return protocol.SourceAccess{}, r.problems
 	}
@@ -118,6 +123,12 @@ func (r *secretReader) value(field string, ref *api.SecretKeySelector, fault fun
 	}
 	r.origins = append(r.origins, strings.Join([]string{field, ref.Name, ref.Key, string(secret.UID), secret.ResourceVersion}, " "))
 	return text
+}
+
+// pem is value for a certificate or a key. It returns plain text, because mysqld reads the value from a file.
+func (r *secretReader) pem(field string, ref *api.SecretKeySelector, fault func(string) string) string {
+	plain := func(saved string) string { return string(pki.Text([]byte(saved))) }
+	return plain(r.value(field, ref, func(saved string) string { return fault(plain(saved)) }))
 }
 
 // passwordFault finds what a client accepts, but a replication channel does not.

@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/pki/pkitest"
 	"cnmsql.co/operator/internal/replicacluster/source"
+	"cnmsql.co/operator/internal/testing/savedtest"
 )
 
 // withSecrets returns a replica cluster whose source has all its values in the Secret "old".
@@ -84,5 +86,38 @@ func TestTheAccessVersionFollowsTheSpecAndTheSecretsButNotTheirValues(t *testing
 			t.Errorf("%s: version %q after %q, %v", step.name, a.Version, last.Version, problems)
 		}
 		last = a
+	}
+}
+
+func TestCertificatesAreReadHoweverTheyWereSaved(t *testing.T) {
+	for form := range savedtest.Forms("") {
+		c, secrets := withSecrets(t)
+		want, _ := source.Access(c, secrets)
+		for _, key := range []string{"ca", "crt", "key"} {
+			secrets["old"].Data[key] = []byte(savedtest.Forms(string(secrets["old"].Data[key]))[form])
+		}
+		a, problems := source.Access(c, secrets)
+		lines := func(texts ...string) string { return strings.Join(strings.Fields(strings.Join(texts, "")), " ") }
+		if len(problems) > 0 || lines(a.CA, a.Cert, a.Key) != lines(want.CA, want.Cert, want.Key) {
+			t.Errorf("%s: got the problems %v and the CA %q, want the clean files", form, problems, a.CA)
+		}
+	}
+}
+
+func TestAPasswordWithAByteOrderMarkIsRefusedUnlessItMayBeInUse(t *testing.T) {
+	for _, tc := range []struct {
+		form                 string
+		established, refused bool
+	}{{"a byte order mark", false, true}, {"a byte order mark", true, false}, {"UTF-16LE", true, true}} {
+		c, secrets := withSecrets(t)
+		if tc.established {
+			c.Status.EstablishedAt = new(metav1.Now())
+		}
+		saved := savedtest.Forms("hunter")[tc.form]
+		secrets["old"].Data["p"] = []byte(saved)
+		a, problems := source.Access(c, secrets)
+		if refused := len(problems) == 1 && strings.Contains(problems[0].Message, "byte order mark"); refused != tc.refused || !refused && a.Password != saved {
+			t.Errorf("%+v: got the password %q and the problems %v", tc, a.Password, problems)
+		}
 	}
 }

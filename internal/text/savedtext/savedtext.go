@@ -19,3 +19,9 @@ func String(saved string) string {
 	text, _, _ := transform.String(unicode.BOMOverride(transform.Nop), saved) // these decoders replace what is invalid
 	return text
 }
+
+// Marked reports whether a file's content begins with a byte order mark.
+func Marked(saved string) bool { return String(saved) != saved }
+
+// MarkedFault is the predicate of a sentence about a Marked value that must be used byte for byte, with the remedy.
+const MarkedFault = "begins with a byte order mark, which Windows puts before UTF-8 and UTF-16: save it as UTF-8 without one"

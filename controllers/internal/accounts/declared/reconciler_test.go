@@ -61,7 +61,7 @@ func TestOnlyAUsablePasswordIsApplied(t *testing.T) {
 	w := newWorld(t)
 	u := w.user("ann", "", "")
 	w.settle()
-	for _, tc := range []struct{ password, message string }{{"", "missing or empty"}, {"second-secret\n", "Secret pw"}} {
+	for _, tc := range []struct{ password, message string }{{"", "missing or empty"}, {"second-secret\n", "Secret pw"}, {"\xff\xfep\x00", "UTF-16"}} {
 		w.setPassword("pw", tc.password)
 		w.costs("an unusable password", 0, 2)
 		w.shows(u, api.ReasonSecretIncomplete, tc.message)
@@ -278,4 +278,15 @@ func TestAnObjectThatWasStoredInvalidIsNotSentAndBlocksNoOther(t *testing.T) {
 	if len(w.server.accounts) != 1 || len(invalid.Finalizers) > 0 || w.secret("c1-ca").ResourceVersion != "" {
 		t.Errorf("accounts %v, finalizers %v", w.server.accounts, invalid.Finalizers)
 	}
+}
+
+func TestOnlyANewAccountRefusesAPasswordWithAByteOrderMark(t *testing.T) {
+	w := newWorld(t)
+	w.user("ann", "", "")
+	w.settle()
+	w.setPassword("pw", "\ufeffsecret")
+	bob := w.user("bob", "", "")
+	w.settle()
+	w.shows(bob, api.ReasonSecretIncomplete, "byte order mark")
+	w.hasPassword("ann", "\ufeffsecret")
 }

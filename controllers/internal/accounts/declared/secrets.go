@@ -2,6 +2,7 @@ package declared
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -13,6 +14,7 @@ import (
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/grants"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/text/savedtext"
 )
 
 // filled is a request with its passwords, or the problem with one of them.
@@ -45,7 +47,7 @@ func (p *pass) withPasswords(ctx context.Context, st *step) (filled, error) {
 				"Secret %s exists and was not generated for %s: set passwordSecret to it or to another Secret", ref.Name, st.account(n))}, nil
 		}
 		value := string(secret.Data[ref.Key])
-		if problem := unusablePassword(ref.SecretKeySelector, value); problem != nil {
+		if problem := unusablePassword(ref.SecretKeySelector, value, st.hadPassword(n)); problem != nil {
 			return filled{problem: problem}, nil
 		}
 		if err := p.refresh(ctx, st, ref, secret); err != nil {
@@ -72,11 +74,17 @@ func missingSecret(c *api.Cluster, ref password) *result {
 	return r
 }
 
-func unusablePassword(ref api.SecretKeySelector, password string) *result {
+// unusablePassword returns the problem with a password, or nil. An account that has had a password may have one that
+// begins with a byte order mark, and keeps it.
+func unusablePassword(ref api.SecretKeySelector, password string, hadPassword bool) *result {
 	if password == "" {
 		return failure(api.ReasonSecretIncomplete, "the key %q of Secret %s is missing or empty: set it to the password, or correct passwordSecret", ref.Key, ref.Name)
 	}
-	if err := grants.CheckPassword(password); err != nil {
+	err := grants.CheckPassword(password)
+	if savedtext.Marked(password) && (err != nil || !hadPassword) {
+		err = errors.New(savedtext.MarkedFault)
+	}
+	if err != nil {
 		return failure(api.ReasonSecretIncomplete, "the password in the key %q of Secret %s %s", ref.Key, ref.Name, err)
 	}
 	return nil

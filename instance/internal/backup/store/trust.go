@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 
+	"cnmsql.co/operator/instance/pki"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -32,7 +33,7 @@ func bundledRoots() *x509.CertPool {
 // serverTLS trusts the public CAs and those in ca.
 func serverTLS(ca string, skipVerify bool) (*tls.Config, error) {
 	roots := publicRoots().Clone()
-	if ca != "" && !roots.AppendCertsFromPEM([]byte(ca)) {
+	if ca != "" && !roots.AppendCertsFromPEM(pki.Text([]byte(ca))) {
 		return nil, protocol.Failf(protocol.CauseStoreMisconfigured, "tls.caBundleSecret has no certificate in PEM format")
 	}
 	return &tls.Config{RootCAs: roots, InsecureSkipVerify: skipVerify, MinVersion: tls.VersionTLS12}, nil
