@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,8 @@ import (
 type exactPlan struct {
 	// Drop has the DROP statement of each view, routine and event that is newer or has changed.
 	Drop []dump.Program `json:"drop,omitempty"`
-	// Grants has the GRANT statements of the routines that are created again, because DROP revokes their privileges.
+	// Grants has the GRANT statements of the routines that are created again, because DROP revokes their privileges: the
+	// present ones, and those that they had at the target.
 	Grants []dump.Program `json:"grants,omitempty"`
 }
 
@@ -61,8 +63,12 @@ func (p *primary) readFormer(ctx context.Context, placeholders []move) (*former,
 				return err
 			}
 		}
-		f.grants, err = p.readRoutineGrants(ctx, f.Programs)
-		return err
+		rows, err := p.Rows(ctx, listRoutineGrants)
+		if err != nil {
+			return fmt.Errorf("reading the privileges on routines: %w", err)
+		}
+		f.grants = routineGrants(rows, p.Dialect(), f.Programs)
+		return nil
 	})
 }
 
@@ -85,6 +91,11 @@ func (o *origin) readExact(ctx context.Context, s *selected, databases []string)
 		}
 		s.options[name] = alterDatabase(name, create, o.dialect.OrDefault())
 	}
+	rows, err := sqlconn.Rows(ctx, o.db, listRoutineGrants)
+	if err != nil {
+		return fmt.Errorf("reading the recovered privileges on routines: %w", err)
+	}
+	s.grants = routineGrants(rows, o.dialect.OrDefault(), s.Programs)
 	s.uncertainEvents, err = enableRunningEvents(ctx, o.db, o.dialect.OrDefault(), s.Programs)
 	return err
 }
@@ -107,7 +118,13 @@ func (p *primary) checkUnchanged(ctx context.Context, y *layout) error {
 // planExact plans the return of the programs and the databases' defaults, and stages the undo script.
 func (s *preparation) planExact(ctx context.Context) error {
 	remove, create := changedPrograms(s.former.Programs, s.selected.Programs, s.selected.uncertainEvents)
-	s.plan.Programs, s.plan.Exact = create, &exactPlan{Grants: grantsOn(create, s.former.grants)}
+	grants := slices.Clone(s.former.grants)
+	for _, earlier := range s.selected.grants {
+		if !slices.ContainsFunc(grants, func(g dump.Program) bool { return bytes.Equal(g.Text, earlier.Text) }) {
+			grants = append(grants, earlier)
+		}
+	}
+	s.plan.Programs, s.plan.Exact = create, &exactPlan{Grants: grantsOn(create, grants)}
 	for _, program := range slices.Backward(remove) { // events first, because they may write
 		if aside, moved := s.views[program.Name]; moved && program.Kind == kindView {
 			program.Name = aside

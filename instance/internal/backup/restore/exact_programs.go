@@ -84,14 +84,13 @@ func grantsOn(programs, grants []dump.Program) []dump.Program {
 	return slices.DeleteFunc(slices.Clone(grants), func(g dump.Program) bool { return wanted[keyOf(g)].Kind == "" })
 }
 
-// readRoutineGrants returns a GRANT statement for each account or role with privileges on one of the programs.
-func (p *primary) readRoutineGrants(ctx context.Context, programs []dump.Program) ([]dump.Program, error) {
-	rows, err := p.Rows(ctx, "SELECT Routine_type, Db, Routine_name, User, Host, Proc_priv FROM mysql.procs_priv ORDER BY 1, 2, 3, 4, 5")
-	if err != nil {
-		return nil, fmt.Errorf("reading the privileges on routines: %w", err)
-	}
+const listRoutineGrants = "SELECT Routine_type, Db, Routine_name, User, Host, Proc_priv FROM mysql.procs_priv ORDER BY 1, 2, 3, 4, 5"
+
+// routineGrants returns a GRANT statement for each account or role with privileges on one of the programs. rows are
+// those of listRoutineGrants.
+func routineGrants(rows [][]string, d *flavor.Dialect, programs []dump.Program) []dump.Program {
 	var modes []string
-	mariadb := p.Dialect().IsMariaDB()
+	mariadb := d.IsMariaDB()
 	if mariadb {
 		modes = []string{"NO_AUTO_CREATE_USER"} // a dropped account must not return without a password
 	}
@@ -108,7 +107,7 @@ func (p *primary) readRoutineGrants(ctx context.Context, programs []dump.Program
 		text := fmt.Sprintf("GRANT %s ON %s %s TO %s", cmp.Or(strings.Join(privileges, ", "), "USAGE"), routine.Kind, routine.Name, grantee)
 		grants = append(grants, statementOn(routine, text, modes...))
 	}
-	return grantsOn(programs, grants), nil
+	return grantsOn(programs, grants)
 }
 
 // enableRunningEvents gives the events among a server's programs the status that they had on its primary. Replication

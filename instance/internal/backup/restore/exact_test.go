@@ -120,6 +120,7 @@ func TestExactRestoreOnRealServers(t *testing.T) {
 		{"a deployment is reverted, undone and repeated", deploymentIsRevertedUndoneAndRepeated},
 		{"several databases return, also a dropped one", severalDatabasesReturn},
 		{"routines keep their grants, however many databases there are", routinesKeepTheirGrants},
+		{"dropped and replaced routines get their grants back", droppedRoutinesGetTheirGrantsBack},
 		{"an invalid view stops neither the restore nor its undo", invalidViewStopsNothing},
 		{"an open transaction stops the undo before any change", openTransactionStopsTheUndoBeforeAnyChange},
 		{"replicated events get the status of their primary", replicatedEventsGetThePrimarysStatus},
@@ -209,6 +210,29 @@ func routinesKeepTheirGrants(t *testing.T, w *world) {
 		NewWithT(t).Expect(w.live.get(t, "SELECT User, Proc_priv FROM mysql.procs_priv WHERE Db = 'my_app' ORDER BY 1")).
 			To(Equal("cashier Execute,Alter Routine, staff Execute,Alter Routine"), result.Warning)
 	}
+}
+
+func droppedRoutinesGetTheirGrantsBack(t *testing.T, w *world) {
+	t.Helper()
+	g := NewWithT(t)
+	w.resetBoth(t, "CREATE DATABASE app", "USE app", "CREATE USER IF NOT EXISTS clerk IDENTIFIED BY 'Aa1-secret'", "CREATE USER IF NOT EXISTS leaver IDENTIFIED BY 'Aa1-secret'",
+		"CREATE PROCEDURE pay() DO 1", "CREATE FUNCTION price() RETURNS int RETURN 1", "CREATE FUNCTION tax() RETURNS int RETURN 1", "CREATE PROCEDURE same() DO 1",
+		"GRANT EXECUTE ON PROCEDURE pay TO clerk, leaver", "GRANT EXECUTE ON FUNCTION price TO clerk WITH GRANT OPTION",
+		"GRANT EXECUTE ON FUNCTION tax TO clerk", "GRANT EXECUTE ON PROCEDURE same TO clerk")
+	w.live.do(t, "USE app", "DROP PROCEDURE pay", "DROP FUNCTION price", "DROP FUNCTION tax", "CREATE FUNCTION tax() RETURNS int RETURN 2",
+		"REVOKE EXECUTE ON PROCEDURE same FROM clerk", "DROP USER leaver")
+	const grants = "SELECT User, Routine_name, Proc_priv FROM mysql.procs_priv WHERE User IN ('clerk', 'leaver') ORDER BY 2"
+
+	result := w.restore(t, exactly("app"))
+	g.Expect(w.live.get(t, grants)).To(Equal("clerk pay Execute, clerk price Execute,Grant, clerk tax Execute"), result.Warning)
+	g.Expect(w.live.Client(t, "clerk", "Aa1-secret").ExecContext(t.Context(), "CALL app.pay()")).Error().NotTo(HaveOccurred())
+	g.Expect(w.live.get(t, "SELECT COUNT(*) FROM mysql.user WHERE User = 'leaver'")).To(Equal("0"), "a dropped account stays dropped")
+	g.Expect(result.Warning).To(ContainSubstring("leaver"))
+
+	printed, err := w.live.undoOutput(t, result)
+	check(t, err)
+	g.Expect(strings.ToLower(printed)).NotTo(ContainSubstring("nothing was undone"))
+	g.Expect(w.live.get(t, grants)).To(BeEmpty())
 }
 
 func invalidViewStopsNothing(t *testing.T, w *world) {

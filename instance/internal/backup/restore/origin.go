@@ -109,9 +109,10 @@ type selected struct {
 	warning string
 	// leftOut are the tables that cannot be copied.
 	leftOut []schema.Name
-	// Only an exact restore has the rest. options is that of former, and uncertainEvents may have been enabled.
+	// Only an exact restore has the rest. options and grants are as in former, and uncertainEvents may have been enabled.
 	options         map[string]string
 	uncertainEvents []schema.Name
+	grants          []dump.Program
 }
 
 // read reads the definitions, and refuses a selection that the server does not have.

@@ -101,7 +101,7 @@ func (u undo) refuseTablesInUse() {
 	if len(locks) == 0 {
 		return
 	}
-	u.Add("SELECT 'After a lock wait timeout here, nothing was undone: end the open transactions and try again' AS `Locking the tables`",
+	u.Add("SELECT 'If this check times out, end the transactions that use the tables, and run the script again' AS `Checking for open transactions`",
 		fmt.Sprint("SET SESSION lock_wait_timeout = ", undoLockTimeout), "LOCK TABLES "+strings.Join(locks, ",\n  "), "UNLOCK TABLES",
 		"SET SESSION lock_wait_timeout = DEFAULT")
 }
