@@ -38,9 +38,10 @@ func TestPluginOperatesACluster(t *testing.T) {
 		g.Expect(typed(kind + " list operated")).To(HaveSuffix("applied\n"))
 	}
 	refused("databaseuser create operated eve --grant SELECT':shop.*", "privileges")
-	for _, account := range []string{"app", "root", "report"} {
+	for _, account := range []string{"app", "root", "report", "ann"} {
 		g.Expect(typed("password rotate operated " + account + " --yes --wait")).To(ContainSubstring("the new password works"))
 	}
+	g.Expect(secretValue(t, e, named(key, "operated-ann"), api.SecretKeyURI)).To(HavePrefix("mysql://ann:"))
 	typed("user drop operated report --yes --wait")
 	typed("databaseuser drop operated ann --yes --wait")
 	typed("database drop operated shop --yes --wait")

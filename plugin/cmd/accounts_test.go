@@ -71,14 +71,14 @@ func TestDropDeletesOnlyAfterTheOperatorHasSetItsFinalizer(t *testing.T) {
 	w.expect("databaseuser drop bob --yes", 0, "DatabaseUser bob deleted")
 }
 
-func TestDatabaseUserCreateGeneratesAPasswordAndDoesNotPrintIt(t *testing.T) {
-	w, u, secret := accountsWorld(t), &api.DatabaseUser{}, &corev1.Secret{}
+func TestDatabaseUserCreateLeavesThePasswordToTheOperator(t *testing.T) {
+	w, u := accountsWorld(t), &api.DatabaseUser{}
 	out, err := w.call("databaseuser", "create", "ann", "--grant", "SELECT, CREATE VIEW on app.*", "--grant", "INSERT:app.t")
-	if err != nil || !w.exists("c1-ann", u) || !w.exists(u.Spec.PasswordSecret.Name, secret) {
+	if err != nil || !w.exists("c1-ann", u) || !strings.Contains(out, "Secret c1-ann") {
 		t.Fatalf("%q, %v", out, err)
 	}
-	if password := string(secret.Data[u.Spec.PasswordSecret.Key]); len(password) < 20 || strings.Contains(out, password) {
-		t.Errorf("a password of %d characters; output %q", len(password), out)
+	if u.Spec.PasswordSecret != nil {
+		t.Errorf("passwordSecret is %+v, so the operator generates no Secret, and password rotate refuses the account", u.Spec.PasswordSecret)
 	}
 	want := []api.Grant{{Privileges: []string{"SELECT", "CREATE VIEW"}, On: "app.*"}, {Privileges: []string{"INSERT"}, On: "app.t"}}
 	if !reflect.DeepEqual(u.Spec.Grants, want) {
@@ -89,7 +89,7 @@ func TestDatabaseUserCreateGeneratesAPasswordAndDoesNotPrintIt(t *testing.T) {
 	w.expect("databaseuser create eve --password-secret mine/", ExitFailed, "expected NAME or NAME/KEY")
 }
 
-func TestARefusedDatabaseUserLeavesNoSecret(t *testing.T) {
+func TestARefusedDatabaseUserNamesNoSecret(t *testing.T) {
 	w := accountsWorld(t)
 	w.funcs.Create = func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 		if _, is := o.(*api.DatabaseUser); is {
@@ -97,8 +97,8 @@ func TestARefusedDatabaseUserLeavesNoSecret(t *testing.T) {
 		}
 		return c.Create(ctx, o, opts...)
 	}
-	if w.expect("databaseuser create root", ExitFailed, "denied by admission"); w.exists("c1-root-password", &corev1.Secret{}) {
-		t.Error("the Secret was created")
+	if out, err := w.call("databaseuser", "create", "root"); err == nil || !strings.Contains(err.Error(), "denied by admission") || strings.Contains(out, "Secret") {
+		t.Errorf("got %q and %v, want only the refusal", out, err)
 	}
 }
 

@@ -2,7 +2,6 @@ package cmd
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -10,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/sql/randompassword"
+	"cnmsql.co/operator/webhooks/validate/accountspec"
 )
 
 func databaseUserCommand(o Options) *cobra.Command {
@@ -34,8 +33,8 @@ func databaseUserCreateCommand(o Options) *cobra.Command {
 	cmd := named(o, &cobra.Command{
 		Use:   "create",
 		Short: "Create an account",
-		Long: "Create the DatabaseUser object <cluster>-<name>. Without --password-secret, a random password is stored in a new Secret " +
-			"<cluster>-<name>-password, which you must delete yourself.",
+		Long: "Create the DatabaseUser object <cluster>-<name>. Without --password-secret, the operator generates the Secret " +
+			"<cluster>-<name>, with the password, the host and the URIs.",
 		Example: "  kubectl cnmsql databaseuser create demo ann --grant SELECT:app.* --wait",
 	}, func(ctx context.Context, r *request, c *api.Cluster, name string) error {
 		r.noteDeferred(c)
@@ -43,12 +42,11 @@ func databaseUserCreateCommand(o Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if u.Spec.PasswordSecret == nil {
-			if err := r.generatePassword(ctx, u); err != nil {
-				return err
-			}
+		if err := r.declare(ctx, ofDatabaseUser(u), w); err != nil || u.Spec.PasswordSecret != nil {
+			return err
 		}
-		return r.declare(ctx, ofDatabaseUser(u), w)
+		r.say("The operator keeps the password and the URIs in the Secret %s.", accountspec.Password(c.Name, name, nil).Name)
+		return nil
 	})
 	w.flags(cmd, "the account exists", appliedTimeout)
 	flags.add(cmd)
@@ -67,24 +65,6 @@ func newDatabaseUser(c *api.Cluster, name string, flags *accountFlags) (*api.Dat
 	}, err
 }
 
-// generatePassword creates a Secret for the account. A dry run comes first, so that a refused account leaves no Secret.
-func (r *request) generatePassword(ctx context.Context, u *api.DatabaseUser) error {
-	secret := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: u.Namespace, Name: u.Name + "-password"},
-		Type:       corev1.SecretTypeBasicAuth,
-		Data:       map[string][]byte{api.SecretKeyUsername: []byte(u.UserName()), api.SecretKeyPassword: []byte(randompassword.New())},
-	}
-	u.Spec.PasswordSecret = &api.SecretKeySelector{Name: secret.Name, Key: api.SecretKeyPassword}
-	if err := r.c.Create(ctx, u.DeepCopy(), client.DryRunAll, fieldOwner); err != nil {
-		return declarationError(err, "create DatabaseUser "+u.Name)
-	}
-	if err := r.c.Create(ctx, secret, fieldOwner); err != nil {
-		return fmt.Errorf("creating the Secret %s (to use an existing one, add --password-secret): %w", secret.Name, permitted(err, "create Secrets"))
-	}
-	r.say("Secret %s created with the password", secret.Name)
-	return nil
-}
-
 func databaseUserListCommand(o Options) *cobra.Command {
 	return databaseUserKind.listCommand(o, []string{"ACCOUNT", "OBJECT", "GRANTS"}, func(u *api.DatabaseUser) []string {
 		return []string{u.UserName() + "@" + api.AccountHost(u.Spec.Host), u.Name, describeGrants(u.Spec.AccountOptions, u.Spec.Grants)}
@@ -95,7 +75,7 @@ func databaseUserDropCommand(o Options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "drop",
 		Short:   "Drop an account",
-		Long:    "Drop the account NAME and delete its DatabaseUser object. Its Secret is kept.",
+		Long:    "Drop the account NAME and delete its DatabaseUser object. A generated Secret is deleted too.",
 		Example: "  kubectl cnmsql databaseuser drop demo bob --wait",
 	}
 	var host string
