@@ -165,7 +165,7 @@ func (k *sourceCheck) report(found []protocol.SourceProblem) error {
 	}
 	for _, p := range found {
 		if p.Warning {
-			fmt.Fprintf(&text, "! %s\n  %s\n", p.Reason, p.Message)
+			fmt.Fprintf(&text, "! Warning\n  %s\n", p.Message) // A reason names a refusal.
 		}
 	}
 	if len(found) == 0 {

@@ -145,6 +145,19 @@ func TestReplicaCheckOfAManifestListsEveryProblemAndCreatesNothing(t *testing.T)
 	}
 }
 
+func TestReplicaCheckHeadsAWarningAsOne(t *testing.T) {
+	var out strings.Builder
+	o := newWorld(t, sourceSecret()).options(&out)
+	o.In = strings.NewReader(replicaManifest + secretManifest)
+	o.checkSource = func(context.Context, protocol.SourceAccess, source.Requirements, source.Dialer) []protocol.SourceProblem {
+		return []protocol.SourceProblem{{Reason: api.ReasonSourceSettings, Message: "The source is a Galera node.", Warning: true}}
+	}
+	err := execute(t, o, "replica check -f -")
+	if text := out.String(); err != nil || !strings.Contains(text, "Warning\n  The source is a Galera node.") || strings.Contains(text, api.ReasonSourceSettings) {
+		t.Errorf("got %q and %v, want a warning without the reason of a refusal", text, err)
+	}
+}
+
 func TestReplicaCheckRefusesWhatItCannotCheck(t *testing.T) {
 	for want, text := range map[string]string{
 		"has no Cluster":              secretManifest,

@@ -80,8 +80,9 @@ func (i *inspection) needsSample(r diagnosis.Readings, name string) bool {
 	if report == nil && len(r.Reports) > 0 {
 		return false // It is silent while others answer, and would only cost another timeout.
 	}
+	// Only its sessions show a lock that blocks the primary's clients.
 	readablePrimary := name == i.cluster.Status.CurrentPrimary && report != nil && report.MySQL != nil
-	return readablePrimary && (i.searchKeys || r.PrimaryMayWait(i.cluster)) || r.NeedsSessions(i.cluster, name)
+	return readablePrimary || r.NeedsSessions(i.cluster, name)
 }
 
 func (i *inspection) reports(ctx context.Context, pods map[string]*corev1.Pod) map[string]*protocol.Report {

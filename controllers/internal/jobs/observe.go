@@ -45,6 +45,17 @@ type State struct {
 // placedWithin keeps errors and remedies out of the status of a healthy Job, whose Pod briefly waits for its scratch volume.
 const placedWithin = 5 * time.Second
 
+// retriedWithin is placedWithin for an error that the scheduler retries. It reports one if it sees the Pod before the
+// scratch volume's PVC, and the Pod keeps that message until the volume is provisioned.
+const retriedWithin = 2 * time.Minute
+
+// schedulerRetries reports whether a new Pod has only such an error.
+func schedulerRetries(pod *corev1.Pod) bool {
+	return time.Since(pod.CreationTimestamp.Time) <= retriedWithin && slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse && c.Reason == corev1.PodReasonSchedulerError
+	})
+}
+
 // MaxRetries is how often a backup, a verification or a restore starts again.
 const MaxRetries = 5
 
@@ -97,7 +108,8 @@ func (r *Runner) Observe(ctx context.Context, namespace, name string) (State, er
 			state.Waiting += "; " + err.Error()
 		}
 	}
-	state.Unplaced = state.Waiting != "" && (len(pods) == 0 || pods[0].Spec.NodeName == "") && time.Since(state.Created) > placedWithin
+	withoutNode := len(pods) == 0 || pods[0].Spec.NodeName == "" && !schedulerRetries(&pods[0])
+	state.Unplaced = state.Waiting != "" && withoutNode && time.Since(state.Created) > placedWithin
 	if state.Unplaced && len(pods) > 0 {
 		state.Waiting = strings.TrimSuffix(state.Waiting, ".") + ". If this lasts, check " + placementFields(&pods[0].Spec)
 	}
@@ -265,8 +277,9 @@ func waiting(pod *corev1.Pod) string {
 	}) {
 		return ""
 	}
+	overdue := time.Since(pod.CreationTimestamp.Time) > placedWithin && !schedulerRetries(pod)
 	for _, c := range pod.Status.Conditions {
-		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse && time.Since(pod.CreationTimestamp.Time) > placedWithin {
+		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse && overdue {
 			return fmt.Sprintf("Pod %s is not scheduled: %s", pod.Name, c.Message)
 		}
 	}

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -146,6 +147,67 @@ func TestTheTransactionThatStallsWritesIsNamed(t *testing.T) {
 			c.change(s, &s.sample.Sessions[0], &s.sample.Sessions[1])
 			if got := strings.Join(s.LongWrites(s.cluster), "\n"); !strings.Contains(got, c.want) || c.want == "" && got != "" {
 				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+func TestAReplicaWithAllTransactionsLagsOnlyWithEvidence(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*scene)
+		want   string
+	}{
+		"it has just caught up": {func(*scene) {}, ""},
+		"its clock is ahead":    {func(s *scene) { s.Reports["r"].ReadAt = s.Reports["p"].ReadAt.Add(6 * time.Second) }, "clock is 6s ahead"},
+		"the primary cannot commit": {
+			func(s *scene) { s.Reports["p"].Heartbeat = &protocol.Heartbeat{WaitingMillis: 6000} }, "the primary cannot write its heartbeat",
+		},
+		"it lasts": {func(s *scene) { *s.Reports["r"].Heartbeat.LagMillis = 120000 }, "only its heartbeat is old"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t, mysqlSet)
+			s.Reports["r"].MySQL.Executed, *s.Reports["r"].Heartbeat.LagMillis, s.sample.Sessions = s.upTo(100), 6000, nil
+			c.change(s)
+			l := s.Lag(s.cluster, "r")
+			if (l == nil) != (c.want == "") || l != nil && !strings.Contains(l.Message, c.want) {
+				t.Errorf("got the lag %+v, want %q", l, c.want)
+			}
+			if _, shown, _ := s.Position(s.cluster, "r"); (*shown == 0) != (c.want == "") {
+				t.Errorf("the table shows a lag of %d ms beside %+v", *shown, l)
+			}
+		})
+	}
+}
+
+func TestAMetadataLockThatBlocksClientsIsNamed(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*activity.Sample)
+		want   []string
+	}{
+		"behind DDL": {func(*activity.Sample) {}, []string{
+			"sessions (2) wait for a metadata lock on shop.log, held by session 7 (app@h, idle for 90s)", "ALTER TABLE log FORCE", "'KILL 7'",
+		}},
+		"the holder is uncertain": {func(s *activity.Sample) { s.Waits[0].Probable = true }, []string{"probably held by session 7", "check the session"}},
+		"the holder is unknown":   {func(s *activity.Sample) { s.Waits[0].Blocker = 0 }, []string{"sessions (2) wait", "does not name the holder"}},
+		"it is brief":             {func(s *activity.Sample) { s.Sessions[1].Seconds, s.Sessions[2].Seconds = 1, 0 }, nil},
+		"row locks are routine":   {func(s *activity.Sample) { s.Waits[0].Lock, s.Waits[1].Lock = activity.RowLock, activity.RowLock }, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t, mysqlSet)
+			s.Samples["p"] = &activity.Sample{
+				Sessions: []activity.Session{
+					{ID: 7, Kind: activity.Client, User: "app", Host: "h", Idle: true, Seconds: 90},
+					{ID: 8, Kind: activity.Client, User: "dba", Seconds: 30, Statement: "ALTER TABLE log FORCE"},
+					{ID: 9, Kind: activity.Client, User: "app", Seconds: 20, Statement: "SELECT 1 FROM log"},
+				},
+				Waits: []activity.Wait{
+					{Waiter: 8, Blocker: 7, Lock: activity.MetadataLock, Object: "shop.log"}, {Waiter: 9, Blocker: 8, Lock: activity.MetadataLock, Object: "shop.log"},
+				},
+			}
+			c.change(s.Samples["p"])
+			got := strings.Join(s.LongWrites(s.cluster), "\n")
+			if checkText(t, got, c.want, nil); c.want == nil && got != "" {
+				t.Errorf("got %q, want no problem", got)
 			}
 		})
 	}

@@ -111,6 +111,8 @@ type replica struct {
 	sample  *activity.Sample
 	// storageProblem is why it cannot write to its volumes.
 	storageProblem string
+	// oldHeartbeat is why its heartbeat is old through no fault of its own.
+	oldHeartbeat string
 	// lag is 0 if it is not measured.
 	lag, delay time.Duration
 	// unreceived is known only if compared is true.
@@ -124,7 +126,7 @@ type replica struct {
 func (r Readings) replica(c *api.Cluster, name string) (replica, bool) {
 	st, report := &c.Status, r.Reports[name]
 	e := replica{cluster: c, sample: r.Samples[name], lag: lagOf(c, name, report), storageProblem: report.NoRoom()}
-	e.client = strings.TrimSpace(fmt.Sprintf("kubectl cnmsql mysql %s %s -n %s %s", c.Name, name, c.Namespace, r.ContextFlags))
+	e.client = r.client(c, name)
 	switch {
 	case c.Hibernated(), report != nil && report.MySQL == nil, slices.Contains(slices.Concat(st.DivergedInstances, st.FencedInstances), name):
 		return e, false
@@ -147,8 +149,41 @@ func (r Readings) replica(c *api.Cluster, name string) (replica, bool) {
 	}
 	if primary := r.Reports[st.CurrentPrimary]; primary != nil && primary.MySQL != nil {
 		e.unreceived, e.compared = primary.MySQL.Resolved(timeline).Executed.Minus(e.server.Held()).Count(), true
+		e.oldHeartbeat = whyHeartbeatIsOld(primary, report)
+	}
+	if e.justCaughtUp() {
+		e.lag = 0
 	}
 	return e, true
+}
+
+// client returns the command that opens a SQL client on an instance.
+func (r Readings) client(c *api.Cluster, name string) string {
+	return strings.TrimSpace(fmt.Sprintf("kubectl cnmsql mysql %s %s -n %s %s", c.Name, name, c.Namespace, r.ContextFlags))
+}
+
+// whyHeartbeatIsOld returns the evidence for a measured lag that is not the replica's own; "" if there is none.
+func whyHeartbeatIsOld(primary, replica *protocol.Report) string {
+	h, ahead := primary.Heartbeat, replica.ReadAt.Sub(primary.ReadAt)
+	switch {
+	case h != nil && h.Passive: // Its lag is measured by one clock, and needs no write.
+		return ""
+	case h != nil && (h.WaitingMillis >= 1000 || h.StampError != ""):
+		return "the primary cannot write its heartbeat; check that it can commit"
+	case ahead >= LagsFrom:
+		return fmt.Sprintf("its node's clock is %s ahead of the primary's; synchronize the clocks", ahead.Round(time.Second))
+	}
+	return ""
+}
+
+// catchUpWithin is the largest lag that may be left over from a reading before the replica caught up, as after a clone.
+const catchUpWithin = 30 * time.Second
+
+// justCaughtUp reports whether the replica has everything, and its lag is only the age of its manager's last reading.
+func (e replica) justCaughtUp() bool {
+	hasAll := e.compared && e.unapplied+e.unreceived == 0
+	follows := e.channel.Connected && e.channel.SQLRunning && e.delay == 0
+	return hasAll && follows && e.oldHeartbeat == "" && e.lag < e.noise()+catchUpWithin
 }
 
 // Position returns how many transactions a replica lacks now, and its lag; nil if that is not measured. It needs the
@@ -156,7 +191,7 @@ func (r Readings) replica(c *api.Cluster, name string) (replica, bool) {
 func (r Readings) Position(c *api.Cluster, name string) (behind uint64, lagMillis *int64, known bool) {
 	e, _ := r.replica(c, name)
 	if lag, measured := r.Reports[name].Lag(); measured {
-		if lag <= c.HeartbeatInterval() {
+		if lag <= c.HeartbeatInterval() || e.justCaughtUp() {
 			lag = 0
 		}
 		lagMillis = new(lag.Milliseconds())

@@ -128,7 +128,7 @@ func backlog(e replica) *Lag {
 			onTables(e.appliedTables()), e.unapplied,
 			cmp.Or(e.keylessHint(e.appliers()...), "unless the lag is falling, check its CPU, disk and applier workers"))
 	case e.compared:
-		return because(Unknown, "it has all of the primary's transactions; check that the primary can commit, and the nodes' clocks")
+		return because(Unknown, "it has all of the primary's transactions, and %s", cmp.Or(e.oldHeartbeat, "only its heartbeat is old"))
 	}
 	return because(Unknown, "its applier has no lock wait or large transaction; check its source, the network and its load")
 }

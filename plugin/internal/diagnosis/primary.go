@@ -11,24 +11,18 @@ import (
 // stalledSeconds is the age from which a waiting statement counts as stalled.
 const stalledSeconds = 2
 
-// PrimaryMayWait reports whether the primary's sessions could explain stalled writes or a waiting switchover.
-func (r Readings) PrimaryMayWait(c *api.Cluster) bool {
-	report := r.Reports[c.Status.CurrentPrimary]
-	if report == nil || !report.MySQL.Writable() {
-		return false
-	}
-	return switchoverWaits(c) || report.MySQL.SemiSync.Waiting > 0 || report.Heartbeat != nil && report.Heartbeat.WaitingMillis >= 1000
-}
-
 func switchoverWaits(c *api.Cluster) bool {
 	return c.Status.CatchUp != nil && c.Status.CatchUp.Cause != ""
 }
 
-// LongWrites describes the large transactions and the DDL on the primary that other writes or a switchover wait for.
+// LongWrites describes the metadata locks, large transactions and DDL on the primary that clients or a switchover wait for.
 func (r Readings) LongWrites(c *api.Cluster) (problems []string) {
 	sample, report := r.Samples[c.Status.CurrentPrimary], r.Reports[c.Status.CurrentPrimary]
 	if sample == nil || report == nil || report.MySQL == nil {
 		return nil
+	}
+	if lock := metadataLock(replica{sample: sample, client: r.client(c, c.Status.CurrentPrimary)}); lock != "" {
+		problems = append(problems, lock)
 	}
 	// Without enough replicas or disk space, every commit waits, whatever its size.
 	canCommit := report.MySQL.SemiSync.CanAcknowledge() && report.NoRoom() == ""
@@ -48,6 +42,27 @@ func (r Readings) LongWrites(c *api.Cluster) (problems []string) {
 		}
 	}
 	return problems[:min(len(problems), maxLongWrites)]
+}
+
+// metadataLock describes the metadata lock that stalls clients; "" if there is none. Unlike a wait for a row, such a
+// wait has no timeout that an application would see.
+func metadataLock(e replica) string {
+	var waits []activity.Wait
+	stalled, ddl, seen := 0, "", map[int64]bool{}
+	for _, s := range e.sample.Sessions {
+		waitsForOne := slices.ContainsFunc(e.sample.Waits, func(w activity.Wait) bool { return w.Waiter == s.ID && w.Lock == activity.MetadataLock })
+		if !waitsForOne || s.Kind != activity.Client || s.Seconds < stalledSeconds {
+			continue
+		}
+		stalled, waits = stalled+1, append(waits, e.roots(s.ID, seen)...)
+		if ddl == "" && isDDL(s.Statement) {
+			ddl = "; later statements queue behind the DDL in " + describe(s)
+		}
+	}
+	if len(waits) == 0 {
+		return ""
+	}
+	return e.describeWaits(fmt.Sprintf("sessions (%d) wait", stalled), waits).Message + ddl
 }
 
 // maxLongWrites limits the sessions that are named. The oldest come first.

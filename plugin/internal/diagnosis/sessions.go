@@ -57,17 +57,22 @@ func locked(e replica) *Lag {
 	if len(waits) == 0 {
 		return nil
 	}
+	return e.describeWaits("its applier waits", waits)
+}
+
+// describeWaits names the holder of the first of some waits, and the remedy. who is the start of the message.
+func (e replica) describeWaits(who string, waits []activity.Wait) *Lag {
 	named := slices.DeleteFunc(slices.Clone(waits), func(w activity.Wait) bool { return w.Blocker == 0 })
 	if len(named) == 0 {
-		return because(Locked, "its applier waits for %s (%s), and the server does not name the holder; "+
-			"look for LOCK TABLES, a backup or a prepared XA transaction", lockText(waits[0]), e.session(waits[0].Waiter).State)
+		return because(Locked, "%s for %s (%s), and the server does not name the holder; "+
+			"look for LOCK TABLES, a backup or a prepared XA transaction", who, lockText(waits[0]), e.session(waits[0].Waiter).State)
 	}
 	first, held, others := named[0], "held", "blockers"
 	if first.Probable {
 		held, others = "probably held", "candidates"
 	}
 	holder := e.session(first.Blocker)
-	l := because(Locked, "its applier waits for %s, %s by %s", lockText(first), held, describe(holder))
+	l := because(Locked, "%s for %s, %s by %s", who, lockText(first), held, describe(holder))
 	for _, w := range named {
 		l.Blockers = append(l.Blockers, w.Blocker)
 	}
