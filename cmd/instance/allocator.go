@@ -5,26 +5,23 @@ import (
 	"slices"
 	"strings"
 
+	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/mysqld"
 )
 
-const (
-	// releaseVariable makes tcmalloc, which some builds of MySQL use, return freed memory at once. Otherwise the server
-	// stays as large as its largest statement made it.
-	releaseVariable = "TCMALLOC_AGGRESSIVE_DECOMMIT="
-	// tightLimit is the memory limit below which that is worth its page faults, in bytes.
-	tightLimit = 1 << 30
-)
-
-// releasingMemory sets releaseVariable for a server under a tight memory limit, unless the user has set it.
+// releasingMemory gives the server the allocator's variables for a memory limit, except those that the user has set.
 func releasingMemory(server func(...string) mysqld.Command, limit uint64) func(...string) mysqld.Command {
-	chosen := slices.ContainsFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, releaseVariable) })
-	if chosen || limit == 0 || limit >= tightLimit {
+	added := slices.DeleteFunc(mycnf.AllocatorVariables(limit), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		_, set := os.LookupEnv(name)
+		return set
+	})
+	if len(added) == 0 {
 		return server
 	}
 	return func(args ...string) mysqld.Command {
 		c := server(args...)
-		c.Env = append(os.Environ(), releaseVariable+"true")
+		c.Env = append(os.Environ(), added...)
 		return c
 	}
 }

@@ -2,21 +2,25 @@ package main
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"cnmsql.co/operator/instance/flavor"
 )
 
 func TestOnlyAServerUnderATightLimitReleasesMemoryAtOnce(t *testing.T) {
-	releases := func(limit uint64) bool {
-		return slices.Contains(releasingMemory(serverCommand(flavor.Default()), limit)().Env, releaseVariable+"true")
-	}
-	for limit, want := range map[uint64]bool{0: false, 768 << 20: true, 1 << 30: false} {
-		if releases(limit) != want {
-			t.Errorf("with a limit of %d: want %t", limit, want)
+	for _, variable := range []string{"TCMALLOC_AGGRESSIVE_DECOMMIT=true", "MALLOC_MMAP_THRESHOLD_=1048576"} {
+		isSet := func(limit uint64) bool {
+			return slices.Contains(releasingMemory(serverCommand(flavor.Default()), limit)().Env, variable)
 		}
-	}
-	if t.Setenv("TCMALLOC_AGGRESSIVE_DECOMMIT", "false"); releases(768 << 20) {
-		t.Error("the user's value was replaced")
+		for limit, want := range map[uint64]bool{0: false, 768 << 20: true, 1 << 30: true, 2 << 30: false} {
+			if isSet(limit) != want {
+				t.Errorf("with a limit of %d, the server has %s: %t, want %t", limit, variable, !want, want)
+			}
+		}
+		name, _, _ := strings.Cut(variable, "=")
+		if t.Setenv(name, "0"); isSet(768 << 20) {
+			t.Errorf("the user's value of %s was replaced", name)
+		}
 	}
 }

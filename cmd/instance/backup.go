@@ -39,7 +39,8 @@ func backupTask(args []string, out io.Writer) task {
 			}
 			// Without either variable, the memory is unknown.
 			memory, _ := strconv.ParseInt(cmp.Or(os.Getenv("CNMSQL_MEMORY_LIMIT"), os.Getenv("CNMSQL_MEMORY_REQUEST")), 10, 64)
-			return job.Run(ctx, job.Options{Mysqld: serverCommand(d), Log: log, Memory: memory, ScratchGrows: os.Getenv("CNMSQL_SCRATCH_GROWS") != ""})
+			server := releasingMemory(serverCommand(d), uint64(max(memory, 0)))
+			return job.Run(ctx, job.Options{Mysqld: server, Log: log, Memory: memory, ScratchGrows: os.Getenv("CNMSQL_SCRATCH_GROWS") != ""})
 		}
 	case "query":
 		return func(ctx context.Context, _ logr.Logger) error { return query.Run(ctx, os.Stdin, out) }

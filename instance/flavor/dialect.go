@@ -195,6 +195,8 @@ type Options struct {
 	Sections []string
 	// BaseMemory is what the container needs beside the buffer pool before clients connect, in bytes.
 	BaseMemory uint64
+	// Lean are smaller defaults for a tight memory limit.
+	Lean []Setting
 	// PoolInstances: the buffer pool is divided by innodb_buffer_pool_instances. Components: the server has components.
 	PoolInstances, Components bool
 }

@@ -34,7 +34,18 @@ var mysqlOptions = Options{
 	// Some builds read the section of the NDB engine, and each version reads its own, such as mysqld-8.4.
 	Sections: []string{"mysqld", "mysqld-*", "server", "mysql_cluster"},
 	// 480 MiB were measured with the performance schema on.
-	BaseMemory:    512 << 20,
+	BaseMemory: 512 << 20,
+	Lean: []Setting{
+		// The default is 64 MiB from 8.4.
+		{"innodb_log_buffer_size", "8M"},
+		// A replica queues 128 MiB of events by default. A larger event is still applied, once the workers are idle.
+		{"replica_pending_jobs_size_max", "16M"},
+		// These tables take 40 MiB at the start, although their consumers are off.
+		{"performance_schema_events_statements_history_long_size", "1000"},
+		{"performance_schema_events_transactions_history_long_size", "1000"},
+		{"performance_schema_events_stages_history_long_size", "1000"},
+		{"performance_schema_events_waits_history_long_size", "1000"},
+	},
 	PoolInstances: true,
 	Components:    true,
 }

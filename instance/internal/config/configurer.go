@@ -135,7 +135,7 @@ func (c *Configurer) Prepare(ctx context.Context) (mysqld.Command, error) {
 	if err != nil {
 		return command, err
 	}
-	command.Args = slices.Concat(command.Args, mycnf.StartArgs(text), sizes, args)
+	command.Args = slices.Concat(command.Args, mycnf.StartArgs(text), mycnf.MemoryArgs(c.Dialect.OrDefault(), text, c.podSize().MemoryLimit), sizes, args)
 	c.started(hash(text))
 	return command, nil
 }
