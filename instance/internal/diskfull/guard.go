@@ -69,6 +69,21 @@ func (g *Guard) Exhausted() bool {
 	return slices.ContainsFunc(g.Volumes, func(v *Volume) bool { return v.exhausted.Load() })
 }
 
+// BeforeStart frees what the released reserves have kept. A start creates a binary log, and hangs without space for it.
+// The server may start without that space, so errors are left to Run.
+func (g *Guard) BeforeStart() {
+	for _, v := range g.Volumes {
+		lend(v.Root)
+	}
+}
+
+// AfterStart takes back what the start has left. Call it before replication resumes, which would use that up.
+func (g *Guard) AfterStart() {
+	for _, v := range g.Volumes {
+		reclaim(v.Root)
+	}
+}
+
 // Run guards the volumes until ctx ends.
 func (g *Guard) Run(ctx context.Context) error {
 	// Not waited for: a volume that hangs must not keep the manager from exiting.

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	. "github.com/onsi/gomega"
+
+	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 )
 
 const mib = 1 << 20
@@ -112,5 +114,43 @@ func TestTheReserveIsReleasedOnlyWhenClientsCannotUseIt(t *testing.T) {
 		g.Expect(purge()).To(MatchError(syscall.ENOSPC))
 		g.Expect(WithPurgeSpace(root, purge)).To(Succeed())
 		g.Expect(Owed(root)).To(BeEquivalentTo(mib - purgeSpace))
+	}
+}
+
+func TestAReplicaRestartsAfterItHasUsedUpItsReserve(t *testing.T) {
+	mysqltest.Extended(t)
+	mysqltest.Root(t)
+	if os.Getenv(namespaceVariable) == "" {
+		rerunInMountNamespace(t)
+		return
+	}
+	g, s := NewWithT(t), mysqltest.New(t, "replica", mysqltest.Options{})
+	options, err := os.ReadFile(s.Cnf)
+	g.Expect(err).NotTo(HaveOccurred())
+	g.Expect(syscall.Mount("tmpfs", s.Dir, "tmpfs", 0, "size=400m")).To(Succeed())
+	t.Cleanup(func() { _ = syscall.Unmount(s.Dir, syscall.MNT_DETACH) })
+	g.Expect(os.WriteFile(s.Cnf, options, 0o600)).To(Succeed())
+	s.FromTemplate(t)
+	v := &Volume{Root: s.Dir, Requested: func() uint64 { return 0 }}
+	guard := &Guard{Volumes: []*Volume{v}, Lock: &Lock{}}
+	s.Run(t)
+	g.Expect(guard.check(v, ReadOnly, 0)).To(Succeed())
+	backlog, err := os.Create(filepath.Join(s.Dir, "backlog"))
+	g.Expect(err).NotTo(HaveOccurred())
+	defer backlog.Close()
+
+	for range 3 {
+		for range 2 { // before and after the release
+			g.Eventually(func() error { _, err := backlog.Write(make([]byte, mib)); return err }, "1m", "1us").Should(MatchError(syscall.ENOSPC))
+			g.Expect(guard.check(v, ReadOnly, 0)).To(Succeed())
+		}
+		s.Supervisor.Kill()
+		g.Expect(s.Supervisor.Stop(t.Context())).To(Succeed())
+		g.Expect(guard.check(v, Stopped, 0)).To(Succeed())
+		guard.BeforeStart()
+		s.Run(t)
+		guard.AfterStart()
+		held, _ := readReserve(s.Dir)
+		g.Expect(held).To(BeNumerically(">", purgeSpace/4), "the bytes that are kept for the next start or purge")
 	}
 }

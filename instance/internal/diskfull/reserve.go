@@ -29,7 +29,7 @@ const (
 const exhaustedBelow = 1 << 20
 
 // purgeSpace is the part of the reserve that a release keeps. PURGE BINARY LOGS writes two index files before it deletes
-// a log, and a replica's backlog can use up all that was released.
+// a log, a start creates a few small files, and a replica's backlog can use up all that was released.
 const purgeSpace = 256 << 10
 
 // space is the state of a volume, in bytes.
@@ -79,14 +79,28 @@ func (s space) released() bool { return s.held < 2*purgeSpace }
 
 // WithPurgeSpace runs a purge of binary logs with the space that a released reserve has kept for it.
 func WithPurgeSpace(root string, purge func() error) error {
+	if lend(root) {
+		defer reclaim(root)
+	}
+	return purge()
+}
+
+// lend frees the part that a released reserve has kept, and reports whether the reserve is released. The caller may
+// succeed without this space, and the Guard reports a volume that fails.
+func lend(root string) bool {
 	var s space
 	if s.held, s.owed = readReserve(root); s.owed == 0 || !s.released() {
-		return purge()
+		return false
 	}
-	// The purge may succeed without this space, and the Guard reports a volume that fails.
 	_ = release(root, s, 0)
-	defer func() { _ = allocate(root, purgeSpace) }()
-	return purge()
+	return true
+}
+
+// reclaim undoes lend, as far as the volume has space.
+func reclaim(root string) {
+	if s, err := measure(root, 0); err == nil && s.owed > 0 && s.held < purgeSpace && s.available > 0 {
+		_ = allocate(root, min(purgeSpace, s.held+s.available))
+	}
 }
 
 func release(root string, s space, keep int64) error {

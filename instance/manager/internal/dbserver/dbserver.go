@@ -51,7 +51,7 @@ type Subsystem struct {
 func New(o Options) *Subsystem {
 	s := &Subsystem{Options: o}
 	s.Supervisor = mysqld.NewSupervisor(mysqld.SupervisorOptions{
-		Dialect: o.Dialect, Reaper: o.Reaper, Prepare: o.Callbacks.PrepareStart, Ready: o.Callbacks.AwaitLogin, Log: o.Log.WithName("mysqld"),
+		Dialect: o.Dialect, Reaper: o.Reaper, Prepare: s.prepareStart, Ready: s.awaitLogin, Log: o.Log.WithName("mysqld"),
 	})
 	s.Process = agent.NewInstance(s.Supervisor, o.WakeAll)
 	s.SQL = mysql.Open(mysql.Options{

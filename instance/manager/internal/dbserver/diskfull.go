@@ -1,6 +1,7 @@
 package dbserver
 
 import (
+	"context"
 	"database/sql"
 	"slices"
 
@@ -8,6 +9,7 @@ import (
 	"cnmsql.co/operator/instance/internal/diskfull"
 	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/mysqld"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -29,6 +31,21 @@ func (s *Subsystem) newGuard() *diskfull.Guard {
 		add(s.Paths.Binlog, volume.RequestedLogSpace)
 	}
 	return g
+}
+
+// prepareStart returns the server's command, and frees the disk space that its start needs.
+func (s *Subsystem) prepareStart(ctx context.Context) (mysqld.Command, error) {
+	s.guard.BeforeStart()
+	return s.Callbacks.PrepareStart(ctx)
+}
+
+// awaitLogin waits for the server, and takes that space back before the server gets a role.
+func (s *Subsystem) awaitLogin(ctx context.Context) error {
+	err := s.Callbacks.AwaitLogin(ctx)
+	if err == nil {
+		s.guard.AfterStart()
+	}
+	return err
 }
 
 func requestedDataSize(c *api.Cluster) uint64 {
