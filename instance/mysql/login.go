@@ -58,6 +58,8 @@ type connector struct {
 	present func() (string, error)
 	others  func() []string
 	login   *login
+	// connected may be nil.
+	connected func()
 }
 
 // Connect implements driver.Connector.
@@ -65,7 +67,11 @@ func (c connector) Connect(ctx context.Context) (driver.Conn, error) {
 	with := func(password string) (driver.Conn, error) {
 		config := c.config
 		config.Password = password
-		return config.Connect(ctx)
+		conn, err := config.Connect(ctx)
+		if err == nil && c.connected != nil {
+			c.connected()
+		}
+		return conn, err
 	}
 	conn, err := connect(c.present, with, c.login)
 	if sqlconn.Errno(err) != errno.AccessDenied || c.others == nil {

@@ -26,7 +26,7 @@ var scrapeSession = map[string]string{"lock_wait_timeout": "1"}
 func openScrapes(o Options, l *login) *sql.DB {
 	c := o.config(scrapeSession)
 	c.Database = scrapeDatabase
-	db := sql.OpenDB(connector{config: c, present: o.password, others: o.OtherPasswords, login: l})
+	db := sql.OpenDB(connector{config: c, present: o.password, others: o.OtherPasswords, login: l, connected: o.connected})
 	db.SetMaxOpenConns(1)
 	return db
 }

@@ -74,6 +74,8 @@ type Options struct {
 
 	// logged is for the account whose writes replicate. It may not set the variables of flavor.SessionsSQL.
 	logged bool
+	// connected is called after each new connection. It may be nil.
+	connected func()
 }
 
 // Server is one mysqld, reached through its socket. It is safe for concurrent use, whether or not mysqld is running.
@@ -117,6 +119,8 @@ func Open(o Options) *Server {
 		o.Timeout = DefaultTimeout
 	}
 	d, l := o.Dialect.OrDefault(), &login{}
+	reserved := &reservedConnection{timeout: o.Timeout}
+	o.connected = reserved.checkSoon
 	accounts := open(o, false, l, accountSession)
 	accounts.SetMaxOpenConns(1)
 	s := &Server{
@@ -124,6 +128,7 @@ func Open(o Options) *Server {
 		o: o, db: open(o, false, l, nil), reader: open(o, true, l, nil), scrapes: openScrapes(o, l),
 		heartbeat: heartbeat{d: d, db: openWriter(o, l), sessions: map[uint64]bool{}, turn: semaphore.NewWeighted(1)},
 	}
+	reserved.pools = []sparePool{{s.accounts, 0}, {s.db, 1}, {s.reader, 1}, {s.scrapes, 0}}
 	s.sessions = &processlist.List{DB: s.reader, SQL: d.Sessions, Timeout: o.Timeout, User: o.User, KeepUsers: o.KeepUsers, Writes: s.heartbeat.writes}
 	s.ordered.sessions = s.sessions
 	s.facts = &facts.Reader{Dialect: d, DB: s.reader, KeepUsers: o.KeepUsers, BinlogDir: o.BinlogDir}
@@ -145,7 +150,7 @@ func (s *Server) Close() {
 func open(o Options, several bool, l *login, session map[string]string) *sql.DB {
 	c := o.config(session)
 	c.MultiStatements = several
-	db := sql.OpenDB(connector{config: c, present: o.password, others: o.OtherPasswords, login: l})
+	db := sql.OpenDB(connector{config: c, present: o.password, others: o.OtherPasswords, login: l, connected: o.connected})
 	db.SetMaxOpenConns(8)
 	db.SetMaxIdleConns(idleConnections)
 	return db

@@ -51,3 +51,37 @@ func TestTheReservedConnectionIsLeftToAdministrators(t *testing.T) {
 		})
 	}
 }
+
+func TestALostConnectionIsNotReplacedByTheReservedOne(t *testing.T) {
+	t.Parallel()
+	g := gomega.NewWithT(t)
+	s := mysqltest.Start(t, "full", mysqltest.Options{Parameters: map[string]string{"max_connections": "20"}})
+	must(t, s.SQL.OpenWrites(t.Context()))
+	s.Exec(t, "CREATE USER client@'%' IDENTIFIED BY 'x'")
+	clients, admin := s.Client(t, "client", "x"), s.DB(t)
+	admin.SetMaxIdleConns(0)
+	scrape := func() error { return s.SQL.Ask(t.Context(), "SELECT 1", func([]string, []sql.RawBytes) {}) }
+	s.Exec(t, "KILL "+s.Query(t, "SELECT ID FROM information_schema.processlist WHERE USER = 'cnmsql_control' AND DB = 'information_schema'"))
+
+	calls := map[string]func() error{"scrape": scrape}
+	if mysqltest.IsMySQL(t) {
+		// Its connection is opened only now, as after a promotion.
+		calls["heartbeat"] = func() error { return s.SQL.Stamp(t.Context(), 1) }
+	}
+	for name, call := range calls {
+		g.Eventually(func() uint16 {
+			_, err := clients.Conn(t.Context())
+			return sqlconn.Errno(err)
+		}, waitTimeout, "1ms").Should(gomega.Equal(errno.TooManyConnections))
+		g.Eventually(call, waitTimeout).Should(gomega.Succeed(), name)
+		g.Eventually(admin.PingContext, "10s").WithContext(t.Context()).Should(gomega.Succeed(), "root's login after the "+name)
+	}
+
+	// The manager works on while root stays logged in.
+	admin.SetMaxIdleConns(1)
+	g.Eventually(admin.PingContext, "10s").WithContext(t.Context()).Should(gomega.Succeed())
+	read(t, s)
+	for _, call := range calls {
+		must(t, call())
+	}
+}
