@@ -21,6 +21,7 @@ import (
 	"cnmsql.co/operator/controllers/internal/cpuarch"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/pod/limitrange"
 )
 
 // Container is the name of the container that runs the task.
@@ -142,6 +143,15 @@ func task(j protocol.Job) string {
 }
 
 func needsServer(j protocol.Job) bool { return j.Backup != nil || j.Verify != nil || restores(j) }
+
+// memoryNeed returns what a Job asks for instead of a LimitRange's default. One with a server uses about 450 MiB, and
+// more for large rows. The others hold only the store's manifests.
+func memoryNeed(j protocol.Job) limitrange.Memory {
+	if needsServer(j) {
+		return limitrange.Memory{Request: 512 << 20, Limit: 1 << 30}
+	}
+	return limitrange.Memory{Request: 128 << 20, Limit: 256 << 20}
+}
 
 // builder has a Spec with its optional parts filled in.
 type builder struct {

@@ -69,6 +69,7 @@ func (r *Runner) Start(ctx context.Context, s Spec) error {
 	if s.Template == nil || s.Template.Resources == nil {
 		limitrange.FitCPU(ctx, r.Live, s.Owner.GetNamespace(), b.template.Resources.Requests)
 	}
+	limitrange.FitMemory(ctx, r.Live, s.Owner.GetNamespace(), b.template.Resources, memoryNeed(s.Job))
 	job := b.job()
 	if err := r.matchSource(ctx, s, &job.Spec.Template); err != nil {
 		return err

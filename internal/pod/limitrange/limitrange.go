@@ -1,4 +1,4 @@
-// Package limitrange fits default requests to the LimitRanges of a namespace.
+// Package limitrange fits default resources to the LimitRanges of a namespace.
 package limitrange
 
 import (
