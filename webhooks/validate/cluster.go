@@ -75,6 +75,8 @@ var hazards = []func(*api.Cluster) field.ErrorList{
 	defaultBinlogClass,
 	ambiguousImport,
 	implicitGlobalGrants,
+	threadPool,
+	unclonedEngine,
 }
 
 // Create returns why a new Cluster is refused.

@@ -34,6 +34,11 @@ func TestHazardIsRefusedOnlyWhenItIsIntroduced(t *testing.T) {
 		tuned + `backup: {volumeStore: {claimName: b}}`:                                        "continuousArchiving: {enabled: false}",
 		tuned + `backup: {volumeStore: {claimName: b}, continuousArchiving: {enabled: false}}`: "",
 
+		`mysql: {parameters: {thread_handling: pool-of-threads}}`:                            "looks hung",
+		`flavor: mariadb, mysql: {additionalConfigFiles: {a.cnf: "thread-handling = POOL"}}`: "additionalConfigFiles[a.cnf]",
+		`mysql: {parameters: {thread_handling: one-thread-per-connection}}`:                  "",
+		`mysql: {plugins: [auth_socket, ha_rocksdb.so]}`:                                     "lack the rows",
+
 		source + `bootstrap: {initdb: {import: {source: old}}}`:               "spec.bootstrap.initdb.import.source",
 		source + `bootstrap: {initdb: {import: {source: old, backupID: b1}}}`: "",
 	} {

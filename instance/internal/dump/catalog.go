@@ -57,7 +57,7 @@ func (c catalog) equal(other catalog) bool {
 
 // refuseUnsupported names the tables that cannot be copied exactly.
 func (c catalog) refuseUnsupported() error {
-	var engines, versioned []string
+	var engines, versioned, compressed []string
 	for _, t := range c.tables {
 		switch {
 		case t.Kind == schema.KindSequence:
@@ -65,6 +65,8 @@ func (c catalog) refuseUnsupported() error {
 			versioned = append(versioned, t.String())
 		case !t.Transactional():
 			engines = append(engines, t.String())
+		case schema.CompressionDictionary.Matches(t.Create):
+			compressed = append(compressed, t.String())
 		}
 	}
 	var problems []error
@@ -74,6 +76,10 @@ func (c catalog) refuseUnsupported() error {
 	if len(versioned) > 0 {
 		problems = append(problems, fmt.Errorf("a dump cannot copy system-versioned tables; seed from a backup, "+
 			"or run ALTER TABLE ... DROP SYSTEM VERSIONING, which deletes the history, on %s", someOf(versioned)))
+	}
+	if len(compressed) > 0 {
+		problems = append(problems, fmt.Errorf("a dump cannot copy compression dictionaries; "+
+			"run ALTER TABLE ... MODIFY without WITH COMPRESSION_DICTIONARY on %s", someOf(compressed)))
 	}
 	if len(problems) == 0 {
 		return nil

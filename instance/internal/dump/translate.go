@@ -139,6 +139,9 @@ func (t *translator) table(table *StoredTable) {
 	if table.Inexact != "" {
 		t.add(user, "it "+table.Inexact, "change it, or leave its database out")
 	}
+	if schema.CompressionDictionary.Matches(string(table.Create)) {
+		t.add(user, "a dump lacks its compression dictionary", "run ALTER TABLE ... MODIFY without WITH COMPRESSION_DICTIONARY")
+	}
 	t.checkEscapes(user, table.Create)
 	table.Create, table.Columns = t.definition(user, table.Create, sqltoken.Mode{}), slices.Clone(table.Columns)
 	for i := range table.Columns {

@@ -2,11 +2,13 @@ package dump
 
 import (
 	"bufio"
+	"errors"
 	"strings"
 	"testing"
 
 	. "github.com/onsi/gomega"
 
+	"cnmsql.co/operator/instance/internal/dump/schema"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -16,6 +18,16 @@ func olderMariaDB() abilities {
 		collations:   map[string]bool{"utf8mb4_nopad_bin": true, "utf8mb3_bin": true},
 		losesEscapes: true,
 		accepts:      func(q string) bool { return strings.Contains(q, "'ANSI_QUOTES'") || strings.Contains(q, "/*!5") },
+	}
+}
+
+// withDictionary is how Percona Server shows a column with a compression dictionary.
+const withDictionary = "(c text /*!50633 COLUMN_FORMAT COMPRESSED WITH COMPRESSION_DICTIONARY `d` */)"
+
+func TestACopyRefusesACompressionDictionary(t *testing.T) {
+	table := &schema.Table{Name: schema.Name{Schema: "a", Name: "t"}, Kind: schema.KindTable, Engine: "InnoDB", Create: withDictionary}
+	if err := (catalog{tables: []*schema.Table{table}}).refuseUnsupported(); !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "`a`.`t`") {
+		t.Errorf("got %v, want a refusal that names the table", err)
 	}
 }
 
@@ -32,7 +44,9 @@ func TestDefinitionsAreTranslatedOnlyWhereThatIsExact(t *testing.T) {
 		"(c text COLLATE utf8mb4_0900_ai_ci)":                          refused,
 		`(c text DEFAULT (_utf8mb4'C:\\temp'))`:                        refused,
 		`(c text DEFAULT (_utf8mb4'C:') COMMENT '\\')`:                 `(c text DEFAULT (_utf8mb4'C:') COMMENT '\\')`,
-		"(CHECK (c > 0) /*!80016 NOT ENFORCED */)":                     refused,
+		"(c text COMMENT 'WITH COMPRESSION_DICTIONARY `d`')":           "(c text COMMENT 'WITH COMPRESSION_DICTIONARY `d`')",
+		withDictionary: refused,
+		"(CHECK (c > 0) /*!80016 NOT ENFORCED */)": refused,
 	} {
 		got, err := translate(Contents{Tables: []StoredTable{{Create: []byte(create)}}}, olderMariaDB())
 		if want == refused && protocol.CauseOf(err) != protocol.CauseImportFailed || want != refused && (err != nil || string(got.Tables[0].Create) != want) {

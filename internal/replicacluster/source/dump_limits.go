@@ -14,12 +14,14 @@ import (
 // dumpLimits names what a dump cannot copy as it is.
 type dumpLimits struct {
 	versionedTables, secondPasswords, expiringPasswords, orphanedGrants []string
+	// dictionaryColumns use a compression dictionary of Percona Server.
+	dictionaryColumns []string
 }
 
 func (s *session) dumpLimits(ctx context.Context) (l dumpLimits, err error) {
 	read := func(query string) []string {
 		names, failure := s.column(ctx, query+" ORDER BY 1")
-		if failure != nil && !denied(failure) && !sqlconn.HasErrno(failure, errno.NoSuchTable, errno.UnknownColumn) {
+		if failure != nil && !denied(failure) && !sqlconn.HasErrno(failure, errno.NoSuchTable, errno.UnknownTable, errno.UnknownColumn) {
 			err = fmt.Errorf("looking for what a dump cannot copy: %w", failure)
 		}
 		return names
@@ -31,6 +33,8 @@ func (s *session) dumpLimits(ctx context.Context) (l dumpLimits, err error) {
 	} else {
 		l.secondPasswords = read(accounts + "user WHERE JSON_CONTAINS_PATH(User_attributes, 'one', '$.additional_password')")
 		l.expiringPasswords = read(accounts + "user WHERE password_lifetime > 0")
+		// Only Percona Server 8 has this view. If the account may not read it, the copy refuses the definitions.
+		l.dictionaryColumns = read("SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME, '.', COLUMN_NAME) FROM information_schema.COMPRESSION_DICTIONARY_TABLES")
 	}
 	tables := map[string]bool{}
 	for _, name := range read("SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES") {
@@ -53,6 +57,10 @@ func (l dumpLimits) problems(want Requirements) (list problems) {
 		}
 		list = one(api.ReasonSourceEngines, "A dump cannot copy these system-versioned tables: %s. Save their history in other tables, "+
 			"and run ALTER TABLE ... DROP SYSTEM VERSIONING on the source.%s", shortlist.First(maxTables, l.versionedTables), otherwise)
+	}
+	if len(l.dictionaryColumns) > 0 {
+		list = append(list, problem(api.ReasonSourceEngines, "A dump cannot copy the compression dictionaries of these columns: %s. "+
+			"Run ALTER TABLE ... MODIFY on the source, without WITH COMPRESSION_DICTIONARY.", shortlist.First(maxTables, l.dictionaryColumns)))
 	}
 	return slices.Concat(list,
 		warnOf(l.secondPasswords, "The retained second passwords of these accounts are not copied: %s. Move their clients to the current password first."),

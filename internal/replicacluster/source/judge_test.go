@@ -94,6 +94,8 @@ func TestEachProblemHasItsReasonAndRemedy(t *testing.T) {
 		{"no expiry", set("binlog_expire_logs_seconds", "0"), "", ""},
 		{"table name case", set("lower_case_table_names", "2"), api.ReasonSourceSettings, `lower_case_table_names "1"`},
 		{"MyISAM", func(s *scene) { s.otherEngines = []string{"`a`.`b`"} }, api.ReasonSourceEngines, "ALTER TABLE `a`.`b` ENGINE=InnoDB;"},
+		{"a compression dictionary", func(s *scene) { s.limits.dictionaryColumns = []string{"a.b.c"} }, api.ReasonSourceEngines, "a.b.c"},
+		{"a clone of a compression dictionary", func(s *scene) { s.clone(); s.limits.dictionaryColumns = []string{"a.b.c"} }, "", ""},
 		{"an instance's server_id", set("server_id", "103"), api.ReasonSourceServerID, "serverIDBase 200"},
 		{"the next server_id", set("server_id", "104"), "", ""},
 		{"a Cluster with the same base", func(s *scene) {

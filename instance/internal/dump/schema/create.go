@@ -24,6 +24,10 @@ var changedDefinition = []string{errno.Text(errno.BlobDefault), errno.Text(errno
 // TablespaceOption matches the tablespace of a table or a partition, and captures its name.
 var TablespaceOption = sqltoken.MustCompile(`(?m)^(?:\) /\*!50100|[ (]\(?(?:SUB)?PARTITION .*?) TABLESPACE (?:= )?(` + sqltoken.AnyName + `)`)
 
+// CompressionDictionary matches a column that uses a compression dictionary of Percona Server. A dictionary belongs to the
+// server and to no database, so a dump lacks it.
+var CompressionDictionary = sqltoken.MustCompile(` WITH COMPRESSION_DICTIONARY `)
+
 // CreateTable creates a table or a sequence in a database, and its general tablespace if that is missing.
 func CreateTable(ctx context.Context, s *session.Conn, database, create string) error {
 	err := s.Exec(ctx, "USE "+flavor.Identifier(database), create)
