@@ -61,25 +61,27 @@ func (r restored) command(line string) mysqld.Command {
 	return c
 }
 
-// run runs a pipeline, and returns the file with its output.
-func (r restored) run(line string, in *os.File) *os.File {
+// run runs commands that are joined by &&. Each may end with a redirection.
+func (r restored) run(line string) {
 	r.t.Helper()
-	for stage := range strings.SplitSeq(line, "|") {
-		out, err := os.CreateTemp(r.t.TempDir(), "")
-		check(r.t, err)
-		r.t.Cleanup(func() { _ = out.Close() })
+	for stage := range strings.SplitSeq(strings.TrimSuffix(line, " &&"), " && ") {
+		stage, input, reads := strings.Cut(stage, " < ")
+		stage, output, writes := strings.Cut(stage, " > ")
 		c := r.command(stage)
-		c.Stdin, c.Stdout = in, out
+		var err error
+		if reads {
+			c.Stdin, err = os.Open(filepath.Join(r.dir, input))
+		} else if writes {
+			c.Stdout, err = os.Create(filepath.Join(r.dir, output))
+		}
+		check(r.t, err)
+		r.t.Cleanup(func() { _, _ = c.Stdin.Close(), c.Stdout.Close() })
 		p, err := mysqltest.Reaper().Start(c)
 		check(r.t, err)
 		if exit, err := p.Wait(r.t.Context()); err != nil || exit.Code != 0 {
 			r.t.Fatalf("%s: %v %v", stage, exit, err)
 		}
-		_, err = out.Seek(0, 0)
-		check(r.t, err)
-		in = out
 	}
-	return in
 }
 
 // follow runs the instructions of a data directory.
@@ -94,7 +96,7 @@ func (r restored) follow() *sql.DB {
 	r.t.Cleanup(func() { _ = db.Close() })
 	NewWithT(r.t).Eventually(db.Ping, 2*time.Minute, 100*time.Millisecond).Should(Succeed())
 	for _, line := range r.commands[1:] {
-		r.run(line, nil)
+		r.run(line)
 	}
 	return db
 }
@@ -128,12 +130,11 @@ func TestALocalRestoreRunsOnAPlainServerAsItsInstructionsSay(t *testing.T) {
 	_, err = db.ExecContext(t.Context(), "DROP DATABASE app")
 	check(t, err)
 	logical := restoreLocally(t, local.Request{Store: q.Store, Cluster: "shop", BackupID: "dump"})
+	for _, name := range []string{"my.cnf", "data"} { // the connection options and the socket
+		check(t, os.Symlink(filepath.Join(physical.dir, name), filepath.Join(logical.dir, name)))
+	}
 	for _, line := range logical.commands {
-		client, name, _ := strings.Cut(line, " < ")
-		script, err := os.Open(filepath.Join(logical.dir, name))
-		check(t, err)
-		physical.run(strings.Replace(client, " ", " --defaults-file=my.cnf ", 1), script)
-		check(t, script.Close())
+		logical.run(strings.Replace(line, " ", " --defaults-file=my.cnf ", 1))
 	}
 	requireDump(t, db, want)
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"cnmsql.co/operator/instance/flavor"
@@ -34,6 +35,7 @@ func (o *output) writeLogical(ctx context.Context, request protocol.Recovery) (R
 	dialect, _ := flavor.DialectOf(flavor.Flavor(m.Server.Flavor))
 	commands := "Create the accounts that its views and stored programs name as definers. Then load the files in this order,\n" +
 		"with your server's connection options:\n"
+	var loads []string
 	for _, name := range []format.LogicalFile{format.SchemaScript, format.RowScript, format.ObjectScript} {
 		err := o.fill(string(name), func(f *os.File) error {
 			return logical.Copy(ctx, repo, m, name, writeFunc(func(p []byte) (int, error) {
@@ -44,8 +46,9 @@ func (o *output) writeLogical(ctx context.Context, request protocol.Recovery) (R
 		if err != nil {
 			return Result{}, fmt.Errorf("writing %s of backup %s: %w", name, m.ID, err)
 		}
-		commands += fmt.Sprintf("\n    %s --comments --max-allowed-packet=1G < %s", dialect.OrDefault().Programs.Client, name)
+		loads = append(loads, fmt.Sprintf("\n    %s --comments --max-allowed-packet=1G < %s", dialect.OrDefault().Programs.Client, name))
 	}
+	commands += strings.Join(loads, " &&")
 	var warnings string
 	for _, warning := range contents.Warnings {
 		warnings += "\n- " + warning

@@ -119,7 +119,11 @@ func instructions(plan *protocol.PlanAnswer, base format.Manifest, d *flavor.Dia
 	}
 	var replay string
 	if plan.Transactions > 0 {
-		replay = fmt.Sprintf("Once it accepts connections, apply the binary logs, once. They end at %s.\n\n    %s --no-defaults binlog/binlog.* | %s --binary-mode",
+		// A pipe would succeed without the reader, which the official mysql image lacks.
+		replay = fmt.Sprintf("Once it accepts connections, apply the binary logs, once. They end at %[1]s.\n"+
+			"Until this command has succeeded, the data is not that of your target. If %[2]s is missing,\n"+
+			"write replay.sql on a machine that has it.\n\n"+
+			"    %[2]s --no-defaults binlog/binlog.* > replay.sql && %[3]s --binary-mode < replay.sql",
 			plan.EndTime.UTC().Format(time.RFC3339Nano), reader, client)
 	}
 	var incomplete string
