@@ -90,6 +90,8 @@ type ReplicaColumns struct {
 type SessionsSQL struct {
 	// ID returns the session's id. IDAndServer adds the server_id.
 	ID, IDAndServer string
+	// Connected returns a name and the number of connections, and MaxConnections their limit.
+	Connected, MaxConnections string
 	// List is the process list.
 	List string
 	Kill func(id uint64) string

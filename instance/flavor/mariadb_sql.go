@@ -136,6 +136,9 @@ func mariadbChangeSource(to Source, _ bool) string {
 }
 
 var mariadbSessions = SessionsSQL{
+	Connected:      mysqlSessions.Connected,
+	MaxConnections: mysqlSessions.MaxConnections,
+
 	ID:          mysqlSessions.ID,
 	IDAndServer: mysqlSessions.IDAndServer,
 	List:        mysqlSessions.List,

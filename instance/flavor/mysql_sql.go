@@ -159,6 +159,9 @@ func mysqlChangeSource(to Source, reposition bool) string {
 }
 
 var mysqlSessions = SessionsSQL{
+	Connected:      "SHOW GLOBAL STATUS LIKE 'Threads_connected'",
+	MaxConnections: "SELECT @@global.max_connections",
+
 	ID:          "SELECT CONNECTION_ID()",
 	IDAndServer: "SELECT CONNECTION_ID(), @@global.server_id",
 	List:        "SHOW PROCESSLIST",

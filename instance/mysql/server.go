@@ -119,7 +119,7 @@ func Open(o Options) *Server {
 		o.Timeout = DefaultTimeout
 	}
 	d, l := o.Dialect.OrDefault(), &login{}
-	reserved := &reservedConnection{timeout: o.Timeout}
+	reserved := &reservedConnection{d: d, timeout: o.Timeout}
 	o.connected = reserved.checkSoon
 	accounts := open(o, false, l, accountSession)
 	accounts.SetMaxOpenConns(1)

@@ -6,6 +6,8 @@ import (
 	"database/sql/driver"
 	"sync/atomic"
 	"time"
+
+	"cnmsql.co/operator/instance/flavor"
 )
 
 // idleConnections are kept open for the next call.
@@ -53,6 +55,7 @@ const settleTime = time.Second
 // connection of the manager has taken it, a spare one is closed instead. Without a spare, the manager keeps it: it must
 // stay able to read, to write heartbeats and to step down.
 type reservedConnection struct {
+	d *flavor.Dialect
 	// pools are in the order in which they give up a connection.
 	pools   []sparePool
 	timeout time.Duration
@@ -102,10 +105,10 @@ func (r *reservedConnection) closeIfTaken(db *sql.DB) {
 	}
 	defer conn.Close()
 	var connected, limit int
-	if conn.QueryRowContext(ctx, "SHOW GLOBAL STATUS LIKE 'Threads_connected'").Scan(new(string), &connected) != nil {
+	if conn.QueryRowContext(ctx, r.d.Sessions.Connected).Scan(new(string), &connected) != nil {
 		return
 	}
-	if conn.QueryRowContext(ctx, "SELECT @@global.max_connections").Scan(&limit) == nil && connected > limit {
+	if conn.QueryRowContext(ctx, r.d.Sessions.MaxConnections).Scan(&limit) == nil && connected > limit {
 		_ = conn.Raw(func(any) error { return driver.ErrBadConn }) // the pool then closes it
 	}
 }
