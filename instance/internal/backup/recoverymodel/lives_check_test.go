@@ -155,7 +155,7 @@ func (s *lives) checkTargets(l *life, q protocol.Recovery) {
 		s.expectFrom(q, b.state, true)
 	}
 	q.Target = protocol.Target{Kind: protocol.TargetLatest}
-	s.expectFrom(q, l.primary.state, len(l.stored) > 0)
+	s.expectFrom(q, l.primary.state, l.endIsStored())
 	if q.ArchiveID == "" {
 		return
 	}
@@ -200,7 +200,7 @@ func (s *lives) checkName() {
 	successor.Successor = &protocol.Successor{Namespace: l.info.Namespace, CreatedAt: time.Now()}
 	if !slices.ContainsFunc(s.all, func(other *life) bool { return !other.isEmpty() && !slices.Contains(l.history(), other) }) {
 		s.checkTargets(l, q)
-		s.expectFrom(successor, l.primary.state, len(l.stored) > 0)
+		s.expectFrom(successor, l.primary.state, l.endIsStored())
 		return
 	}
 	for _, q := range []protocol.Recovery{q, successor} {

@@ -68,6 +68,14 @@ func (l *life) inherits(earlier *life, s *state) bool {
 	return l != nil
 }
 
+// endIsStored reports whether a backup and unbroken binary logs lead to the life's last commit.
+func (l *life) endIsStored() bool {
+	if len(l.stored) > 0 || l.from == nil {
+		return len(l.stored) > 0
+	}
+	return !l.adopted || l.start == l.from.primary.state && l.from.endIsStored()
+}
+
 func (l *life) isEmpty() bool { return len(l.stored)+len(l.commits) == 0 }
 
 // write commits a row, and lets the archiver store it.

@@ -249,8 +249,7 @@ func (a Archive) checkNotReused(ctx context.Context, descendants []Archive, t pr
 		if t.GTIDs.IsEmpty() || d.Content.Info.Adopted == "" {
 			continue
 		}
-		reader := &planReader{r: d.Repository, inspector: d.Inspector(), headers: map[string][]format.Chunk{}}
-		switch reused, err := d.Content.Reuses(reader.bind(ctx), t, a.Content); {
+		switch reused, err := d.Content.Reuses(d.reader(ctx), t, a.Content); {
 		case err != nil:
 			return err
 		case reused:
