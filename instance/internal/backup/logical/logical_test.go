@@ -135,6 +135,30 @@ func TestARequestSelectsOneArchiveAndARecoveryNone(t *testing.T) {
 	a.Expect(a.repo.Catalog(t.Context())).To(HaveField("Bases", BeEmpty()))
 }
 
+func TestAdoptedVolumesBringTheirLogicalBackups(t *testing.T) {
+	open := func(dir, id, adopted string) archive {
+		a := archive{WithT: NewWithT(t), t: t}
+		var err error
+		a.repo, err = repository.Open(protocol.Destination{Store: protocol.Store{Directory: dir}, Cluster: "shop", Namespace: "ns", ArchiveID: id, Adopted: adopted})
+		a.Expect(err).NotTo(HaveOccurred())
+		a.Expect(a.repo.Init(t.Context())).To(Succeed())
+		return a
+	}
+	dir := t.TempDir()
+	a := open(dir, "one", "")
+	a.add("first", time.Now())
+	archiveOf := func(id string) string {
+		repo, err := repository.ResolveLogical(t.Context(), protocol.Recovery{Store: protocol.Store{Directory: dir}, Cluster: "shop", ArchiveID: id})
+		a.Expect(err).NotTo(HaveOccurred())
+		return repo.ID()
+	}
+	open(dir, "two", "") // Its Pod has not seen the adoption yet.
+	adopter := open(dir, "two", "one")
+	a.Expect([]string{archiveOf(""), archiveOf("two")}).To(Equal([]string{"one", "one"}))
+	adopter.add("second", time.Now())
+	a.Expect([]string{archiveOf(""), archiveOf("two"), archiveOf("one")}).To(Equal([]string{"two", "two", "one"}))
+}
+
 func TestRetentionKeepsTheLastUsableBackupAndRemovesOrphans(t *testing.T) {
 	a, now := newArchive(t, t.TempDir(), "one"), time.Now().UTC()
 	prune := func(after time.Duration, active ...string) time.Time {

@@ -56,6 +56,13 @@ func (s *lives) checkLife(l *life) {
 		s.violate(disagreement, "backup list --store of %s has %v, want %v", l.info.ID, backups, want)
 	}
 	s.checkWindows(l, d, "backup list --store", windows)
+	verified, holder := must(must(search.Open(s.ctx, d)).WithNewestBase(s.ctx)), l.cluster
+	if b := l.adoptedBackup(); b != nil && len(l.stored) == 0 {
+		holder = b.cluster
+	}
+	if verified.ID() != holder.info.ID {
+		s.violate(disagreement, "%s verifies archive %s, want %s", l.info.ID, verified.ID(), holder.info.ID)
+	}
 	s.checkStatus(l, d)
 }
 

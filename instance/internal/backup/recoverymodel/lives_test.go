@@ -268,3 +268,27 @@ func TestAllReadersAgreeOnTheLivesOfAName(t *testing.T) {
 		})
 	}
 }
+
+// Velero restores copies of the volumes, while their Cluster may run on or hibernate.
+func TestRetentionSparesTheOriginalOfCopiedVolumes(t *testing.T) {
+	host := newHost(t)
+	for namespace, originalRuns := range map[string]bool{"shop": true, "staging": false} {
+		withArchive(t, host, func(w *world, c *cluster) {
+			original := &life{cluster: c}
+			s := &lives{world: w, now: original}
+			c.info.Namespace = namespace // The adopter takes it over, and the stored archive.json keeps its own.
+			copied := s.adopt(false)
+			copied.takeBackup()
+			if originalRuns {
+				original.takeBackup()
+			}
+			for range 3 {
+				time.Sleep(retention)
+				must(copied.open(w.bucket, w.key).Prune(w.ctx, protocol.PruneJob{Retention: retention}, time.Now()))
+			}
+			if left := must(original.open(w.bucket, w.key).Catalog(w.ctx)); len(left.Bases) == 0 {
+				t.Errorf("a copy in namespace %s has deleted the backups of the original", namespace)
+			}
+		})
+	}
+}

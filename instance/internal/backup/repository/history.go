@@ -118,6 +118,22 @@ func (a Archive) replaced(ctx context.Context) (all []Archive, err error) {
 	return all, nil
 }
 
+// withAdopted returns the ID of this archive, and then those of the Clusters that had its volumes. It reads only archive.json.
+func (r *Repository) withAdopted(ctx context.Context) ([]string, error) {
+	info, err := get[format.Info](ctx, r, format.InfoKey)
+	if err != nil && !unreadable(err) {
+		return nil, err
+	}
+	ids := []string{r.ID()}
+	r.completed(info).WalkAncestors(func(l format.Link) (format.Info, bool) {
+		if l.Adopted && checkNames(l.ID) == nil {
+			ids = append(ids, l.ID)
+		}
+		return format.Info{}, l.Adopted
+	})
+	return ids, nil
+}
+
 // WithNewestBase returns the archive that has the newest base backup of the Cluster's volumes; this one if none has any.
 func (a Archive) WithNewestBase(ctx context.Context) (Archive, error) {
 	if a.hasBase() {

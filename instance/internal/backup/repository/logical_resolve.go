@@ -56,18 +56,7 @@ func logicalArchives(ctx context.Context, s store.Store, codec *store.Codec, q p
 	if err != nil || q.ArchiveID == "" {
 		return ids, err
 	}
-	r := named(s, codec, q)
-	info, err := get[format.Info](ctx, r, format.InfoKey)
-	if err != nil && !unreadable(err) {
-		return nil, err
-	}
-	r.completed(info).WalkAncestors(func(l format.Link) (format.Info, bool) {
-		if l.Adopted && checkNames(l.ID) == nil {
-			ids = append(ids, l.ID)
-		}
-		return format.Info{}, l.Adopted
-	})
-	return ids, nil
+	return named(s, codec, q).withAdopted(ctx)
 }
 
 // withLogical returns the archives that have the requested logical backup, or any, with a description of each.

@@ -166,8 +166,14 @@ func OpenFollowed(ctx context.Context, s store.Store, codec *store.Codec, f Foll
 	if err != nil {
 		return nil, err
 	}
-	ids = slices.DeleteFunc(ids, func(id string) bool { return id == f.Own })
 	open := func(id string) *Repository { return New(s, codec, format.Info{ID: id, Cluster: f.Cluster}) }
+	own := []string{f.Own}
+	if slices.Contains(ids, f.Own) {
+		if own, err = open(f.Own).withAdopted(ctx); err != nil {
+			return nil, err
+		}
+	}
+	ids = slices.DeleteFunc(ids, func(id string) bool { return slices.Contains(own, id) })
 	if f.Demoted && len(ids) > 1 {
 		var children []string
 		for _, id := range ids {
@@ -175,7 +181,7 @@ func OpenFollowed(ctx context.Context, s store.Store, codec *store.Codec, f Foll
 			if err != nil && !lost(err) {
 				return nil, err
 			}
-			if info.Parent == f.Own {
+			if slices.Contains(own, info.Parent) {
 				children = append(children, id)
 			}
 		}

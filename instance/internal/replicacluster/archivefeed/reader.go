@@ -120,7 +120,8 @@ func (r *Reader) Read(ctx context.Context, q Request) Reply {
 	}
 	if err == nil && reply.Oldest.IsZero() && time.Since(r.tail.LastStored()) > silentAfter {
 		err = refuse(api.ReasonSourceUnreachable,
-			"the source has written nothing to its archive since %s, so it is down or has stopped archiving; all that it archived is applied",
+			"the source has written nothing to its archive since %s, so it is down or has stopped archiving; all that it archived is applied. "+
+				"If the source was deleted and created again, recreate this Cluster with new PVCs",
 			r.tail.LastStored().UTC().Format(time.RFC3339))
 	}
 	reply.Problem = problemOf(err)

@@ -334,8 +334,13 @@ func TestTheSourceIsFoundAmongArchivesOfTheSameName(t *testing.T) {
 		followed repository.Followed
 		want     string
 	}{
-		"never its own":      {others: []format.Info{{ID: "own", Parent: "source"}}, want: "source"},
-		"its seed":           {others: []format.Info{{ID: "sibling", Parent: "source"}}, followed: repository.Followed{Seed: "source"}, want: "source"},
+		"never its own":                     {others: []format.Info{{ID: "own", Parent: "source"}}, want: "source"},
+		"its seed":                          {others: []format.Info{{ID: "sibling", Parent: "source"}}, followed: repository.Followed{Seed: "source"}, want: "source"},
+		"never that of its adopted volumes": {others: []format.Info{{ID: "earlier", Parent: "source"}, {ID: "own", Adopted: "earlier"}}, want: "source"},
+		"a standby of its adopted volumes": {
+			others:   []format.Info{{ID: "earlier"}, {ID: "own", Adopted: "earlier"}, {ID: "child", Parent: "earlier"}},
+			followed: repository.Followed{Demoted: true}, want: "child",
+		},
 		"its former standby": {others: []format.Info{{ID: "child", Parent: "own"}}, followed: repository.Followed{Seed: "source", Demoted: true}, want: "child"},
 	} {
 		t.Run(name, func(t *testing.T) {
