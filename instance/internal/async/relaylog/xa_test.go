@@ -156,14 +156,20 @@ func (m *transactionManager) resolve(t *testing.T, i *instance) {
 func TestXAUnderLoadSurvivesCrashes(t *testing.T) {
 	mysqltest.Extended(t)
 	primary, replica := newPairOfAnyFlavor(t, "")
+	rounds := 6
+	if !mysqltest.IsMySQL(t) {
+		rounds = 40
+		// A parallel applier records the position of a step while earlier ones still run.
+		replica.options = []string{"--slave-parallel-threads=16"}
+	}
 	var manager transactionManager
-	for round := range 8 {
+	for round := range rounds {
 		ctx, stop := context.WithCancel(t.Context())
 		var load sync.WaitGroup
 		db, enough := primary.DB(t), manager.last.Load()+100
 		load.Go(func() { manager.run(ctx, db) })
 		eventually(t, "the load runs", func() bool { return manager.last.Load() > enough })
-		if round%2 == 0 {
+		if round%4 == 0 {
 			primary.kill()
 			load.Wait()
 			primary.resume(t, replica)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -24,10 +25,10 @@ func nameOf(x binlog.XID) name { return name{x.GTRID, x.BQual} }
 // engine is what InnoDB has after crash recovery.
 type engine struct {
 	prepared map[name]bool
-	// applied is gtid_slave_pos, which a replica records after InnoDB has run a step.
-	applied gtid.Set
 	// syncsLog is true if the binary log cannot have lost a step that InnoDB has run.
 	syncsLog bool
+	// lostLog is true if it is known to have lost some, because it ends before gtid_slave_pos.
+	lostLog bool
 }
 
 // Reconcile finishes the XA statements that a crash interrupted. The server must have started, and have admitted no
@@ -46,7 +47,10 @@ func Reconcile(ctx context.Context, server *mysql.Server, logDir string, log log
 	if err != nil {
 		return fmt.Errorf("listing the prepared transactions: %w", err)
 	}
-	steps, err := unfinished(files, e)
+	if e.lostLog {
+		return nil
+	}
+	steps, err := unfinished(files, e.prepared)
 	if err != nil {
 		return fmt.Errorf("reading the binary log: %w", err)
 	}
@@ -64,14 +68,17 @@ func Reconcile(ctx context.Context, server *mysql.Server, logDir string, log log
 
 func readEngine(ctx context.Context, session *sql.Conn) (engine, error) {
 	e := engine{prepared: map[name]bool{}}
-	var applied string
-	err := session.QueryRowContext(ctx, "SELECT @@global.gtid_slave_pos, @@global.sync_binlog = 1").Scan(&applied, &e.syncsLog)
-	if err == nil {
-		e.applied, err = gtid.ParseMariaDB(applied)
-	}
-	if err != nil {
+	var loggedText, appliedText string
+	row := session.QueryRowContext(ctx, "SELECT @@global.gtid_binlog_pos, @@global.gtid_slave_pos, @@global.sync_binlog = 1")
+	if err := row.Scan(&loggedText, &appliedText, &e.syncsLog); err != nil {
 		return e, err
 	}
+	logged, loggedErr := gtid.ParseMariaDB(loggedText)
+	applied, appliedErr := gtid.ParseMariaDB(appliedText)
+	if err := errors.Join(loggedErr, appliedErr); err != nil {
+		return e, err
+	}
+	e.lostLog = !e.syncsLog && !logged.Contains(applied)
 	return e, sqlconn.Each(ctx, session, "XA RECOVER", func(rows *sql.Rows) error {
 		var format, gtrid, bqual int
 		var data string
@@ -86,13 +93,14 @@ func readEngine(ctx context.Context, session *sql.Conn) (engine, error) {
 	})
 }
 
-// unfinished returns the steps that are in the files and that InnoDB lacks, in the order of the log.
-func unfinished(files []logFile, e engine) ([]step, error) {
+// unfinished returns the steps that are in the files and that InnoDB lacks, in the order of the log. gtid_slave_pos is
+// no guide: a parallel applier records later transactions while InnoDB still runs an earlier step.
+func unfinished(files []logFile, prepared map[name]bool) ([]step, error) {
 	missing := map[name]step{}
 	for _, file := range files {
 		err := eachStep(file, func(s step) {
 			id := nameOf(s.XID)
-			if done := e.prepared[id] == (s.XA == binlog.XAPrepare); done || e.applied.Contains(s.Position) {
+			if done := prepared[id] == (s.XA == binlog.XAPrepare); done {
 				delete(missing, id)
 			} else {
 				missing[id] = s
