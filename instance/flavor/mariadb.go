@@ -110,11 +110,13 @@ const (
 	logFileError = "file-error"
 	logDamage    = "damaged-file"
 	logBadOption = "bad-option"
+	logKeyFile   = "key-file"
 )
 
 var mariadbLog = ErrorLog{
 	Parse: parseMariaDBLogLine, FollowUps: []string{logAborting}, Preambles: []string{logFileError}, ReplicationSubsystem: "Repl",
 	Damage: []string{logDamage}, BadOptions: []string{logBadOption},
+	Remedies: map[string]string{logKeyFile: "the key file may begin with a byte order mark; save it as UTF-8 without one"},
 }
 
 var (
@@ -126,6 +128,7 @@ var (
 	// "Data structure corruption" is no evidence: a wrong innodb_page_size causes it too.
 	mariadbDamage = regexp.MustCompile(`^(Inconsistent tablespace ID in|Space id and page no stored in the page|Database page corruption on disk|` +
 		`Checksum mismatch in|Header page consists of zero bytes|Invalid log header checksum)|Page read from tablespace is corrupted`)
+	mariadbKeyFile   = regexp.MustCompile(`^\S+: Syntax error at .+ line 1, column 1$`)
 	mariadbBadOption = regexp.MustCompile(`^\S+: (unknown (variable|option)|Error while setting value) `)
 )
 
@@ -152,6 +155,8 @@ func parseMariaDBLogLine(line string) LogLine {
 		}
 	case mariadbBadOption.MatchString(l.Message):
 		l.Code = logBadOption
+	case mariadbKeyFile.MatchString(l.Message):
+		l.Code = logKeyFile
 	case l.Message == "Aborting":
 		l.Code = logAborting
 	case mariadbReplicationLog.MatchString(l.Message):
