@@ -150,8 +150,6 @@ type PruneResult struct {
 	// KeptFrom is the consistent time of the oldest base that is kept: every older one has expired. Zero without bases.
 	KeptFrom time.Time `json:"keptFrom,omitzero"`
 	Deleted  int       `json:"deleted"`
-	// AdoptedKeptFrom is KeptFrom for the archives of adopted volumes that still had backups, by their IDs.
-	AdoptedKeptFrom map[string]time.Time `json:"adoptedKeptFrom,omitempty"`
 	// LogicalKeptFrom is the same for logical backups.
 	LogicalKeptFrom time.Time `json:"logicalKeptFrom,omitzero"`
 	// LongTerm are kept whatever their age. It may be nil.

@@ -162,7 +162,7 @@ func (r *reconciler) cluster(ctx context.Context, b *api.Backup) (*api.Cluster, 
 	return c, err
 }
 
-// retaining returns the Cluster whose retention policy applies to the Backup: its own, or the one that has adopted its
+// retaining returns the Cluster whose recovery window may need the Backup: its own, or the one that has adopted its
 // volumes; nil if there is none.
 func (r *reconciler) retaining(ctx context.Context, b *api.Backup) (*api.Cluster, error) {
 	c := &api.Cluster{}

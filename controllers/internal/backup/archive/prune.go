@@ -10,7 +10,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/backup/stores"
 	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/instance/protocol"
@@ -72,7 +71,6 @@ func (p *pass) prune(ctx context.Context) error {
 	}
 	gone := slices.DeleteFunc(expired(p.facts, result.KeptFrom), func(b *api.Backup) bool { return result.LongTerm.Of(b.Status.BackupID) != nil })
 	gone = append(withoutBases(p.facts, gone), expiredLogical(p.facts, result.LogicalKeptFrom)...)
-	gone = append(gone, expiredAdopted(p.facts, result.AdoptedKeptFrom)...)
 	if done, err := p.deleteBackups(ctx, gone); !done || err != nil {
 		return err
 	}
@@ -127,24 +125,6 @@ func expired(f *facts, keptFrom time.Time) []*api.Backup {
 	return f.stored(func(b *api.Backup) bool {
 		return !b.IsLogical() && b.Status.ConsistentAt != nil && b.Status.ConsistentAt.Time.Before(keptFrom)
 	})
-}
-
-// expiredAdopted is expired for the archives of adopted volumes. Long-term backups stay, and so do the full backups of
-// the differential ones that stay.
-func expiredAdopted(f *facts, keptFrom map[string]time.Time) (gone []*api.Backup) {
-	needed := map[string]bool{}
-	for i := range f.backups {
-		b := &f.backups[i]
-		s := &b.Status
-		stored := s.Phase == api.BackupCompleted && b.DeletionTimestamp == nil && stores.SameLocation(s.Store, f.cluster.BackupStore())
-		old := s.ConsistentAt != nil && s.ConsistentAt.Time.Before(keptFrom[s.ArchiveID].Truncate(time.Microsecond))
-		if stored && old && !b.IsLogical() && len(s.KeptAs) == 0 {
-			gone = append(gone, b)
-		} else if s.BaseBackupID != "" {
-			needed[s.BaseBackupID] = true
-		}
-	}
-	return slices.DeleteFunc(gone, func(b *api.Backup) bool { return needed[b.Status.BackupID] })
 }
 
 // expiredLogical is expired for logical backups.

@@ -191,16 +191,3 @@ func TestTheStatusHasTheHistoryOfAdoptedVolumes(t *testing.T) {
 	f.state().Windows = []protocol.Window{{From: noon, To: noon}}
 	g.Expect(f.step(time.Minute).Backup.Recoverable).To(Equal([]api.RecoverableWindow{earlier, {From: *seconds(noon)}}))
 }
-
-func TestTheBackupsOfAdoptedVolumesExpireWithTheirData(t *testing.T) {
-	f := healthy()
-	for name, archive := range map[string]string{"expired": "adopted", "yearly": "adopted", "base": "adopted", "unrelated": "other"} {
-		s := &f.add(name, api.BackupCompleted, noon).Status
-		s.ArchiveID, s.BackupID, s.ConsistentAt = archive, name, new(metav1.NewMicroTime(noon))
-		if name == "yearly" {
-			s.KeptAs, s.BaseBackupID = []string{"yearly"}, "base"
-		}
-	}
-	gone := expiredAdopted(f, map[string]time.Time{"adopted": noon.Add(time.Hour)})
-	NewWithT(t).Expect(gone).To(ConsistOf(HaveField("Name", "expired")))
-}

@@ -101,26 +101,6 @@ func (c Catalog) Expire(retention time.Duration, now time.Time) Expired {
 	return e
 }
 
-// Covers reports whether a readable base backup in the store precedes the recovery window, so that the window needs no
-// earlier archive.
-func (c Catalog) Covers(retention time.Duration, now time.Time) bool {
-	kept := c.Kept(retention, now)
-	return retention > 0 && slices.ContainsFunc(kept, Manifest.inStore) && !kept[0].ConsistentAt.After(now.Add(-retention))
-}
-
-// ExpireAll returns the catalog's Expired with all bases and spans added, for an archive that a later one Covers.
-func (c Catalog) ExpireAll(now time.Time) Expired {
-	e := c.Expired
-	e.Format, e.Spans = Format, slices.Clone(e.Spans)
-	for _, base := range c.Bases {
-		e = e.WithBase(base.ID, now)
-	}
-	for _, s := range c.Index.AllSpans() {
-		e.Spans = append(e.Spans, ExpiredSpan{Writer: s.Writer, First: s.First, Last: s.Last, At: now})
-	}
-	return e
-}
-
 // superseded are the spans that none of a history's remaining bases needs.
 func (c Catalog) superseded(bases []Manifest) []Span {
 	x := c.index()

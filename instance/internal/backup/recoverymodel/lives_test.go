@@ -203,7 +203,7 @@ func (s *lives) step() {
 	}
 }
 
-// expire lets retention run until the recovery window lies within production's present life.
+// expire lets retention run until the recovery window lies within production's present life. Earlier archives must stay.
 func (s *lives) expire() {
 	l := s.now
 	prune := func() {
@@ -220,17 +220,13 @@ func (s *lives) expire() {
 		prune()
 	}
 	prune()
-	adopted := map[*life]bool{}
-	for child := l; child.adopted; child = child.from {
-		adopted[child.from] = true
-	}
 	time.Sleep(2 * day)
 	prune()
 	for _, other := range s.all {
 		hasData := slices.ContainsFunc(s.bucket.Keys(), func(key string) bool {
 			return strings.Contains(key, "/"+other.info.ID+"/") && (strings.Contains(key, "/base/") || strings.Contains(key, "/binlog/"))
 		})
-		if want := !adopted[other] && !other.isEmpty(); hasData != want {
+		if want := !other.isEmpty(); hasData != want {
 			s.violate(disagreement, "after retention, archive %s has data: %t, want %t", other.info.ID, hasData, want)
 		}
 	}
@@ -264,30 +260,6 @@ func TestAllReadersAgreeOnTheLivesOfAName(t *testing.T) {
 			if v.code != done {
 				left--
 				t.Errorf("%s%s: %s\nrepeat it with -seed %d -lives 1", &trace, v.code, v.message, seed)
-			}
-		})
-	}
-}
-
-// Velero restores copies of the volumes, while their Cluster may run on or hibernate.
-func TestRetentionSparesTheOriginalOfCopiedVolumes(t *testing.T) {
-	host := newHost(t)
-	for namespace, originalRuns := range map[string]bool{"shop": true, "staging": false} {
-		withArchive(t, host, func(w *world, c *cluster) {
-			original := &life{cluster: c}
-			s := &lives{world: w, now: original}
-			c.info.Namespace = namespace // The adopter takes it over, and the stored archive.json keeps its own.
-			copied := s.adopt(false)
-			copied.takeBackup()
-			if originalRuns {
-				original.takeBackup()
-			}
-			for range 3 {
-				time.Sleep(retention)
-				must(copied.open(w.bucket, w.key).Prune(w.ctx, protocol.PruneJob{Retention: retention}, time.Now()))
-			}
-			if left := must(original.open(w.bucket, w.key).Catalog(w.ctx)); len(left.Bases) == 0 {
-				t.Errorf("a copy in namespace %s has deleted the backups of the original", namespace)
 			}
 		})
 	}

@@ -44,7 +44,7 @@ var mutants = []mutant{
 	},
 	{
 		"retention ignores differential backups", "../repository/prune.go",
-		".Keeping(needs, p.now)", ".Keeping(needs[:0], p.now)", baseRemoved,
+		".Keeping(needs, now)", ".Keeping(needs[:0], now)", baseRemoved,
 	},
 	{
 		"a deletion ignores a running differential backup", "../repository/needs.go",

@@ -16,60 +16,10 @@ import (
 
 // Prune applies the retention policy. It records what expires now, and deletes what expired more than format.Grace ago
 // and what failed backups and demoted primaries left behind. Without a readable index it deletes no chunk.
-//
-// The policy also applies to the archives of the Clusters whose volumes this one has adopted. They keep their long-term
-// backups, and get no new ones.
 func (r *Repository) Prune(ctx context.Context, job protocol.PruneJob, now time.Time) (protocol.PruneResult, error) {
-	own := pruning{job: job, now: now}
-	result, err := own.run(ctx, r)
-	if err != nil || job.Retention == 0 || r.completed(own.info).Adopted == "" {
-		return result, err
-	}
-	adopted := pruning{job: protocol.PruneJob{Retention: job.Retention, ServerVersion: job.ServerVersion}, now: now, covered: own.covered}
-	if err := adopted.runAdopted(ctx, r, &result); err != nil {
-		result.Warning = strings.TrimPrefix(result.Warning+"; the archives of the adopted volumes were not pruned: "+err.Error(), "; ")
-	}
-	return result, nil
-}
-
-// pruning is a run of retention through the archives of a history, newest first.
-type pruning struct {
-	job protocol.PruneJob
-	now time.Time
-	// covered is set once an archive has a readable base in the store from before the recovery window. All of the
-	// earlier archives then expire.
-	covered bool
-	// info is that of the last archive.
-	info format.Info
-}
-
-func (p *pruning) runAdopted(ctx context.Context, r *Repository, total *protocol.PruneResult) error {
-	own, err := r.Read(ctx)
-	if err != nil {
-		return err
-	}
-	replaced, err := own.replaced(ctx)
-	for _, a := range replaced {
-		result, err := p.run(ctx, a.Repository)
-		if err != nil {
-			return fmt.Errorf("archive %s: %w", a.ID(), err)
-		}
-		if total.Deleted += result.Deleted; len(a.Content.Bases) == 0 {
-			continue
-		}
-		if total.AdoptedKeptFrom == nil {
-			total.AdoptedKeptFrom = map[string]time.Time{}
-		}
-		total.AdoptedKeptFrom[a.ID()] = result.KeptFrom
-	}
-	return err
-}
-
-// run prunes one archive.
-func (p *pruning) run(ctx context.Context, r *Repository) (result protocol.PruneResult, err error) {
-	job, now, superseded := p.job, p.now, p.covered
+	var result protocol.PruneResult
 	c, err := r.withoutIndex(ctx)
-	if p.info = c.Info; err != nil {
+	if err != nil {
 		return result, err
 	}
 	var warnings []string
@@ -99,11 +49,7 @@ func (p *pruning) run(ctx context.Context, r *Repository) (result protocol.Prune
 	for _, u := range c.Unreadable {
 		warnings = append(warnings, "kept: "+u.Message)
 	}
-	p.covered = superseded || c.Covers(job.Retention, now)
-	expired := c.Expire(job.Retention, now)
-	if superseded {
-		expired, result.KeptFrom = c.ExpireAll(now), now
-	} else if kept := c.Kept(job.Retention, now); len(kept) > 0 && job.Retention > 0 {
+	if kept := c.Kept(job.Retention, now); len(kept) > 0 && job.Retention > 0 {
 		result.KeptFrom = kept[0].ConsistentAt
 		if c.HeldBack(job.Retention, now) {
 			warnings = slices.Insert(warnings, 0, "nothing after backup "+kept[0].ID+" expires, because all later backups are volume snapshots, "+
@@ -111,7 +57,7 @@ func (p *pruning) run(ctx context.Context, r *Repository) (result protocol.Prune
 		}
 	}
 	result.Warning = strings.Join(warnings[:min(len(warnings), 3)], "; ")
-	if c, err = p.expire(ctx, r, c, expired, longTerm); err != nil {
+	if c, err = expire(ctx, r, c, longTerm, job, now); err != nil {
 		return result, err
 	}
 	for _, sweep := range []func() (int, error){
@@ -129,19 +75,19 @@ func (p *pruning) run(ctx context.Context, r *Repository) (result protocol.Prune
 }
 
 // expire records what is kept for the long term and what is given up, and returns the catalog with both.
-func (p *pruning) expire(ctx context.Context, r *Repository, c format.Catalog, expired format.Expired, longTerm format.LongTerm) (format.Catalog, error) {
+func expire(ctx context.Context, r *Repository, c format.Catalog, longTerm format.LongTerm, job protocol.PruneJob, now time.Time) (format.Catalog, error) {
 	stale, err := markLongTerm(ctx, r, c, longTerm)
 	if err != nil {
 		return c, err
 	}
 	// A differential backup that expires now still counts, so that its base outlasts its grace period. So does the mark of a
 	// long-term backup that is released now.
-	needs, err := findNeeds(ctx, r, c, p.job.Active, p.now)
+	needs, err := findNeeds(ctx, r, c, job.Active, now)
 	if err != nil {
 		return c, err
 	}
 	needs = append(needs, longTerm.Needs()...)
-	c.Expired, c.LongTerm = expired.Keeping(needs, p.now), longTerm
+	c.Expired, c.LongTerm = c.Expire(job.Retention, now).Keeping(needs, now), longTerm
 	if _, err := put(ctx, r, format.ExpiredKey, c.Expired, store.PutOptions{}); err != nil {
 		return c, err
 	}
