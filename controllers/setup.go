@@ -84,9 +84,6 @@ func Scheme() (*runtime.Scheme, error) {
 	return scheme, nil
 }
 
-// Cache returns the options for the manager's cache, which holds the objects of the Clusters in these namespaces.
-func Cache(names ...string) (cache.Options, error) { return scope.Cache(names...) }
-
 // CacheFor is Cache for the namespaces of these rights. Unlike Cache, it also works while optional CRDs are missing.
 func CacheFor(rights scope.Rights) (cache.Options, error) { return scope.CacheFor(rights) }
 

@@ -11,9 +11,6 @@ const (
 	ReasonApplied = "Applied"
 	// ReasonAccountClusterNotFound: the Cluster that a Database or DatabaseUser names does not exist or is being deleted.
 	ReasonAccountClusterNotFound = "ClusterNotFound"
-	// ReasonAccountManagerOutdated: the primary's instance manager must be restarted before it can apply databases and
-	// accounts.
-	ReasonAccountManagerOutdated = "ManagerOutdated"
 	// ReasonClusterReadOnly: a database, an account, a password change or a restore waits until the replica cluster is promoted.
 	ReasonClusterReadOnly = "ClusterReadOnly"
 	// ReasonDuplicate: an older object, a managed role or the Cluster's bootstrap already declares the schema or account.

@@ -288,6 +288,6 @@ const (
 	EventWaking = "Waking"
 )
 
-// ReasonManagerOutdated means that a feature is waiting for an instance whose manager is too old to support it.
-// kubectl cnmsql restart updates the managers.
+// ReasonManagerOutdated means that an account cannot be locked or keep its password until the primary's instance manager
+// is updated, as by kubectl cnmsql restart.
 const ReasonManagerOutdated = "ManagerOutdated"

@@ -11,7 +11,7 @@ const (
 	// ReasonManagerUpgradeFailed: the operator's instance manager is unreadable or has failed on an instance, and is
 	// sent to no other.
 	ReasonManagerUpgradeFailed = "ManagerUpgradeFailed"
-	// ReasonManagerRestartRequired: an instance manager predates in-place upgrades, or runs on another CPU architecture
+	// ReasonManagerRestartRequired: an instance manager runs on another CPU architecture
 	// than the operator.
 	ReasonManagerRestartRequired = "ManagerRestartRequired"
 )

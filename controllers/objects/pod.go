@@ -72,8 +72,7 @@ func Pod(c *api.Cluster, instance string, o Options) *corev1.Pod {
 	return pod
 }
 
-// RoleGeneration is the generation in which a Pod's role labels were last written. It is -1 without a valid annotation,
-// as on a Pod that an older operator created.
+// RoleGeneration is the generation in which a Pod's role labels were last written. It is -1 without a valid annotation.
 func RoleGeneration(pod *corev1.Pod) int64 {
 	n, err := strconv.ParseInt(pod.Annotations[api.AnnotationRoleGeneration], 10, 64)
 	if err != nil || n < 0 {

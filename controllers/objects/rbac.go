@@ -33,8 +33,6 @@ func over(general, particular map[string]string) map[string]string {
 // also write its promotion to the status and watch and update the Lease, but not create or delete it. The policies in
 // config/admission restrict those writes. The instance manager watches by name and mounts its Secrets, so it needs
 // neither list nor access to Secrets.
-//
-// A promotion patches the status. update is for instance managers of earlier releases, which write the whole status.
 func Role(c *api.Cluster, instance string) *rbacv1.Role {
 	rule := func(group, resource, name string, verbs ...string) rbacv1.PolicyRule {
 		return rbacv1.PolicyRule{APIGroups: []string{group}, Resources: []string{resource}, ResourceNames: []string{name}, Verbs: verbs}
@@ -42,7 +40,7 @@ func Role(c *api.Cluster, instance string) *rbacv1.Role {
 	rules := []rbacv1.PolicyRule{rule(api.GroupVersion.Group, "clusters", c.Name, "get", "watch")}
 	if c.UsesLease() {
 		rules = append(rules,
-			rule(api.GroupVersion.Group, "clusters/status", c.Name, "patch", "update"),
+			rule(api.GroupVersion.Group, "clusters/status", c.Name, "patch"),
 			rule("coordination.k8s.io", "leases", c.LeaseName(), "get", "update", "watch"))
 	}
 	rules = append(rules, rule(corev1.GroupName, "pods", instance, "get"))

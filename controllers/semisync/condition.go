@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mycnf"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -124,24 +123,7 @@ func (f Facts) workingCondition(ackers []string, want int) metav1.Condition {
 	if down := f.unaccounted(); want > int(c.SyncReplicas()) && len(down) > 0 {
 		detail = ", so that a failover does not need " + strings.Join(down, ", ") + detail
 	}
-	if old := f.ignoreBackgroundFlush(ackers); len(old) > 0 {
-		return newCondition(metav1.ConditionFalse, api.ReasonConfigurationNotApplied, "every commit waits for %s, but relayLogFlush: background "+
-			"has no effect on %s, whose instance manager is too old; run kubectl cnmsql restart %s",
-			api.Acknowledgements(want), strings.Join(old, ", "), c.Name)
-	}
 	return newCondition(metav1.ConditionTrue, api.ReasonHealthy, "every commit waits for %s%s", api.Acknowledgements(want), detail)
-}
-
-// ignoreBackgroundFlush returns the ackers that flush every event because their managers predate relayLogFlush. The field
-// came with CapabilityTuning.
-func (f Facts) ignoreBackgroundFlush(ackers []string) []string {
-	m := &f.Cluster.Spec.MySQL
-	if m.SemiSync.RelayLogFlush != api.FlushBackground || mycnf.Sets(m.Parameters, m.AdditionalConfigFiles, "sync_relay_log") {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(ackers), func(name string) bool {
-		return f.Reports[name].Can(protocol.CapabilityTuning) || f.Reports[name].MySQL.SemiSync.RelayLogUnsynced
-	})
 }
 
 // lostRelayLogs returns the replicas that may have acknowledged commits which they no longer have.

@@ -71,24 +71,3 @@ func TestALostRelayLogIsReportedUntilTheReplicaHasCaughtUp(t *testing.T) {
 		}
 	}
 }
-
-func TestBackgroundFlushThatAnOldManagerIgnoresIsReported(t *testing.T) {
-	for _, tc := range []struct {
-		flush        api.RelayLogFlush
-		parameters   map[string]string
-		capabilities []protocol.Capability
-		want         string
-	}{
-		{api.FlushBackground, nil, nil, api.ReasonConfigurationNotApplied},
-		{api.FlushBackground, nil, protocol.Capabilities(), api.ReasonHealthy},
-		{api.FlushBackground, map[string]string{"sync_relay_log": "1"}, nil, api.ReasonHealthy},
-		{"", nil, nil, api.ReasonHealthy},
-	} {
-		f := healthy(t)
-		f.Cluster.Spec.MySQL.SemiSync.RelayLogFlush, f.Cluster.Spec.MySQL.Parameters = tc.flush, tc.parameters
-		f.Reports["c1-2"].Capabilities, f.Reports["c1-3"].Capabilities = protocol.Capabilities(), tc.capabilities
-		if d := Decide(f); d.Condition.Reason != tc.want || len(d.Status.Ackers) != 2 {
-			t.Errorf("%+v: %+v, ackers %v", tc, d.Condition, d.Status.Ackers)
-		}
-	}
-}

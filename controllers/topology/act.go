@@ -249,7 +249,7 @@ func labels(pod *corev1.Pod, a core.Action) (client.Patch, error) {
 	generation := path("annotations", api.AnnotationRoleGeneration)
 	patch := []operation{{"test", "/metadata/uid", a.PodUID}}
 	if a.Seen < 0 {
-		// The Pod predates the annotation.
+		// The Pod lacks the annotation.
 		patch = append(patch, operation{"test", "/metadata/resourceVersion", pod.ResourceVersion})
 		if pod.Annotations == nil {
 			patch = append(patch, operation{"add", "/metadata/annotations", map[string]string{}})

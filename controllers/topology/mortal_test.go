@@ -129,7 +129,7 @@ func (b *bench) serve(primary string, generation int64) {
 	}
 	for name, uuid := range uuids {
 		m := &protocol.MySQL{ServerUUID: uuid, Executed: executed}
-		r := &protocol.Report{Instance: name, PodUID: "pod-" + name, Server: protocol.Server{State: protocol.ServerRunning}, Role: protocol.Role{Generation: generation}, MySQL: m}
+		r := &protocol.Report{Instance: name, PodUID: "pod-" + name, Server: protocol.Server{State: protocol.ServerRunning}, Role: protocol.Role{Generation: generation}, MySQL: m, Preflight: &protocol.Preflight{}}
 		if name != primary {
 			m.ReadOnly, m.SuperReadOnly = true, true
 			m.Replication = &protocol.Replication{SourceHost: primary + ".shop.svc", IORunning: true, Connected: true, SQLRunning: true}

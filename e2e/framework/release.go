@@ -15,14 +15,15 @@ type Release struct {
 	Manifests string
 }
 
-// LoadRelease builds a commit, and loads its image. It writes that commit's own manifests to the empty folder work.
+// LoadRelease builds a commit, or the last release if that is empty, and loads its image. It writes that commit's own
+// manifests to the empty folder work.
 func (e *Environment) LoadRelease(ctx context.Context, commit, work string) (Release, error) {
-	built, err := run(ctx, nil, filepath.Join(e.Lab.root(), "compat", "build.sh"), commit)
+	built, err := run(ctx, nil, filepath.Join(e.Lab.root(), "internal", "released", "build.sh"), commit)
 	if err != nil {
 		return Release{}, err
 	}
 	built = strings.TrimSpace(built)
-	tag, archive, config := fmt.Sprintf("release-%.7s", commit), filepath.Join(work, "operator.tar"), filepath.Join(work, "config")
+	tag, archive, config := fmt.Sprintf("release-%.7s", filepath.Base(built)), filepath.Join(work, "operator.tar"), filepath.Join(work, "config")
 	r := Release{Image: "cnmsql/operator:" + tag, Manifests: filepath.Join(config, "default")}
 	if _, err := run(ctx, nil, e.Lab.Script, "image", "--user", "65532:65532", archive, r.Image, "/operator",
 		"/operator="+filepath.Join(built, "operator"), "/instance="+filepath.Join(built, "instance")); err != nil {

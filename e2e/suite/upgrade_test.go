@@ -3,7 +3,6 @@ package suite
 import (
 	"context"
 	"encoding/json"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -135,14 +134,11 @@ func removeAllClusters(t *testing.T, e *framework.Environment) {
 	}, "3m", "200ms").Should(BeZero(), "Clusters that are still being deleted")
 }
 
-// installLastRelease replaces the operator with the last commit of compat/releases, from that release's own manifests,
+// installLastRelease replaces the operator with the last release, from its own manifests,
 // and returns its image. The checkout's operator is installed again when the test ends.
 func installLastRelease(t *testing.T, e *framework.Environment) (image string) {
 	t.Helper()
-	text, err := os.ReadFile("../../compat/releases")
-	must(t, err)
-	words := strings.Fields(string(text))
-	release, err := e.LoadRelease(t.Context(), words[len(words)-1], t.TempDir())
+	release, err := e.LoadRelease(t.Context(), "", t.TempDir())
 	must(t, err)
 	t.Cleanup(func() {
 		if err := installCheckout(context.Background(), e); err != nil {

@@ -95,7 +95,7 @@ func TestReportShowsActiveLeaseConfirmation(t *testing.T) {
 		l := w.listen()
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		if known := l.lines()[len(l.lines())-1].Role.Attempt; known == nil || *known != w.api.Present().Status.PrimaryTransition.Attempt {
+		if known := l.lines()[len(l.lines())-1].Role.Attempt; known != w.api.Present().Status.PrimaryTransition.Attempt {
 			t.Errorf("knows of the attempt %v", known)
 		}
 		w.api.Change(func(s *api.ClusterStatus) { s.PrimaryTransition = nil })

@@ -1,7 +1,5 @@
 package flavor
 
-import "slices"
-
 // AuthPlugin is the authentication plugin of the internal accounts. Every supported version has it built in.
 const AuthPlugin = "caching_sha2_password"
 
@@ -15,9 +13,6 @@ func Identified(password string) string {
 }
 
 var mysqlDeprecatedPlugins = []string{"mysql_native_password", "sha256_password"}
-
-// DeprecatedAuthPlugin reports whether a password plugin is one that newer MySQL servers disable or remove.
-func DeprecatedAuthPlugin(name string) bool { return slices.Contains(mysqlDeprecatedPlugins, name) }
 
 // ReadAccount returns the query for an account's row in mysql.user. It adds the columns dynamic_privileges, a
 // comma-separated list, and restricted, which is 1 with partial revokes, further factors or a failed-login limit.

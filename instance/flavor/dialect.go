@@ -109,21 +109,6 @@ type Programs struct {
 	Repair []string
 }
 
-// Error numbers that all flavors share, for other modules. They repeat package errno, because they were released as
-// untyped constants. TestReleasedErrorNumbersMatchTheTable compares them.
-const (
-	ErrnoAccessDenied    = 1045
-	ErrnoUnknownDatabase = 1049
-	ErrnoUnknownColumn   = 1054
-	ErrnoSyntax          = 1064
-	ErrnoUnknownThread   = 1094
-	ErrnoNoSuchTable     = 1146
-	ErrnoUnknownVariable = 1193
-	ErrnoOptionPrevents  = 1290 // for example read_only
-	ErrnoPluginNotLoaded = 1524 // the account's authentication plugin is disabled or removed
-	ErrnoUnknownEvent    = 1539
-)
-
 // Errors are the error numbers of one flavor, by meaning. A list is empty if the flavor has no such error.
 type Errors struct {
 	// Denied: the account cannot log in or lacks a privilege.

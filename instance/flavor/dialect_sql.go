@@ -98,15 +98,6 @@ type SessionsSQL struct {
 	// ServerUsers are the users of the server's own threads in the process list. ApplierUser is one of them.
 	ServerUsers []string
 	ApplierUser string
-	// WaitingForRows returns the ids of sessions that wait for a row lock.
-	//
-	// Deprecated: on MySQL 9.7 it fails while a statement is not valid utf8mb3. Use mysql.Server.ApplierLocked.
-	WaitingForRows string
-	// Active returns id, user, command, state, statement and age of each working session, and whether its transaction is
-	// large.
-	//
-	// Deprecated: on MySQL 9.7 it fails while a statement is not valid utf8mb3. Use mysql.Server.OldestLongWrite.
-	Active string
 	// SetVariable sets a user variable. ReplicaVariable reads it from a recently used session of an account that also
 	// reads the binary log.
 	SetVariable     func(name, value string) string

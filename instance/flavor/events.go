@@ -64,8 +64,6 @@ const (
 	DropHeldEvents   = "DROP TABLE IF EXISTS " + HeldEvents
 	CreateHeldEvents = "CREATE TABLE " + HeldEvents + " (id int NOT NULL PRIMARY KEY, event_schema varchar(64) NOT NULL," +
 		" event_name varchar(64) NOT NULL, resume text NOT NULL) ENGINE=InnoDB CHARACTER SET utf8mb4"
-	DescribeEvents = "SELECT EVENT_SCHEMA AS db, EVENT_NAME AS name, STATUS AS status, DEFINER AS definer," +
-		" CHARACTER_SET_CLIENT AS client, COLLATION_CONNECTION AS collation_name FROM information_schema.EVENTS ORDER BY 1, 2"
 	ResetNames = "SET NAMES utf8mb4"
 )
 

@@ -145,8 +145,7 @@ var mariadbSessions = SessionsSQL{
 	Kill:        mysqlSessions.Kill,
 	ServerUsers: mysqlSessions.ServerUsers,
 	ApplierUser: mysqlSessions.ApplierUser,
-	Active:      activeSessions, SetVariable: setUserVariable, ReplicaVariable: mariadbReplicaVariable,
-	WaitingForRows: mysqlSessions.WaitingForRows,
+	SetVariable: setUserVariable, ReplicaVariable: mariadbReplicaVariable,
 	// It finds none unless performance_schema and its consumer events_statements_history are on.
 	RefusedWriters: mysqlSessions.RefusedWriters,
 	BriefLocks:     mysqlSessions.BriefLocks,

@@ -168,8 +168,7 @@ var mysqlSessions = SessionsSQL{
 	Kill:        func(id uint64) string { return "KILL " + strconv.FormatUint(id, 10) },
 	ServerUsers: []string{"system user", "event_scheduler", "unauthenticated user"},
 	ApplierUser: "system user",
-	Active:      activeSessions, SetVariable: setUserVariable, ReplicaVariable: mysqlReplicaVariable,
-	WaitingForRows: "SELECT trx_mysql_thread_id FROM information_schema.innodb_trx WHERE trx_state = 'LOCK WAIT'",
+	SetVariable: setUserVariable, ReplicaVariable: mysqlReplicaVariable,
 	// 1290 is also the error for what other options forbid.
 	RefusedWriters: `SELECT DISTINCT t.PROCESSLIST_ID
  FROM performance_schema.events_statements_history h JOIN performance_schema.threads t USING (THREAD_ID)

@@ -7,9 +7,6 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// ErrnoOutOfOrder stops a MariaDB applier whose next sequence number is already in the binary log.
-const ErrnoOutOfOrder = 1950
-
 // EmptyTransaction returns MySQL's statements that commit one GTID with this original commit time. The session cannot be
 // used afterwards.
 func EmptyTransaction(id gtid.Set, at time.Time) []string {

@@ -19,14 +19,11 @@ type PositionSQL struct {
 	Before func(file string) string
 	// These are further columns of the replica status.
 	Received, SourceFile, SourceOffset, Heartbeats string
-	// Forked and Purged are the phrases that distinguish the causes of ErrnoSourceReading. The source sends no code.
+	// Forked and Purged are the phrases that distinguish the causes of errno.SourceReading. The source sends no code.
 	Forked, Purged []string
 	// ReadOnlyAdmins lists the other accounts that can write despite read_only, directly or through a role.
 	ReadOnlyAdmins string
 }
-
-// ErrnoSourceReading is the receiver's error when its source cannot send the requested binary log.
-const ErrnoSourceReading = 1236
 
 // CommitState is what decides whether killing a session can release a commit.
 type CommitState struct {

@@ -1,14 +1,5 @@
 package flavor
 
-// activeSessions lists the sessions that work, and whether their transactions are large: they have changed many rows, or
-// some and are in a slow statement. An idle transaction may never commit, and does not delay a step-down. InnoDB shows
-// its times in the system's time zone.
-const activeSessions = `SELECT p.ID, p.USER, p.COMMAND, IFNULL(p.STATE, ''), IFNULL(LEFT(p.INFO, 1024), ''),
- GREATEST(p.TIME, IFNULL(TIMESTAMPDIFF(SECOND, t.trx_started, CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM')), 0)),
- IFNULL(t.trx_rows_modified >= 10000 OR t.trx_rows_modified > 0 AND t.trx_state <> 'LOCK WAIT' AND p.COMMAND <> 'Sleep' AND p.TIME >= 2, 0)
- FROM information_schema.PROCESSLIST p LEFT JOIN information_schema.INNODB_TRX t ON t.trx_mysql_thread_id = p.ID
- WHERE p.COMMAND <> 'Sleep' OR p.TIME < 5 AND t.trx_rows_modified > 0 LIMIT 100000`
-
 func setUserVariable(name, value string) string { return "SET @" + Quote(name) + " = " + Quote(value) }
 
 func mysqlReplicaVariable(name string) string {

@@ -6,11 +6,6 @@ type Snapshot struct {
 	StopsApplier bool
 	// Lock waits briefly for the commits in flight, and blocks new ones until the session ends.
 	Lock []string
-	// LockBlockers returns a row if Lock would wait for a statement, and so block the other users of its tables. It is
-	// empty if Lock never does that.
-	//
-	// Deprecated: on MySQL 9.7 it fails while a statement is not valid utf8mb3. Use mysql.PauseCommits.
-	LockBlockers string
 	// BlockDDL keeps DDL statements out of a snapshot of a running server, until the session ends. It is empty if crash
 	// recovery logs no transaction of its own for them.
 	BlockDDL []string
@@ -41,8 +36,6 @@ func (d *Dialect) Snapshot() *Snapshot {
 var mysqlSnapshot = Snapshot{
 	StopsApplier: true,
 	Lock:         []string{"SET SESSION lock_wait_timeout = 1", "FLUSH LOCAL TABLES WITH READ LOCK"},
-	LockBlockers: "SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND IN ('Query', 'Execute') AND TIME > 1" +
-		" AND USER NOT IN ('system user', 'event_scheduler') AND INFO IS NOT NULL LIMIT 1",
 	// A new binary log file makes the server store all GTIDs in mysql.gtid_executed.
 	Flush:    []string{"FLUSH LOCAL BINARY LOGS", "FLUSH LOCAL ENGINE LOGS"},
 	Position: "SELECT @@global.gtid_executed",

@@ -331,7 +331,7 @@ func TestRoundIsUnanimousOnlyIfAllPeersConfirm(t *testing.T) {
 		{"the list is not known", nil, nil, nil, false, false, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			v := Tally("c-1", c.known, c.attached, c.answers)
+			v := Tally("c-1", c.known, c.attached, c.answers, nil)
 			if v.Unanimous != c.unanimous || v.Newer != c.newer || !slices.Equal(v.Ask, c.ask) || (v.Why == "") != c.unanimous {
 				t.Errorf("verdict %+v", v)
 			}

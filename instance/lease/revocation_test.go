@@ -45,7 +45,7 @@ func TestBlockedHolderSelfFencesEarlyUnlessItIsConfirmed(t *testing.T) {
 			t.Errorf("%s: %+v", name, d)
 		}
 	}
-	restarted := Tally("c-1", []string{"c-1", "c-2"}, nil, []Answer{{From: "c-2", Vouches: true}})
+	restarted := Tally("c-1", []string{"c-1", "c-2"}, nil, []Answer{{From: "c-2", Vouches: true}}, nil)
 	if blocked.Accepts(restarted) || !blocked.WithBlocked(3*s, false).Accepts(restarted) {
 		t.Error("a peer that has not read the Cluster must count exactly while commits are not blocked")
 	}

@@ -127,14 +127,9 @@ type Verdict struct {
 
 // Tally evaluates the answers to a round of the holder self. known is the holder's own instance list, and attached
 // lists the instances that replicate from its server. An attached instance that is in no list proves that the lists are
-// too stale to trust.
-func Tally(self string, known, attached []string, answers []Answer) Verdict {
-	return TallySkipping(self, known, attached, answers, nil)
-}
-
-// TallySkipping is Tally without the skipped instances, even if a peer lists them. The operator elects none of those while this
-// holder may be writable.
-func TallySkipping(self string, known, attached []string, answers []Answer, skipped []string) Verdict {
+// too stale to trust. The skipped instances do not count, even if a peer lists them: the operator elects none of those
+// while this holder may be writable.
+func Tally(self string, known, attached []string, answers []Answer, skipped []string) Verdict {
 	listed := slices.Clone(known)
 	for _, a := range answers {
 		listed = append(listed, a.Instances...)

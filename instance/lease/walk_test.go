@@ -303,7 +303,7 @@ func (n *node) advanceRound() {
 			r.answers = append(r.answers, a)
 		}
 	}
-	v := Tally(n.name, n.names(), nil, r.answers)
+	v := Tally(n.name, n.names(), nil, r.answers, nil)
 	if w.broken.countUnreachable && len(v.Ask) > 0 && len(v.Ask) < 2 && w.now >= r.gives {
 		v.Unanimous = true
 	}

@@ -260,7 +260,7 @@ func (c *cluster) bootstrap() *member {
 		o.Status.EstablishedAt = new(metav1.Now())
 	})
 	// Until its watch has delivered that, the instance stays Ready even without a server; see pace.RoutesHold.
-	m.await("past the bootstrap", 30*time.Second, func(r protocol.Report) bool { return *r.Role.Attempt == "" })
+	m.await("past the bootstrap", 30*time.Second, func(r protocol.Report) bool { return r.Role.Attempt == "" })
 	return m
 }
 

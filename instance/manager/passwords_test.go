@@ -13,9 +13,9 @@ import (
 	"github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // The new passwords are awkward on purpose.
@@ -77,7 +77,7 @@ func expectLogins(t *testing.T, previous, current bool, members ...*member) {
 			for password, want := range map[string]bool{name + "-secret": previous, rotatedAccounts[name].Current: current} {
 				s := m.server.As(rotatedAccounts[name].User, password)
 				err := s.Login(t.Context())
-				if e, ok := errors.AsType[*driver.MySQLError](err); (ok && e.Number == flavor.ErrnoAccessDenied) == want || !ok && err != nil {
+				if e, ok := errors.AsType[*driver.MySQLError](err); (ok && e.Number == errno.AccessDenied) == want || !ok && err != nil {
 					t.Errorf("%s on %s with %q: %v", name, m.Instance, password, err)
 				}
 				s.Close()

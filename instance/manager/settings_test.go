@@ -11,6 +11,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -75,7 +76,7 @@ func TestDeclaredExtensionsReachEveryInstanceAndRepairReplication(t *testing.T) 
 	caughtUp := replica.await("caught up", 2*time.Minute, func(r protocol.Report) bool {
 		return following("c-1")(r) && executed.Minus(r.MySQL.Executed).IsEmpty()
 	})
-	g.Expect(caughtUp.MySQL.Strays().IsEmpty()).To(BeTrue(), "installing components writes no transaction")
+	g.Expect(caughtUp.MySQL.Strays(gtid.Timeline{}).IsEmpty()).To(BeTrue(), "installing components writes no transaction")
 	primary = primary.inNewPod(1)
 	primary.await("writable", 2*time.Minute, writable)
 	for _, m := range []*member{primary, replica} {

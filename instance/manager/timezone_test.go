@@ -7,6 +7,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -129,6 +130,6 @@ func TestTimeZonesAreLoadedIntoARunningCluster(t *testing.T) {
 	c.start(1)
 	g.Eventually(replica.variable, 2*time.Minute, 100*time.Millisecond).WithArguments("time_zone").Should(Equal("Europe/Paris"))
 	replica.await("without deviations", time.Minute, func(r protocol.Report) bool {
-		return r.Settings != nil && len(r.Settings.Deviations) == 0 && following("c-1")(r) && r.MySQL.Strays().IsEmpty()
+		return r.Settings != nil && len(r.Settings.Deviations) == 0 && following("c-1")(r) && r.MySQL.Strays(gtid.Timeline{}).IsEmpty()
 	})
 }

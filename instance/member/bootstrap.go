@@ -68,7 +68,7 @@ func (p *pass) awaitsRecount(isolated bool, reports []protocol.Report) bool {
 // bootstrapped reports whether the majority in a peer's report comes from this very attempt. Any other member that knows
 // of the attempt refuses it. This instance may not have seen the target's name yet.
 func bootstrapped(r protocol.Report, t *api.PrimaryTransition) bool {
-	knows := r.Role.Attempt != nil && *r.Role.Attempt == t.Attempt
+	knows := r.Role.Attempt == t.Attempt
 	return r.Instance == t.To || knows && len(r.Group().Members) == 1 && (r.Membership == nil || r.Membership.Bootstrap == nil)
 }
 

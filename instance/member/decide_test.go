@@ -185,7 +185,7 @@ func TestBootstrapping(t *testing.T) {
 			given: given{outage, choose(second), func(w *world) { w.peers = reports(second) }}, steps: answers, answer: isStopped,
 		},
 		"even before the target's name arrives": {
-			given: given{outage, func(w *world) { w.peers = reports(second); w.peers[0].Role.Attempt = new("a") }}, steps: answers, answer: isStopped,
+			given: given{outage, func(w *world) { w.peers = reports(second); w.peers[0].Role.Attempt = "a" }}, steps: answers, answer: isStopped,
 		},
 		"the others join when it is over": {
 			given: given{outage, after(time.Second), groupExists, func(w *world) { w.intent.Bootstrap = nil }}, steps: steps{Join, AdmitClients},

@@ -36,9 +36,6 @@ type Target struct {
 	Mode Mode
 }
 
-// Check returns the problems that user parameters have on any server, sorted by key.
-func Check(parameters map[string]string) []Problem { return Target{}.Check(parameters) }
-
 // Check returns the problems of user parameters, sorted by key: managed options in any spelling, options that the
 // version has removed, values out of bounds, and text that cannot be written to an option file.
 func (t Target) Check(parameters map[string]string) []Problem {

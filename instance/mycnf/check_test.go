@@ -26,7 +26,7 @@ func TestManagedOptionsAreRefusedInEverySpelling(t *testing.T) {
 		"loose-group_replication_start_on_boot", "innodb_force_recovery", "innodb_read_only", "transaction-read-only", "transaction_read_only", "skip-innodb", "chroot", "initialize", "initialize-insecure",
 		"initialize_ins", "help", "defaults_file", "defaults-extra-file", "clone", "plugin_clone", "terminology_use_previous", "performance_schema", "skip-performance-schema", "tc_heuristic_recover",
 	} {
-		problems := mycnf.Check(map[string]string{key: "2"})
+		problems := mycnf.Target{}.Check(map[string]string{key: "2"})
 		if len(problems) != 1 {
 			t.Errorf("%s: %d problems", key, len(problems))
 			continue
@@ -46,7 +46,7 @@ func TestUnmanagedOptionsAreAccepted(t *testing.T) {
 		"sql_mode": "", "init_connect": "SET @a = 1", "slow_query_log": "ON", "port_open_timeout": "1", "admin_port": "33062", "performance_schema_digests_size": "100",
 		"event_scheduler": "OFF", "replica_net_timeout": "4", "innodb_doublewrite": "OFF", "require_secure_transport": "ON", "user_statistics": "1",
 	}
-	if problems := mycnf.Check(parameters); len(problems) != 0 {
+	if problems := (mycnf.Target{}).Check(parameters); len(problems) != 0 {
 		t.Errorf("%v", problems)
 	}
 }
@@ -71,7 +71,7 @@ func TestUserOptionsAreFoundInEverySpelling(t *testing.T) {
 func TestAServerWithoutTLSIsRefused(t *testing.T) {
 	for value, good := range map[string]bool{"TLSv1.3": true, "TLSv1.2,TLSv1.3": true, "tlsv1.2, TLSv1.3": true, "": false, "TLSv1": false, "TLSv1.2,TLSv1.1": false, "ON": false} {
 		for _, key := range []string{"tls_version", "loose-tls-version"} {
-			if problems := mycnf.Check(map[string]string{key: value}); (len(problems) == 0) != good {
+			if problems := (mycnf.Target{}).Check(map[string]string{key: value}); (len(problems) == 0) != good {
 				t.Errorf("%s = %q: %v", key, value, problems)
 			}
 		}
@@ -106,16 +106,16 @@ func TestValuesThatBreakTheOperatorAreRefused(t *testing.T) {
 		{"innodb_redo_log_capacity", "lots", "8589934592"},
 		{"performance_schema_accounts_size", "", "-1"},
 	} {
-		if problems := mycnf.Check(map[string]string{tc.key: tc.bad}); len(problems) != 1 || problems[0].Remedy == "" {
+		if problems := (mycnf.Target{}).Check(map[string]string{tc.key: tc.bad}); len(problems) != 1 || problems[0].Remedy == "" {
 			t.Errorf("%s = %q: %v", tc.key, tc.bad, problems)
 		}
-		if problems := mycnf.Check(map[string]string{tc.key: tc.good}); len(problems) != 0 {
+		if problems := (mycnf.Target{}).Check(map[string]string{tc.key: tc.good}); len(problems) != 0 {
 			t.Errorf("%s = %q: %v", tc.key, tc.good, problems)
 		}
 	}
 	// These prefixes invert the value.
 	for key, value := range map[string]string{"skip_transaction_read_only": "0", "loose-disable-binlog-error-action": "ABORT_SERVER"} {
-		if problems := mycnf.Check(map[string]string{key: value}); len(problems) != 1 {
+		if problems := (mycnf.Target{}).Check(map[string]string{key: value}); len(problems) != 1 {
 			t.Errorf("%s = %s: %v", key, value, problems)
 		}
 	}
@@ -126,7 +126,7 @@ func TestDurabilityIsManagedWithSemiSync(t *testing.T) {
 		if problems := (mycnf.Target{SemiSync: true}).Check(map[string]string{key: "2"}); len(problems) != 1 {
 			t.Errorf("%s with semi-sync: %v", key, problems)
 		}
-		if problems := mycnf.Check(map[string]string{key: "1"}); len(problems) != 0 {
+		if problems := (mycnf.Target{}).Check(map[string]string{key: "1"}); len(problems) != 0 {
 			t.Errorf("%s without semi-sync: %v", key, problems)
 		}
 	}
@@ -156,7 +156,7 @@ func TestKeysAndValuesThatDoNotFitALineAreRefused(t *testing.T) {
 		strings.Repeat("g", 1<<16):       "1",
 		strings.Repeat("skip_", 200_000): "1",
 	} {
-		problems := mycnf.Check(map[string]string{key: value})
+		problems := mycnf.Target{}.Check(map[string]string{key: value})
 		if len(problems) != 1 {
 			t.Errorf("%.40q = %.40q: %v", key, value, problems)
 			continue
@@ -172,7 +172,7 @@ func TestValuesOutOfBoundsAreRefused(t *testing.T) {
 		"replica_net_timeout": {"3", "61", "0", "", "x", "-1", "5s"}, "slave-net-timeout": {"3600"}, "loose_replica_net_timeout": {"1"}, "max_connections": {"1", "19", "1000000"},
 	} {
 		for _, value := range values {
-			problems := mycnf.Check(map[string]string{key: value})
+			problems := mycnf.Target{}.Check(map[string]string{key: value})
 			if len(problems) != 1 || !strings.Contains(problems[0].Remedy, "number from") {
 				t.Errorf("%s = %q: %v", key, value, problems)
 			}
@@ -182,7 +182,7 @@ func TestValuesOutOfBoundsAreRefused(t *testing.T) {
 
 func TestTheSameOptionTwiceIsRefused(t *testing.T) {
 	for _, pair := range [][2]string{{"max_connections", "max-connections"}, {"replica_net_timeout", "slave_net_timeout"}, {"loose_x", "x"}, {"name_resolve", "skip_name_resolve"}} {
-		problems := mycnf.Check(map[string]string{pair[0]: "30", pair[1]: "31"})
+		problems := mycnf.Target{}.Check(map[string]string{pair[0]: "30", pair[1]: "31"})
 		if len(problems) != 1 || !strings.Contains(problems[0].Error(), pair[0]) || !strings.Contains(problems[0].Error(), pair[1]) {
 			t.Errorf("%v: %v", pair, problems)
 		}
@@ -213,7 +213,7 @@ func TestOptionsThatTheVersionLacksAreRefused(t *testing.T) {
 }
 
 func TestProblemsAreSorted(t *testing.T) {
-	problems := mycnf.Check(map[string]string{"port": "1", "datadir": "/", "user": "x", "read_only": "0"})
+	problems := mycnf.Target{}.Check(map[string]string{"port": "1", "datadir": "/", "user": "x", "read_only": "0"})
 	var keys []string
 	for _, p := range problems {
 		keys = append(keys, p.Key)
@@ -267,7 +267,7 @@ func TestNoParameterLetsClientsMakeTablesThatAreNotCloned(t *testing.T) {
 		"": false, "MEMORY": false, "MyISAM,ARCHIVE": false, "MRG_MyISAM,ARCHIVE,CSV": false,
 	} {
 		for _, key := range []string{"disabled_storage_engines", "loose-disabled-storage-engines"} {
-			if problems := mycnf.Check(map[string]string{key: value}); (len(problems) == 0) != allowed {
+			if problems := (mycnf.Target{}).Check(map[string]string{key: value}); (len(problems) == 0) != allowed {
 				t.Errorf("%s=%s: %v", key, value, problems)
 			}
 		}

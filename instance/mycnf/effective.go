@@ -57,10 +57,6 @@ func UserOptions(optionFile string) map[string]Requested {
 	return options
 }
 
-// IsKnownOption reports whether MySQL 9.7 or an earlier version has the option without any declared extension. Not
-// every option is also a variable.
-func IsKnownOption(name string) bool { return isKnown(name) }
-
 // Scalar returns the number that a numeric or boolean value stands for. Sizes may have a unit.
 func Scalar(value string) (n float64, ok bool) {
 	switch value = strings.ToUpper(strings.TrimSpace(value)); value {

@@ -97,7 +97,7 @@ func TestTheParametersOfAGroup(t *testing.T) {
 			t.Errorf("%s = %s: %v", c.key, c.value, problems)
 		}
 	}
-	if len(mycnf.Check(map[string]string{"group_replication_member_expel_timeout": "5"})) != 1 {
+	if len((mycnf.Target{}).Check(map[string]string{"group_replication_member_expel_timeout": "5"})) != 1 {
 		t.Error("an option of the plugin is accepted outside a group")
 	}
 }

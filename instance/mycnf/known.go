@@ -40,11 +40,6 @@ const maxUnknownOptions = 5
 // Strangers returns the first few of the user's options, in parameters or additional files, that are probably
 // misspelled. A server does not start with an unknown option, but another series or vendor may know it. Options with
 // the prefix loose- and names that Check refuses are not reported.
-func Strangers(parameters, files map[string]string) []Stranger {
-	return Target{}.Strangers(parameters, files)
-}
-
-// Strangers is the function Strangers for the target's flavor.
 func (t Target) Strangers(parameters, files map[string]string) []Stranger {
 	var all []Stranger
 	for _, s := range settings(parameters, files) {

@@ -15,10 +15,10 @@ func TestMisspelledOptionsGetSuggestions(t *testing.T) {
 		"no_such_variable": "", "validate_password.length": "", "sqlmode": "sql_mode", "skip_name_resolv": "skip_name_resolve",
 	} {
 		want := []mycnf.Stranger{{Key: key, Meant: meant}}
-		if diff := cmp.Diff(want, mycnf.Strangers(map[string]string{key: "1", "max_connections": "50"}, nil)); diff != "" {
+		if diff := cmp.Diff(want, (mycnf.Target{}).Strangers(map[string]string{key: "1", "max_connections": "50"}, nil)); diff != "" {
 			t.Error(diff)
 		}
-		if diff := cmp.Diff(want, mycnf.Strangers(nil, map[string]string{"a.cnf": "# x = 1\n;y = 1\n" + key + " = 1\n[client]\nz = 1\n"})); diff != "" {
+		if diff := cmp.Diff(want, (mycnf.Target{}).Strangers(nil, map[string]string{"a.cnf": "# x = 1\n;y = 1\n" + key + " = 1\n[client]\nz = 1\n"})); diff != "" {
 			t.Errorf("in a file: %s", diff)
 		}
 	}
@@ -29,7 +29,7 @@ func TestKnownOptionsAreNotReportedAsMisspelled(t *testing.T) {
 		"max-connections", "skip_log_bin", "disable_general_log", "slave_net_timeout", "replica_net_timeout", "ansi", "clone_max_concurrency",
 		"hot.key_buffer_size", "loose_max_conections", "loose-validate_password.length", "expire_logs_days", "innodb_log_file_size", "skip_host_cache",
 	} {
-		if got := mycnf.Strangers(map[string]string{key: "1"}, nil); len(got) > 0 {
+		if got := (mycnf.Target{}).Strangers(map[string]string{key: "1"}, nil); len(got) > 0 {
 			t.Errorf("%+v", got)
 		}
 	}
@@ -37,7 +37,7 @@ func TestKnownOptionsAreNotReportedAsMisspelled(t *testing.T) {
 
 func TestALongListOfMisspeltOptionsIsCutOff(t *testing.T) {
 	text := strings.Repeat("no_such_option = 1\n", 1000)
-	if got := mycnf.Strangers(map[string]string{strings.Repeat("x", 1000): "1"}, map[string]string{"a.cnf": text}); len(got) != 5 || got[0].Key != "no_such_option" {
+	if got := (mycnf.Target{}).Strangers(map[string]string{strings.Repeat("x", 1000): "1"}, map[string]string{"a.cnf": text}); len(got) != 5 || got[0].Key != "no_such_option" {
 		t.Errorf("%d: %+v", len(got), got)
 	}
 }

@@ -8,8 +8,6 @@ const (
 	unknownPool  = 128 * mebibyte
 	poolChunk    = 128 * mebibyte
 	maxInstances = 8
-	// LeastMemory is what a MySQL server of default sizes needs to start, in bytes.
-	LeastMemory = 512*mebibyte + smallestPool
 )
 
 // LeastMemory is what a server of the target's flavor needs to start with default sizes, in bytes.

@@ -203,7 +203,7 @@ func TestSizeParsingMatchesRealServer(t *testing.T) {
 		cmd, _ := s.mysqld(t, "--max-heap-table-size="+text, "--verbose", "--help")
 		out, err := cmd.Output()
 		parameters := map[string]string{"max_heap_table_size": text}
-		if refused := len(mycnf.Check(parameters)) > 0; refused != (err != nil) {
+		if refused := len((mycnf.Target{}).Check(parameters)) > 0; refused != (err != nil) {
 			t.Errorf("%s: the server says %v, and we refuse it: %t", text, err, refused)
 		}
 		_, want := mycnf.Size(parameters, "max_heap_table_size")

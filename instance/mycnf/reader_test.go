@@ -88,8 +88,8 @@ func TestValuesArriveAsTheyWereGivenOrAreRefused(t *testing.T) {
 		managed := read(rt, render(t, in))
 		in.Parameters = rapid.MapOf(rapid.StringMatching(`x_[a-z]{1,10}`), nasty()).Draw(rt, "parameters")
 		text, err := mycnf.Render(in)
-		if (err != nil) != (len(mycnf.Check(in.Parameters)) > 0) {
-			rt.Fatalf("Render says %v and Check %v", err, mycnf.Check(in.Parameters))
+		if (err != nil) != (len((mycnf.Target{}).Check(in.Parameters)) > 0) {
+			rt.Fatalf("Render says %v and Check %v", err, mycnf.Target{}.Check(in.Parameters))
 		}
 		if err != nil {
 			refused++

@@ -3,8 +3,6 @@
 // borrow its connections through Execute, Rows, NamedRows, WriteLogged, Session and OpenPool. Temporary servers, custom
 // queries and external sources have their own connections; all are opened by internal/sql/sqlconn.
 //
-// Operations are methods of Server. The exported functions that take a *Server keep their released signatures.
-//
 // Invariants:
 //
 //   - A call is bounded by the caller's context, unless it must finish or undo what it began. Most reads are also

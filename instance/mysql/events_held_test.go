@@ -26,7 +26,7 @@ func TestEventsThatMayHaveBeenDormantAreHeld(t *testing.T) {
 
 	t.Log("a cutover")
 	p.pass(t, p.a, p.b)
-	must(t, mysql.InheritAndHoldEvents(t.Context(), p.b.SQL, [][2]string{{"app", "live"}, {"app", "paused"}}, [][2]string{{"app", "dormant"}}))
+	must(t, mysql.InheritEvents(t.Context(), p.b.SQL, [][2]string{{"app", "live"}, {"app", "paused"}}, [][2]string{{"app", "dormant"}}))
 	expect(p.b, "live,paused", "app.dormant")
 
 	t.Log("a failover before the record has the last changes")

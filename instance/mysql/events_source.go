@@ -8,13 +8,9 @@ import (
 )
 
 // InheritEvents is KeepEvents for the first writable primary after a promotion from a server that keeps no record. It
-// enables the replicated events that are among enabled, given by schema and name, and records the others as disabled.
-func InheritEvents(ctx context.Context, s *Server, enabled [][2]string) error {
-	return InheritAndHoldEvents(ctx, s, enabled, nil)
-}
-
-// InheritAndHoldEvents is InheritEvents for a source with dormant events: enabled ones that its scheduler did not run.
-func InheritAndHoldEvents(ctx context.Context, s *Server, running, dormant [][2]string) error {
+// enables the replicated events that are among running, given by schema and name, and records the others as disabled.
+// It holds the dormant ones: enabled events that the source's scheduler did not run.
+func InheritEvents(ctx context.Context, s *Server, running, dormant [][2]string) error {
 	store := eventStore{s}
 	events, _, err := store.events(ctx)
 	if err != nil || len(events) == 0 {

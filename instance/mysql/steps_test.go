@@ -12,6 +12,7 @@ import (
 
 	"github.com/onsi/gomega"
 
+	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/protocol"
@@ -113,7 +114,7 @@ func replicaReportsItsState(t *testing.T, p *pair) {
 		sent := func(when string) {
 			t.Helper()
 			m := read(t, p.b)
-			if errant := m.Errant(before.Executed, before.ServerUUID); m.Held().Minus(before.Executed).Count() != 1 || !errant.IsEmpty() {
+			if errant := m.Errant(gtid.Timeline{}, before.Executed, before.ServerUUID); m.Held().Minus(before.Executed).Count() != 1 || !errant.IsEmpty() {
 				t.Errorf("%s: errant %s of %s", when, errant, m.Held())
 			}
 		}

@@ -11,12 +11,6 @@ import (
 	"cnmsql.co/operator/internal/text/redact"
 )
 
-// LogLine is one line of the server's error log.
-type LogLine flavor.LogLine
-
-// ParseLogLine parses a line in the default flavor's format. Any text gives a LogLine.
-func ParseLogLine(line string) LogLine { return LogLine(flavor.Default().Log.Parse(line)) }
-
 // ServerLog forwards the server's log lines and remembers the errors among them.
 type ServerLog struct {
 	log         logr.Logger
@@ -29,12 +23,9 @@ type ServerLog struct {
 	supervisor  *Supervisor // nil for a temporary server
 }
 
-// NewServerLog is NewServerLogFor with the default flavor.
-func NewServerLog(log logr.Logger) *ServerLog { return NewServerLogFor(nil, log) }
-
-// NewServerLogFor returns a ServerLog that forwards the lines of a server with this dialect to log. A nil dialect means
+// NewServerLog returns a ServerLog that forwards the lines of a server with this dialect to log. A nil dialect means
 // flavor.Default.
-func NewServerLogFor(d *flavor.Dialect, log logr.Logger) *ServerLog {
+func NewServerLog(d *flavor.Dialect, log logr.Logger) *ServerLog {
 	return &ServerLog{log: log, dialect: d}
 }
 

@@ -8,11 +8,12 @@ import (
 	"github.com/go-logr/logr/funcr"
 	"github.com/google/go-cmp/cmp"
 
+	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/mysqld"
 )
 
 func TestParseLogLine(t *testing.T) {
-	for line, want := range map[string]mysqld.LogLine{
+	for line, want := range map[string]flavor.LogLine{
 		"2026-01-02T03:04:05.678901Z 0 [ERROR] [MY-010095] [Server] Failed to access [it]": {
 			Level: "Error", Code: "MY-010095", Subsystem: "Server", Message: "Failed to access [it]"},
 		"2026-01-02T03:04:05.678901Z 12 [Warning] [MY-1] [InnoDB] ": {Level: "Warning", Code: "MY-1", Subsystem: "InnoDB"},
@@ -21,7 +22,7 @@ func TestParseLogLine(t *testing.T) {
 		"a b [] [] []":                                              {Message: "a b [] [] []"},
 		"":                                                          {},
 	} {
-		if diff := cmp.Diff(want, mysqld.ParseLogLine(line)); diff != "" {
+		if diff := cmp.Diff(want, flavor.Default().Log.Parse(line)); diff != "" {
 			t.Errorf("%q:\n%s", line, diff)
 		}
 	}
@@ -31,7 +32,7 @@ func FuzzAnyLineIsALogLine(f *testing.F) {
 	f.Add("2026-01-02T03:04:05.678901Z 0 [ERROR] [MY-010095] [Server] text")
 	f.Add("x y [")
 	f.Fuzz(func(t *testing.T, line string) {
-		l := mysqld.ParseLogLine(line)
+		l := flavor.Default().Log.Parse(line)
 		if !strings.HasSuffix(line, l.Message) {
 			t.Errorf("%q became %+v", line, l)
 		}
@@ -40,7 +41,7 @@ func FuzzAnyLineIsALogLine(f *testing.F) {
 
 func TestLastErrorIsTheCause(t *testing.T) {
 	var logged []string
-	s := mysqld.NewServerLog(funcr.New(func(_, args string) { logged = append(logged, args) }, funcr.Options{}))
+	s := mysqld.NewServerLog(nil, funcr.New(func(_, args string) { logged = append(logged, args) }, funcr.Options{}))
 	s.Take("2026-01-02T03:04:05.678901Z 0 [ERROR] [MY-000067] [Server] unknown variable 'x=1'.")
 	s.Take("2026-01-02T03:04:05.678901Z 7 [ERROR] [MY-010584] [Repl] Replica I/O for channel '': Error reconnecting to source.")
 	s.Take("2026-01-02T03:04:05.678901Z 0 [ERROR] [MY-010119] [Server] Aborting")
@@ -58,7 +59,7 @@ func TestLastErrorIsTheCause(t *testing.T) {
 
 // One invalid value of a plugin's option makes the server also report the plugin's other options as unknown.
 func TestFirstErrorExplainsFailedStart(t *testing.T) {
-	s := mysqld.NewServerLog(logr.Discard())
+	s := mysqld.NewServerLog(nil, logr.Discard())
 	s.Take("2026-12-09T21:57:03.000000Z 0 [ERROR] [MY-013129] [Server] of the server before")
 	s.Begin()
 	for _, line := range []string{
@@ -80,7 +81,7 @@ func TestFirstErrorExplainsFailedStart(t *testing.T) {
 
 // The log of mysqld 9.7 when ibdata1 is missing. Its first lines do not help the user.
 func TestTheFirstErrorNamesTheFileThatCannotBeRead(t *testing.T) {
-	s := mysqld.NewServerLog(logr.Discard())
+	s := mysqld.NewServerLog(nil, logr.Discard())
 	const begins = "2026-12-19T04:48:59.208802Z 1 [ERROR] "
 	s.Take(begins + "[MY-012592] [InnoDB] Operating system error number 2 in a file operation.")
 	if got, want := s.FirstError(), "MY-012592 Operating system error number 2 in a file operation."; got != want {
@@ -95,7 +96,7 @@ func TestTheFirstErrorNamesTheFileThatCannotBeRead(t *testing.T) {
 }
 
 func TestANodeWithoutAsynchronousIOSlotsIsExplained(t *testing.T) {
-	s := mysqld.NewServerLog(logr.Discard())
+	s := mysqld.NewServerLog(nil, logr.Discard())
 	s.Take("2026-01-02T03:04:05.678901Z 1 [ERROR] [MY-012584] [InnoDB] io_setup() failed with EAGAIN after 5 attempts.")
 	s.Take("2026-01-02T03:04:05.678901Z 1 [ERROR] [MY-012954] [InnoDB] Cannot initialize AIO sub-system")
 	for _, want := range []string{"MY-012584 io_setup()", "fs.aio-max-nr", "innodb_use_native_aio"} {

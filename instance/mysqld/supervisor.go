@@ -115,7 +115,7 @@ func NewSupervisor(o SupervisorOptions) *Supervisor {
 	setDefault(&o.EarlyStopWithin, 15*time.Second)
 	s := &Supervisor{
 		o:       o,
-		log:     NewServerLogFor(o.Dialect, o.Log),
+		log:     NewServerLog(o.Dialect, o.Log),
 		state:   State{Server: protocol.ServerDown, Since: time.Now()},
 		changed: make(chan struct{}),
 		hold:    make(chan struct{}),

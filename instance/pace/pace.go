@@ -50,10 +50,6 @@ const (
 	// RoutesHold is how long a change of primary leaves the Pods' labels and readiness as they are. A change of either would
 	// start a sync period of kube-proxy, for which the route to the new primary would then wait.
 	RoutesHold = 3 * time.Second
-	// ServeOn is how long the primary of an older release keeps serving after it first sees a switchover.
-	//
-	// Deprecated: a primary steps down at once.
-	ServeOn = 550 * time.Millisecond
 	// ReassertPause is the minimum interval between two reversals of an external change to read-only, if the Cluster
 	// sets no failover cooldown. ClockError is how far in the future the record of the last reversal may be and still
 	// count.

@@ -22,7 +22,7 @@ type Archive struct {
 	// Failure is why archiving fails now, FailingSince when that began.
 	Failure      *Failure  `json:"failure,omitempty"`
 	FailingSince time.Time `json:"failingSince,omitzero"`
-	// Check is present on the primary, also without archiving. Older managers do not report it.
+	// Check is present on the primary, also without archiving.
 	Check *StoreCheck `json:"check,omitempty"`
 	// PurgedUncovered are transactions that this instance purged from a full volume before they were archived.
 	PurgedUncovered gtid.Set `json:"purgedUncovered,omitzero"`

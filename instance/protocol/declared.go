@@ -3,7 +3,7 @@ package protocol
 import "time"
 
 // PathAccounts takes a Declaration by PUT and returns a DeclarationResult. Only the operator may call it. The status is
-// 409 unless the instance is the writable primary of the Declaration's generation. It needs CapabilityAccounts.
+// 409 unless the instance is the writable primary of the Declaration's generation.
 const PathAccounts = "/v1/accounts"
 
 // The kinds of Owner.
@@ -29,8 +29,7 @@ type Declaration struct {
 	Owner      Owner `json:"owner"`
 	// Adopt takes over, or drops, existing accounts that Owner does not own.
 	Adopt bool `json:"adopt,omitempty"`
-	// Inherit takes over the accounts of another object, unless that is among Rivals. It drops none of them. It needs
-	// CapabilityLogins.
+	// Inherit takes over the accounts of another object, unless that is among Rivals. It drops none of them.
 	Inherit bool `json:"inherit,omitempty"`
 	// Rivals are the other objects that declare one of the accounts.
 	Rivals []Owner `json:"rivals,omitempty"`

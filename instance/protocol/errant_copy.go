@@ -11,9 +11,6 @@ import (
 // instance, and needs no running server.
 const PathErrant = "/v1/errant"
 
-// CapabilityErrantCopy means that the manager serves PathErrant, and saves a replica's errant transactions on request.
-const CapabilityErrantCopy Capability = "errantCopy"
-
 // ErrantCopy is the outcome of the last api.ErrantCopy that named this instance as the holder.
 type ErrantCopy struct {
 	// Instance and RequestedAt identify the request.

@@ -24,11 +24,11 @@ func TestWhatThePrimaryCommittedOrSentIsNotErrant(t *testing.T) {
 		{"its source has not answered yet", primary + ":1-100", foreign + ":1-9", "", foreign + ":1-9"},
 	} {
 		m := &MySQL{Executed: set(tc.executed), Replication: &Replication{Received: set(tc.received), SourceUUID: tc.source}}
-		if got := m.Errant(set(primary+":1-100"), primary); !got.Equal(set(tc.errant)) {
+		if got := m.Errant(gtid.Timeline{}, set(primary+":1-100"), primary); !got.Equal(set(tc.errant)) {
 			t.Errorf("%s: %s", tc.name, got)
 		}
 	}
-	if got := (&MySQL{Executed: set(own + ":1")}).Errant(gtid.Set{}, ""); !got.Equal(set(own + ":1")) {
+	if got := (&MySQL{Executed: set(own + ":1")}).Errant(gtid.Timeline{}, gtid.Set{}, ""); !got.Equal(set(own + ":1")) {
 		t.Errorf("of a primary that is not known: %s", got)
 	}
 }

@@ -146,7 +146,7 @@ type Membership struct {
 	// FailedHandover is the attempt of a switchover that the group refused, and HandoverError why.
 	FailedHandover string `json:"failedHandover,omitempty"`
 	HandoverError  string `json:"handoverError,omitempty"`
-	// History is what the volume records. It is absent if there is no record, as with an older manager.
+	// History is what the volume records. It is absent if there is no record.
 	History *GroupHistory `json:"history,omitempty"`
 }
 

@@ -2,8 +2,8 @@ package protocol
 
 import "time"
 
-// FlagImport is an argument of "instance run" in a Cluster with bootstrap.initdb.import. An older manager, which would
-// start an empty server, refuses it.
+// FlagImport is an argument of "instance run" in a Cluster with bootstrap.initdb.import. It has no effect, but a Pod's
+// command cannot change without a restart.
 const FlagImport = "--import"
 
 // StepImporting is the provisioning step that loads a logical backup.

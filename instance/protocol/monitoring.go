@@ -6,8 +6,7 @@ import (
 	"encoding/json"
 )
 
-// PathQueries takes PUT of a QuerySet, which replaces the manager's custom queries. The operator only. It needs
-// CapabilityMonitoring.
+// PathQueries takes PUT of a QuerySet, which replaces the manager's custom queries. The operator only.
 const PathQueries = "/v1/queries"
 
 // MaxQuerySet bounds an encoded QuerySet, in bytes.

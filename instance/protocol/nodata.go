@@ -7,9 +7,6 @@ import (
 	"cnmsql.co/operator/instance/gtid"
 )
 
-// CapabilityWithoutData means that the manager accepts a peer's MySQL.WithoutData, and commits those GTIDs as the primary.
-const CapabilityWithoutData Capability = "withoutData"
-
 // Reconcilable returns the GTIDs under which a primary should commit empty transactions, given the reports of the
 // reachable instances. It leaves out what the status records for an unread instance, whose transaction may have data.
 func (m *MySQL) Reconcilable(s *api.ClusterStatus, reports []Report) gtid.Set {

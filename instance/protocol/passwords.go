@@ -1,6 +1,6 @@
 package protocol
 
-// PathPasswords takes PUT of Passwords. The operator only; it needs CapabilityRotation.
+// PathPasswords takes PUT of Passwords. The operator only.
 const PathPasswords = "/v1/passwords"
 
 // RotationPhase is the step that the change of a password has reached.
@@ -31,16 +31,12 @@ type Passwords struct {
 	Superuser *bool `json:"superuser,omitempty"`
 	// Reconnect is the one replica that may now restart its receiver to use the new replication password.
 	Reconnect string `json:"reconnect,omitempty"`
-	// CopyNeedsPassword reports whether all backup Jobs send the replication password to PathCopy. Those of older
-	// operators do not.
+	// CopyNeedsPassword is always set. Without it, a manager of protocol version 0 serves PathCopy without a password.
 	CopyNeedsPassword bool `json:"copyNeedsPassword,omitempty"`
 	// LocalRoot makes each instance change root itself, unlogged, on a flavor that allows it. A replica cluster then
-	// never receives the change. It is set once all managers have CapabilityLocalRoot, and never during a change.
+	// never receives the change. It is never first set during a change.
 	LocalRoot bool `json:"localRoot,omitempty"`
 }
-
-// CapabilityLocalRoot means that the manager follows Passwords.LocalRoot.
-const CapabilityLocalRoot Capability = "localRoot"
 
 // BuiltinAccount is the desired state of one built-in account.
 type BuiltinAccount struct {
@@ -67,8 +63,7 @@ type PasswordsReport struct {
 	Version string `json:"version"`
 	// Accounts has the accounts whose password is being changed. It is empty while the server cannot be read.
 	Accounts map[string]PasswordReport `json:"accounts,omitempty"`
-	// Checks has the state of root and app while their passwords are not being changed. Only a writable server with
-	// CapabilityLogins is checked.
+	// Checks has the state of root and app while their passwords are not being changed. Only a writable server is checked.
 	Checks map[string]LoginCheck `json:"checks,omitempty"`
 	// Superuser is whether root can log in over the network. It is read only while that is being changed.
 	Superuser *bool `json:"superuser,omitempty"`

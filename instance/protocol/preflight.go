@@ -2,9 +2,6 @@ package protocol
 
 import "cnmsql.co/operator/instance/gtid"
 
-// CapabilityPreflight means that the manager reports Preflight.
-const CapabilityPreflight Capability = "preflight"
-
 // Preflight is what would prolong a planned pause of a primary's writes. It is read before Report.MySQL, so a write that
 // commits in between shows in at least one of them.
 type Preflight struct {

@@ -56,7 +56,7 @@ type CatalogAnswer struct {
 	Windows   []Window       `json:"windows,omitempty"`
 	Disowned  gtid.Set       `json:"disowned,omitzero"`
 	Missing   gtid.Set       `json:"missing,omitzero"`
-	// Logical are the logical backups, oldest first. An older instance does not list them.
+	// Logical are the logical backups, oldest first.
 	Logical []StoredBackup `json:"logical,omitempty"`
 	// Continues is the archive that this one's Cluster was recovered from, or whose volumes it adopted.
 	Continues string `json:"continues,omitempty"`

@@ -69,8 +69,6 @@ type Report struct {
 	Protocol int32 `json:"protocol,omitempty"`
 	// Executable is absent if the manager cannot be upgraded in place.
 	Executable *Executable `json:"executable,omitempty"`
-	// Capabilities are the optional features of this manager.
-	Capabilities []Capability `json:"capabilities,omitempty"`
 	// Stopping is true once the manager has been asked to stop. The API server may learn of a node shutdown only later.
 	Stopping bool `json:"stopping,omitempty"`
 
@@ -79,33 +77,33 @@ type Report struct {
 	Volumes   []Volume   `json:"volumes,omitempty"`
 	Provision *Provision `json:"provision,omitempty"`
 	MySQL     *MySQL     `json:"mysql,omitempty"`
-	// Binlogs is absent before the first check, and in the reports of older managers.
+	// Binlogs is absent before the first check.
 	Binlogs *Binlogs `json:"binlogs,omitempty"`
 	// Heartbeat is absent while the heartbeat is disabled.
 	Heartbeat *Heartbeat `json:"heartbeat,omitempty"`
 	Role      Role       `json:"role"`
 	Lease     Lease      `json:"lease"`
-	// Certificates are those in use. It is absent while there are none, and in the reports of older managers.
+	// Certificates are those in use. It is absent while there are none.
 	Certificates *Certificates `json:"certificates,omitempty"`
-	// Archive is present while the Cluster has a backup store. Older managers report it only with archiving, or never.
+	// Archive is present while the Cluster has a backup store.
 	Archive *Archive `json:"archive,omitempty"`
-	// StoreAccess is absent without a backup store, before the first check, and without CapabilityStoreCheck.
+	// StoreAccess is absent without a backup store, and before the first check.
 	StoreAccess *StoreAccess `json:"storeAccess,omitempty"`
 	// Recovered is present on the instance whose data came from a backup.
 	Recovered *Recovered `json:"recovered,omitempty"`
-	// Accounts is the state of the internal accounts, unless the manager is too old to check them.
+	// Accounts is the state of the internal accounts.
 	Accounts *Accounts `json:"accounts,omitempty"`
 	// Passwords is absent until the operator has sent this manager the passwords.
 	Passwords *PasswordsReport `json:"passwords,omitempty"`
-	// Settings is absent until the running server has been read, and if the manager is too old to read them.
+	// Settings is absent until the running server has been read.
 	Settings *Settings `json:"settings,omitempty"`
 	// Queries is absent while the manager has no custom queries.
 	Queries *Queries `json:"queries,omitempty"`
 	// Schemas is absent while there is nothing to report.
 	Schemas *Schemas `json:"schemas,omitempty"`
-	// Upgrade is absent if the manager lacks CapabilityUpgradeCheck.
+	// Upgrade is what a change of series depends on.
 	Upgrade *Upgrade `json:"upgrade,omitempty"`
-	// BufferPoolLoad is present while the server reloads its buffer pool. Older managers never report it.
+	// BufferPoolLoad is present while the server reloads its buffer pool.
 	BufferPoolLoad *BufferPoolLoad `json:"bufferPoolLoad,omitempty"`
 	// Preflight is present only in a writable primary's answer to the operator's query, never in a stream.
 	Preflight *Preflight `json:"preflight,omitempty"`
@@ -226,8 +224,7 @@ type Server struct {
 	// stopped on purpose.
 	LastExit  string `json:"lastExit,omitempty"`
 	LastError string `json:"lastError,omitempty"`
-	// LastSignal is the number of the signal that last killed the server. It is 0 if the server exited by itself, and
-	// in the reports of older managers.
+	// LastSignal is the number of the signal that last killed the server. It is 0 if the server exited by itself.
 	LastSignal int `json:"lastSignal,omitempty"`
 	// ShutDown is true if the server was shut down as the primary, and not by its manager. Commits that were waiting for
 	// acknowledgements then return as successful. It lasts until the primary is replaced or reports the lapse.
@@ -254,7 +251,7 @@ type Server struct {
 	// ConfigGeneration is the latest generation of the Cluster that was checked, or 0.
 	ConfigError      string `json:"configError,omitempty"`
 	ConfigGeneration int64  `json:"configGeneration,omitempty"`
-	// Reload is absent until the manager knows what is wanted, and without CapabilityReload.
+	// Reload is absent until the manager knows what is wanted.
 	Reload *Reload `json:"reload,omitempty"`
 }
 
@@ -323,7 +320,7 @@ type Provision struct {
 	Percent int32 `json:"percent,omitempty"`
 	// SecondsLeft estimates the rest of a clone; 0 if unknown.
 	SecondsLeft int64 `json:"secondsLeft,omitempty"`
-	// Donor is the instance that is cloned. Older managers clone the primary, and do not report it.
+	// Donor is the instance that is cloned.
 	Donor string `json:"donor,omitempty"`
 	// Stalled is true if a clone has received no data for several seconds.
 	Stalled bool `json:"stalled,omitempty"`

@@ -72,12 +72,6 @@ func (m *MySQL) Held() gtid.Set {
 	return m.Executed.Union(m.Replication.Received)
 }
 
-// Strays returns the transactions that a read-only server originated itself. The set changes only if a session writes
-// there despite read-only.
-func (m *MySQL) Strays() gtid.Set {
-	return m.StraysIn(gtid.Timeline{})
-}
-
 // Steady returns the facts without the values that change on an idle server.
 func (m *MySQL) Steady() *MySQL {
 	if m == nil || m.Replication == nil {
@@ -96,7 +90,7 @@ func (m *MySQL) Coarse() *MySQL {
 		return nil
 	}
 	out := *m.Steady()
-	out.Executed, out.Purged, out.Replicated, out.Origins = m.Strays(), gtid.Set{}, gtid.Set{}, nil
+	out.Executed, out.Purged, out.Replicated, out.Origins = m.Strays(gtid.Timeline{}), gtid.Set{}, gtid.Set{}, nil
 	out.Committing, out.SemiSync.Waiting, out.Group = gtid.Set{}, 0, m.Group.coarse()
 	if out.Replication != nil {
 		r := *out.Replication

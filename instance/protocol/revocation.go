@@ -6,9 +6,6 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// CapabilityRevocation means that the manager takes part in fencing by acknowledgements.
-const CapabilityRevocation Capability = "revocation"
-
 // BlockedAfter is how long a primary goes without acknowledgements before it reports SemiSync.Blocked.
 const BlockedAfter = 5 * time.Second
 

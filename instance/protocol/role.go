@@ -35,8 +35,8 @@ type Role struct {
 	// Reasserts counts how often this manager process made a running server writable again after an external change to
 	// read-only.
 	Reasserts int64 `json:"reasserts,omitempty"`
-	// Attempt is the transition that the manager knows to be in progress, or empty. Older managers omit it.
-	Attempt *string `json:"attempt,omitempty"`
+	// Attempt is the transition that the manager knows to be in progress, or empty.
+	Attempt string `json:"attempt,omitempty"`
 	// Revoked is the revocation for which this replica has stopped its receiver; see Report.Confirms.
 	Revoked api.RevocationID `json:"revoked,omitempty"`
 	// NonAcker is the generation of this instance's entry in status.neverPromote, once its server no longer acknowledges.
@@ -62,9 +62,8 @@ type Lease struct {
 	// promises not to acquire the lease; an instance that is not listed has promised nothing. It is absent unless this
 	// instance holds the lease.
 	Peers []string `json:"peers,omitempty"`
-	// PeersID is the status.primaryKnowsID that Peers is based on. It is absent with Peers, and from an earlier
-	// release's manager, which asks every instance.
-	PeersID *int64 `json:"peersID,omitempty"`
+	// PeersID is the status.primaryKnowsID that Peers is based on.
+	PeersID int64 `json:"peersID,omitempty"`
 	// Vouching is true if a holder may still accept writes on this instance's confirmation: it gave one recently, or
 	// restarted too recently to know. A holder needs all its peers, so one false proves that no primary is writable
 	// through peer confirmation.

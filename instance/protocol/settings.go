@@ -7,7 +7,7 @@ type Settings struct {
 	Plugins    []string `json:"plugins,omitempty"`
 	Components []string `json:"components,omitempty"`
 	// AccountVariables has the values of the variables that decide what a declared name or grant means:
-	// lower_case_table_names, partial_revokes and skip_name_resolve. Older managers omit it.
+	// lower_case_table_names, partial_revokes and skip_name_resolve.
 	AccountVariables map[string]string `json:"accountVariables,omitempty"`
 	// Deviations are sorted by variable.
 	Deviations []Deviation `json:"deviations,omitempty"`

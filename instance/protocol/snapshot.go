@@ -10,9 +10,6 @@ import (
 // PathPause takes PUT of a PauseRequest and answers with a PauseState. Only the operator may call it.
 const PathPause = "/v1/pause"
 
-// CapabilitySnapshot means that the manager serves PathPause.
-const CapabilitySnapshot Capability = "snapshot"
-
 // The causes of failures with volume snapshots.
 const (
 	// CauseSnapshotsUnavailable is a Kubernetes cluster without the snapshot CRDs, or an operator without their RBAC.
@@ -48,7 +45,7 @@ type PauseRequest struct {
 type PauseState struct {
 	// Interrupted is why the pause did not begin, or ended before the operator asked for that.
 	Interrupted string `json:"interrupted,omitempty"`
-	// TimedOut is set if the pause began and then reached its time limit. An older manager never sets it.
+	// TimedOut is set if the pause began and then reached its time limit.
 	TimedOut bool `json:"timedOut,omitempty"`
 	// ConsistentAt is set once the operator has ended the pause. The snapshot has no later transaction.
 	ConsistentAt time.Time `json:"consistentAt,omitzero"`

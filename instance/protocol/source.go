@@ -11,9 +11,6 @@ import (
 // PathSource takes PUT of a SourceAccess. Only the operator may call it.
 const PathSource = "/v1/source"
 
-// CapabilityReplicaCluster means that the manager follows status.replica. An older one would make its server writable.
-const CapabilityReplicaCluster Capability = "replicaCluster"
-
 // SourceAccess is how to connect to the source of a replica cluster, with the values of its Secrets.
 type SourceAccess struct {
 	// Version changes with any other field, and reveals none of them. It is empty if there is no connection.

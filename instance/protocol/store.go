@@ -20,8 +20,7 @@ const (
 
 // Store is how to reach a backup store, with its secrets. Exactly one of S3, GCS, Azure, Server and Directory is set.
 type Store struct {
-	S3 *S3 `json:"s3,omitempty"`
-	// GCS and Azure need CapabilityCloudStores.
+	S3    *S3    `json:"s3,omitempty"`
 	GCS   *GCS   `json:"gcs,omitempty"`
 	Azure *Azure `json:"azure,omitempty"`
 	// Server is a volume store, as instances reach it.
@@ -86,8 +85,6 @@ type Destination struct {
 	AdoptedEarlier []string `json:"adoptedEarlier,omitempty"`
 	// Snapshots are the Cluster's VolumeSnapshots that exist. A base backup in any other cannot be restored.
 	Snapshots SnapshotNames `json:"snapshots,omitempty"`
-	// OldArchiver is set if a manager lacks CapabilityAuthentication. A new archive then cannot require it.
-	OldArchiver bool `json:"oldArchiver,omitempty"`
 }
 
 // StoreAccess is the result of an instance's last check of the Cluster's backup store.

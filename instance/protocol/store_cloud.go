@@ -1,8 +1,5 @@
 package protocol
 
-// CapabilityCloudStores means that the manager opens Store.GCS and Store.Azure. An older one sees no store in them.
-const CapabilityCloudStores Capability = "cloudStores"
-
 // GCS is a bucket of Google Cloud Storage. See api.ObjectStore; an empty Endpoint is the public service.
 type GCS struct {
 	Endpoint     string `json:"endpoint,omitempty"`

@@ -84,8 +84,9 @@ func (m *MySQL) Resolved(t gtid.Timeline) *MySQL {
 	return &out
 }
 
-// StraysIn is Strays for sets that are resolved by t.
-func (m *MySQL) StraysIn(t gtid.Timeline) gtid.Set {
+// Strays returns the transactions that a read-only server originated itself. The set changes only if a session writes
+// there despite read-only. t resolves the sets.
+func (m *MySQL) Strays(t gtid.Timeline) gtid.Set {
 	if m == nil || m.Writable() {
 		return gtid.Set{}
 	}
@@ -96,12 +97,8 @@ func (m *MySQL) StraysIn(t gtid.Timeline) gtid.Set {
 // read. The primary may have committed and replicated more since, so Errant excludes the transactions with the
 // primary's UUID. It also excludes everything received from the primary under any UUID, because a binary log that is
 // replayed through the primary keeps its original GTIDs. Transactions without data are not errant.
-func (m *MySQL) Errant(executed gtid.Set, serverUUID string) gtid.Set {
-	return m.ErrantIn(gtid.Timeline{}, executed, serverUUID)
-}
-
-// ErrantIn is Errant for sets that are resolved by t.
-func (m *MySQL) ErrantIn(t gtid.Timeline, executed gtid.Set, serverUUID string) gtid.Set {
+// t resolves the sets.
+func (m *MySQL) Errant(t gtid.Timeline, executed gtid.Set, serverUUID string) gtid.Set {
 	held := m.Held()
 	return held.Minus(executed).Minus(m.WithoutData).Minus(t.BySource(held, serverUUID)).Minus(m.ReceivedFrom(serverUUID)).Union(m.ReusedIn(t))
 }

@@ -77,7 +77,7 @@ func TestReplicaClusterComparesMariaDBPositions(t *testing.T) {
 func TestReplicaOfDemotedPrimaryReceivesTheSourcesTransactions(t *testing.T) {
 	timeline, position := TimelineOf(demoted()), resolved(t, gtid.NewTimeline(), "0-8-125").Position()
 	m := &MySQL{ServerUUID: "503", Executed: position, Replicated: position, Replication: &Replication{SourceUUID: "502", Received: position}}
-	if errant := m.Resolved(timeline).ErrantIn(timeline, resolved(t, timeline, "0-8-120"), "502"); !errant.IsEmpty() {
+	if errant := m.Resolved(timeline).Errant(timeline, resolved(t, timeline, "0-8-120"), "502"); !errant.IsEmpty() {
 		t.Errorf("errant: %s", errant)
 	}
 }

@@ -1,8 +1,5 @@
 package protocol
 
-// CapabilityRehearsal means that the manager serves its definitions for a rehearsal, and reports Upgrade.Tables.
-const CapabilityRehearsal Capability = "rehearsal"
-
 // Upgrade is what the operator needs to know of an instance before it changes the server's series.
 type Upgrade struct {
 	// DataVersion is the version of the server that last ran on the data. It is empty if that was never recorded.

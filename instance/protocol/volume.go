@@ -20,7 +20,7 @@ type Volume struct {
 	// Error is the disk's write error, or empty if writes succeed. See JudgeVolumes.
 	Error string `json:"error,omitempty"`
 	// WroteAgoMillis is the time since the last successful test write began, so one that waited out a pause is old when
-	// it returns. Older managers do not report it.
+	// it returns.
 	WroteAgoMillis *int64 `json:"wroteAgoMillis,omitempty"`
 
 	// strikes is the score of recent write errors.

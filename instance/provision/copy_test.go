@@ -29,7 +29,7 @@ func TestAJoinWithACopyFunctionRetriesOnEmptyDirectories(t *testing.T) {
 		if donors = append(donors, donor.Host); len(donors) == 1 {
 			return errors.Join(errors.New("the stream broke"), os.WriteFile(filepath.Join(s.Layout.Data, "part"), nil, 0o600))
 		}
-		return provision.Initialise(ctx, s.Reaper, s.Command(), s.Layout.Data, mysqltest.Accounts, p.Log)
+		return provision.Plan{Reaper: s.Reaper, Layout: s.Layout, Log: p.Log}.Initialise(ctx, s.Command(), mysqltest.Accounts)
 	}
 	ensure(t, p)
 	if !slices.Equal(donors, []string{"c1-1", "c1-1"}) || stage(t, s) != provision.Complete || read(t, s).Writable() {

@@ -3,20 +3,12 @@ package provision
 import (
 	"context"
 
-	"github.com/go-logr/logr"
-
 	"cnmsql.co/operator/instance/internal/tempserver"
 	"cnmsql.co/operator/instance/mysqld"
 )
 
 // Initialise creates an empty server with its accounts, and returns once it is durable. It uses the data directory in
-// the command's my.cnf, which must be empty. If ctx ends first, the server is killed and its files are unusable. The
-// server is of the default flavor.
-func Initialise(ctx context.Context, reaper *mysqld.Reaper, c mysqld.Command, dataDir string, a Accounts, log logr.Logger) error {
-	return Plan{Reaper: reaper, Layout: Layout{Data: dataDir}, Log: log}.Initialise(ctx, c, a)
-}
-
-// Initialise is the function [Initialise] with the plan's Dialect, Reaper, Layout and Log.
+// the command's my.cnf, which must be empty. If ctx ends first, the server is killed and its files are unusable.
 func (p Plan) Initialise(ctx context.Context, c mysqld.Command, a Accounts) error {
 	p.Dialect = p.Dialect.OrDefault()
 	if err := a.validate(); err != nil {

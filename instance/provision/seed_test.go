@@ -158,7 +158,7 @@ func TestSeedByDumpWithAHostedServicesPrivileges(t *testing.T) {
 	events, err := source.ReadEvents(t.Context(), openSource(t, from.access))
 	g.Expect(err).NotTo(gomega.HaveOccurred())
 	g.Expect(s.SQL.OpenWrites(t.Context())).To(gomega.Succeed())
-	g.Expect(mysql.InheritEvents(t.Context(), s.SQL, events.Enabled)).To(gomega.Succeed())
+	g.Expect(mysql.InheritEvents(t.Context(), s.SQL, events.Enabled, nil)).To(gomega.Succeed())
 	g.Expect(s.SQL.KeepEvents(t.Context())).To(gomega.Succeed())
 	g.Expect(s.Query(t, "SELECT GROUP_CONCAT(EVENT_NAME ORDER BY 1) FROM information_schema.EVENTS WHERE STATUS = 'ENABLED'")).To(gomega.Equal("early,late"))
 	g.Expect(s.Client(t, "shop", "new").PingContext(t.Context())).To(gomega.Succeed())

@@ -10,7 +10,7 @@ import (
 // errantOf returns what this instance holds and the primary will never have. In a replica cluster, that is only what the
 // source is known to lack too. ahead is true if the instance holds more than the primary, and none of it is errant.
 func errantOf(f Facts, i Intent, primary Peer) (errant gtid.Set, ahead bool) {
-	extra := f.MySQL.ErrantIn(i.Timeline, primary.Executed, primary.ServerUUID)
+	extra := f.MySQL.Errant(i.Timeline, primary.Executed, primary.ServerUUID)
 	// A receiver that has reconnected to a rewound server counts what that server rolled back as sent by it.
 	rolledBack := i.rolledBack().Union(primary.RolledBack).Intersect(f.MySQL.Held())
 	extra = extra.Union(rolledBack.Minus(primary.Executed).Minus(f.MySQL.WithoutData))

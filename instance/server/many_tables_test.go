@@ -3,7 +3,6 @@ package server
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"io"
 	"net"
 	"net/http"
@@ -60,11 +59,7 @@ type slowTables struct {
 	err   error
 }
 
-func (s slowTables) ReadDefinitions(ctx context.Context) (rehearsal.Definitions, error) {
-	return s.ReadDefinitionsWithProgress(ctx, func(rehearsal.Progress) {})
-}
-
-func (s slowTables) ReadDefinitionsWithProgress(ctx context.Context, report func(rehearsal.Progress)) (rehearsal.Definitions, error) {
+func (s slowTables) ReadDefinitions(ctx context.Context, report func(rehearsal.Progress)) (rehearsal.Definitions, error) {
 	for n := range s.count {
 		report(rehearsal.Progress{Done: n, Total: s.count})
 		select {
@@ -77,7 +72,7 @@ func (s slowTables) ReadDefinitionsWithProgress(ctx context.Context, report func
 }
 
 func (s slowTables) Catalog(ctx context.Context, _ unlogged.Request) (unlogged.Catalog, error) {
-	_, err := s.ReadDefinitions(ctx)
+	_, err := s.ReadDefinitions(ctx, func(rehearsal.Progress) {})
 	return unlogged.Catalog{"table": 1}, err
 }
 
@@ -87,10 +82,9 @@ func TestAStallEndsAReadingOfDefinitionsAndItsLengthDoesNot(t *testing.T) {
 		reports int
 		want    error
 	}{
-		"three hours":      {slowTables{count: 180, pause: time.Minute}, 180, nil},
-		"a stall":          {slowTables{count: 2, pause: time.Hour}, 1, rehearsal.ErrStalled},
-		"a late error":     {slowTables{count: 2, pause: time.Minute, err: io.EOF}, 2, launch.ErrReading},
-		"an older manager": {struct{ Definitions }{slowTables{count: 2, pause: time.Minute}}, 0, nil},
+		"three hours":  {slowTables{count: 180, pause: time.Minute}, 180, nil},
+		"a stall":      {slowTables{count: 2, pause: time.Hour}, 1, rehearsal.ErrStalled},
+		"a late error": {slowTables{count: 2, pause: time.Minute, err: io.EOF}, 2, launch.ErrReading},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			g, reports := NewWithT(t), 0
@@ -103,18 +97,6 @@ func TestAStallEndsAReadingOfDefinitionsAndItsLengthDoesNot(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestAnOlderClientGetsOnlyTheDefinitions(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		g, c := NewWithT(t), &Control{Definitions: slowTables{count: 2, pause: time.Minute}}
-		response, err := serveOnPipes(t, c.definitions).Do(t.Context(), "c-1", http.MethodGet, rehearsal.Path, nil)
-		g.Expect(err).NotTo(HaveOccurred())
-		defer response.Body.Close()
-		var d rehearsal.Definitions
-		g.Expect(json.NewDecoder(response.Body).Decode(&d)).To(Succeed())
-		g.Expect(string(d.Data)).To(Equal("all"))
-	})
 }
 
 func TestACatalogThatTakesAMinuteToListArrives(t *testing.T) {

@@ -68,7 +68,7 @@ func (p *Probes) ready() string {
 // holdsReadiness reports whether an instance stays Ready during a change of primary; see pace.RoutesHold.
 func (p *Probes) holdsReadiness(r protocol.Report) bool {
 	at := p.readyAt.Load()
-	return r.Role.Attempt != nil && *r.Role.Attempt != "" && at != nil && time.Since(*at) < pace.RoutesHold
+	return r.Role.Attempt != "" && at != nil && time.Since(*at) < pace.RoutesHold
 }
 
 func (p *Probes) judge(r protocol.Report) string {

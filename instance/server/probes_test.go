@@ -244,7 +244,7 @@ func TestReadinessIsHeldOnlyBrieflyAndOnlyInAChangeOfPrimary(t *testing.T) {
 			{"a", true, http.StatusServiceUnavailable}, {"", false, http.StatusOK}, {"", true, http.StatusServiceUnavailable},
 			{"", false, http.StatusOK}, {"b", true, http.StatusOK}, {"b", true, http.StatusOK}, {"b", true, http.StatusServiceUnavailable},
 		} {
-			p.report.Role.Attempt, p.report.MySQL.Offline = &step.attempt, step.offline
+			p.report.Role.Attempt, p.report.MySQL.Offline = step.attempt, step.offline
 			if code, why := ask("/readyz"); code != step.want {
 				t.Errorf("%+v: %d, %s", step, code, why)
 			}

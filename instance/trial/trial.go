@@ -134,7 +134,7 @@ func (o Options) validate(ctx context.Context, server flavor.Server, request pro
 	if ok && !programs.ValidateByHelp {
 		return "", nil
 	}
-	log, last := mysqld.NewServerLogFor(o.Dialect, logr.Discard()), ""
+	log, last := mysqld.NewServerLog(o.Dialect, logr.Discard()), ""
 	for line := range strings.Lines(output) {
 		line = strings.TrimRight(line, "\r\n")
 		log.Take(line)

@@ -109,7 +109,7 @@ func within(path, prefix string) bool { return path == prefix || strings.HasPref
 // It stays out of the checkout's root, where dist changes in every run.
 func lookAtSources() error {
 	var errs []error
-	for _, dir := range []string{"api", "cmd", "compat", "config", "controllers", "instance", "internal", "plugin", "webhooks", "go.mod"} {
+	for _, dir := range []string{"api", "cmd", "config", "controllers", "instance", "internal", "plugin", "webhooks", "go.mod"} {
 		errs = append(errs, filepath.WalkDir("../../"+dir, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") {
 				return err

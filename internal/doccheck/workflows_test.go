@@ -37,7 +37,7 @@ func TestTheWorkflowsHaveEveryProgramThatTestsNeed(t *testing.T) {
 		}
 	}
 	found := 0
-	for _, root := range []string{"Makefile", ".ci", "cmd", "compat", "config", "controllers", "e2e", "instance", "internal", "plugin"} {
+	for _, root := range []string{"Makefile", ".ci", "cmd", "config", "controllers", "e2e", "instance", "internal", "plugin"} {
 		must(t, filepath.WalkDir("../../"+root, func(path string, entry fs.DirEntry, err error) error {
 			if err != nil || !entry.Type().IsRegular() || !slices.Contains([]string{"", ".go", ".mk", ".sh"}, filepath.Ext(path)) {
 				return err

@@ -96,16 +96,13 @@ func (r *router) take(ctx context.Context, s *seat) error {
 		r.metrics.holds.Observe(time.Since(began).Seconds())
 	}()
 	for ; v.Phase != route.Serving; v = r.tryTake(s) {
-		reason, wait := closing.ManagerOutdated, min(shortHold, r.holdTimeout)-time.Since(began)
-		if v.Phase != route.ManagerOutdated {
-			reason, wait = closing.NoPrimary, max(wait, r.holdTimeout-time.Since(v.servedUntil))
-		}
+		wait := max(min(shortHold, r.holdTimeout)-time.Since(began), r.holdTimeout-time.Since(v.servedUntil))
 		select {
 		case <-v.replaced:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-time.After(wait):
-			return closing.Because(reason, "%s", cmp.Or(v.Cause, "there is no primary yet; see kubectl cnmsql status"))
+			return closing.Because(closing.NoPrimary, "%s", cmp.Or(v.Cause, "there is no primary yet; see kubectl cnmsql status"))
 		}
 	}
 	return nil

@@ -10,7 +10,7 @@ const (
 	// StallTimeout ends a reading or a rehearsal without progress. It allows for the statement that lists the tables, for
 	// which MariaDB reads a file of each.
 	StallTimeout = 15 * time.Minute
-	// QueryProgress is the query parameter of Path that asks for a stream of Messages. An older manager ignores it.
+	// QueryProgress is a query parameter of Path, without which a manager of protocol version 0 sends only the last Message.
 	QueryProgress = "progress"
 	// ProgressMark begins the lines of the Pod's log that are no findings.
 	ProgressMark = "…"

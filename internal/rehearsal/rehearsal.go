@@ -12,17 +12,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
 
 const (
-	// Path returns Definitions for GET. The operator only; it needs protocol.CapabilityRehearsal.
+	// Path returns a stream of Messages for GET. The operator only.
 	Path = "/v1/definitions"
-	// ReadTimeout bounds that request, unless it has QueryProgress.
-	ReadTimeout = 5 * time.Minute
 	// Command is the argument with which the Pod runs the instance manager.
 	Command = "rehearse"
 	// Dir has Definitions.Data in the Pod, as files that are numbered from 0.

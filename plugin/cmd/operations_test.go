@@ -168,7 +168,7 @@ func TestReloadWaitsForTheAnswerToThisRequest(t *testing.T) {
 	c := storedCluster()
 	c.Status.InstanceNames, c.Annotations = []string{"c1-1"}, map[string]string{api.AnnotationReload: "now"}
 	answer := func(r protocol.Reload) *protocol.Report {
-		return &protocol.Report{Capabilities: protocol.Capabilities(), Server: protocol.Server{Reload: &r}}
+		return &protocol.Report{Server: protocol.Server{Reload: &r}}
 	}
 	for name, tc := range map[string]struct {
 		report  *protocol.Report
@@ -180,7 +180,6 @@ func TestReloadWaitsForTheAnswerToThisRequest(t *testing.T) {
 		"applied":            {report: answer(protocol.Reload{Request: "now", Outcome: protocol.ReloadApplied}), done: true},
 		"static":             {report: answer(protocol.Reload{Request: "now", Outcome: protocol.ReloadNeedsRestart, Static: []string{"back_log"}}), problem: "back_log needs a restart"},
 		"rejected":           {report: answer(protocol.Reload{Request: "now", Outcome: protocol.ReloadFailed, Error: "unknown variable"}), problem: "unknown variable"},
-		"an old manager":     {report: &protocol.Report{}, problem: "too old"},
 	} {
 		done, _, err := reloadProgress(c, map[string]*protocol.Report{"c1-1": tc.report})
 		if done != tc.done || (err == nil) != (tc.problem == "") || err != nil && !strings.Contains(err.Error(), tc.problem) {

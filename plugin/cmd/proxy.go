@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -77,11 +76,6 @@ func (p *proxyPatch) print(ctx context.Context, r *request, c *api.Cluster) erro
 // namespace.
 func (p *proxyPatch) chooseImage(ctx context.Context, r *request) error {
 	c := p.Cluster
-	upToDate := meta.FindStatusCondition(c.Status.Conditions, api.ConditionUpToDate)
-	outdated := upToDate != nil && upToDate.Reason == api.ReasonPodsOutdated
-	if outdated && !meta.IsStatusConditionTrue(c.Status.Conditions, api.ConditionManagersUpToDate) {
-		r.warn("the Pods of %[1]s are outdated, and their instance managers may predate the proxy: run kubectl cnmsql restart %[1]s first", c.Name)
-	}
 	if p.Image != "" {
 		return nil
 	}
@@ -91,9 +85,6 @@ func (p *proxyPatch) chooseImage(ctx context.Context, r *request) error {
 	}
 	if p.Image = newestPodOptions(pods).OperatorImage; p.Image == "" {
 		return fmt.Errorf("the Cluster %s has no Pod that names the operator's image: wait for one, or set --image", c.Name)
-	}
-	if outdated {
-		r.warn("the image %s is from an outdated Pod, and may predate the proxy: set --image to the operator's", p.Image)
 	}
 	return nil
 }

@@ -52,10 +52,9 @@ func TestProxyPatchOutput(t *testing.T) {
 		"default": {},
 		"flags": {flags: "--kind cronjob --port 3307 --secret c1-app --secret r$(X)=own/report --secret later --client-cert tls --listen-cert tls " +
 			"--image mirror/operator:3 --pull-secret mirror --run-as-user 1000"},
-		"outdated-with-own-secrets": {change: func(c *api.Cluster) {
+		"own-secrets": {change: func(c *api.Cluster) {
 			c.Spec.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "registry"}}
 			c.Spec.Bootstrap = &api.BootstrapConfiguration{InitDB: &api.InitDBConfiguration{Owner: "shop", Secret: &corev1.LocalObjectReference{Name: "own"}}}
-			c.Status.Conditions = []metav1.Condition{{Type: api.ConditionUpToDate, Status: metav1.ConditionFalse, Reason: api.ReasonPodsOutdated}}
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -95,9 +95,6 @@ func reloadProgress(c *api.Cluster, reports map[string]*protocol.Report) (done b
 	var failures []error
 	for _, name := range c.Status.InstanceNames {
 		switch report := reports[name]; {
-		case report != nil && !report.Can(protocol.CapabilityReload),
-			report != nil && !report.CanTune(c.Spec.MySQL.Tuning):
-			failures = append(failures, fmt.Errorf("%s: its instance manager is too old to reload; run kubectl cnmsql restart %s", name, c.Name))
 		case report == nil || report.Server.Reload == nil || report.Server.Reload.Request != c.Annotations[api.AnnotationReload]:
 			left = append(left, name)
 		default:

@@ -19,7 +19,6 @@ import (
 	"cnmsql.co/operator/controllers/topology/facts"
 	"cnmsql.co/operator/instance/ask"
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/rehearsal"
 	"cnmsql.co/operator/internal/rehearsal/launch"
 )
@@ -110,13 +109,6 @@ func (r *request) readDefinitions(ctx context.Context, c *api.Cluster, pod *core
 	if err != nil {
 		return none, err
 	}
-	report, err := r.o.Ask(ctx, dial, identity, string(c.UID), pod)
-	if err != nil {
-		return none, permitted(err, "forward ports of Pods")
-	}
-	if !report.Can(protocol.CapabilityRehearsal) {
-		return none, fmt.Errorf("the manager of %s is too old: upgrade the operator, and run kubectl cnmsql restart %s", pod.Name, c.Name)
-	}
 	caller, err := ask.NewClient(identity, func(ctx context.Context, instance string) (net.Conn, error) {
 		return dial(ctx, pod.Namespace, instance, api.PortControl)
 	})
@@ -164,9 +156,6 @@ func (r *request) awaitRehearsal(ctx context.Context, pod *corev1.Pod, w waiting
 }
 
 func (r *request) reportRehearsal(ctx context.Context, c *api.Cluster, pod *corev1.Pod, result *rehearsal.Result) error {
-	if result.Error != "" && c.Spec.InPlaceInstanceManagerUpdates {
-		r.say("The check runs the manager that the newest instance's Pod was created with. If that is too old, restart an instance.")
-	}
 	if result.Error != "" {
 		return fmt.Errorf("the check did not finish: %s", result.Error)
 	}

@@ -30,10 +30,7 @@ func Metrics(ctx context.Context, dial Dialer, certificate *corev1.Secret, pod *
 		if transport.TLSClientConfig, err = metricsTLS(certificate); err != nil {
 			return fmt.Errorf("reading the Secret %s: %w", certificate.Name, err)
 		}
-		// An older instance manager serves plain HTTP whatever the spec says.
-		if err := scrape(ctx, client, "https://"+pod.Name, out); !errors.Is(err, http.ErrSchemeMismatch) {
-			return err
-		}
+		return scrape(ctx, client, "https://"+pod.Name, out)
 	}
 	return scrape(ctx, client, "http://"+pod.Name, out)
 }

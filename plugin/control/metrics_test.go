@@ -25,11 +25,10 @@ func TestMetricsAreReadWithAndWithoutTLS(t *testing.T) {
 		secret  *corev1.Secret
 		problem string
 	}{
-		"plain":                        {},
-		"TLS":                          {server: ca, secret: secret},
-		"an older manager without TLS": {secret: secret},
-		"a server of another CA":       {server: other, secret: secret, problem: "certificate"},
-		"an empty Secret":              {server: ca, secret: &corev1.Secret{}, problem: "reading the Secret"},
+		"plain":                  {},
+		"TLS":                    {server: ca, secret: secret},
+		"a server of another CA": {server: other, secret: secret, problem: "certificate"},
+		"an empty Secret":        {server: ca, secret: &corev1.Secret{}, problem: "reading the Secret"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out strings.Builder

@@ -3,8 +3,6 @@ package backup
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -59,36 +57,20 @@ func (s snapshot) donor(target api.BackupTarget) string {
 	return chooseDonor(s.cluster, target, s.reports)
 }
 
-// fullBecause is why the Job must not store a differential backup; empty if it may.
-func (s snapshot) fullBecause() string {
-	if s.backup.Spec.Type != api.BackupDifferential {
-		return ""
-	}
-	for _, name := range slices.Sorted(maps.Keys(s.reports)) {
-		if !s.reports[name].Can(protocol.CapabilityBaseFormats) {
-			return fmt.Sprintf("instance %s runs an earlier instance manager, which could not open the archive afterwards; "+
-				"run: kubectl cnmsql restart %s", name, s.cluster.Name)
-		}
-	}
-	return ""
-}
-
 // recordType adds to the status of a completed Backup what kind of backup was stored, and returns that for a message.
 func recordType(next *api.BackupStatus, result *protocol.BackupResult) (remark string) {
 	if next.Method != api.BackupMethodClone {
 		return ""
 	}
-	next.Type, next.BaseBackupID = api.BackupFull, result.BaseID
+	next.Type, next.BaseBackupID, next.FullBecause = api.BackupFull, result.BaseID, result.FullBecause
 	switch {
 	case result.BaseID != "":
-		next.Type, next.FullBecause = api.BackupDifferential, ""
+		next.Type = api.BackupDifferential
 		return "; it needs the full backup " + result.BaseID
 	case result.FullBecause != "":
-		next.FullBecause = result.FullBecause
-	case next.FullBecause == "":
-		return ""
+		return "; it is a full backup, because " + result.FullBecause
 	}
-	return "; it is a full backup, because " + next.FullBecause
+	return ""
 }
 
 // updateBaseChecksum precedes the completion of a differential Backup, whose Job may have rewritten the manifest of the

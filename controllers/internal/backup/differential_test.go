@@ -70,17 +70,6 @@ func storesDifferential(w *world) {
 	w.Expect([]any{full.Status.Type, b.Status.Type, b.Status.BaseBackupID}).To(Equal([]any{api.BackupFull, api.BackupDifferential, result.BaseID}))
 }
 
-func fullForOldManagers(w *world) {
-	w.oldManagers.Store(true)
-	b := w.backup("daily", differential)
-	w.await(b, api.ReasonBackupJobPending)
-	w.Expect(w.Task(w.t, w.ns, b.Status.JobName).Backup.Differential).To(BeFalse())
-	w.FinishJob(w.t, w.ns, b.Status.JobName, stored)
-	w.await(b, api.ReasonBackupCompleted)
-	w.Expect(b.Status.Type).To(Equal(api.BackupFull))
-	w.Expect(b.Status.FullBecause).NotTo(BeEmpty())
-}
-
 func updatesBaseChecksum(w *world) {
 	other, full := w.completed("other", nil), w.completed("full", nil)
 	b := w.backup("daily", differential)

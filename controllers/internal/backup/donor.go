@@ -80,7 +80,7 @@ func follows(t gtid.Timeline, replica, primary *protocol.Report) bool {
 	return channel != nil && channel.Connected && channel.SQLRunning && channel.Fault() == nil && channel.DelaySeconds == 0 &&
 		channel.SourceUUID == source.ServerUUID && lag(replica) <= maxDonorLag && replica.MySQL.SameHistory(source) &&
 		replica.Role.Errant.IsEmpty() && source.Executed.Contains(replica.MySQL.WithoutData) &&
-		replica.MySQL.ErrantIn(t, source.Executed, source.ServerUUID).IsEmpty()
+		replica.MySQL.Errant(t, source.Executed, source.ServerUUID).IsEmpty()
 }
 
 // lacksObjects reports whether the primary has found tables, columns or accounts that a backup of the replica would lack.

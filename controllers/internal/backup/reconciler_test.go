@@ -12,7 +12,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/controllers/internal/testing/apitest"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -35,7 +34,6 @@ func TestOnAnAPIServer(t *testing.T) {
 
 		"a differential backup records its base": {nil, storesDifferential},
 		"the checksum of a base is updated":      {nil, updatesBaseChecksum},
-		"earlier managers get a full backup":     {nil, fullForOldManagers},
 
 		"an evicted backup is retried a limited number of times": {nil, evicted},
 		"a backup whose donor is down chooses another":           {nil, donorDown},
@@ -90,7 +88,6 @@ func completes(w *world) {
 		CA: "c1-3-server-tls/ca.crt\n", Certificate: "c1-replication-tls/tls.crt", Key: "c1-replication-tls/tls.key",
 	}}))
 	job := w.jobs()[0]
-	w.Expect(jobs.CopiesWithoutPassword(&job)).To(BeFalse())
 	w.Expect(*job.Spec.ActiveDeadlineSeconds).To(BeEquivalentTo(3600))
 	w.Expect(*job.Spec.TTLSecondsAfterFinished).To(BeNumerically(">", 0), "the result must outlive a TTL of 0")
 	w.Expect(w.get(job.Spec.Template.Spec.ServiceAccountName, &corev1.ServiceAccount{})).To(Succeed())

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -50,13 +48,6 @@ func snapshotSettings(c *api.Cluster) api.VolumeSnapshotConfiguration {
 // for a while, because a pending one holds back scheduled and automatic Backups.
 func refuseSnapshot(s snapshot, donor string) decision {
 	c, r := s.cluster, s.reports[donor]
-	// An earlier manager could not open the archive afterwards, so it matters on any instance.
-	for _, name := range slices.Sorted(maps.Keys(s.reports)) {
-		if !s.reports[name].Can(protocol.CapabilitySnapshot) {
-			return decision{reason: api.ReasonManagerOutdated, final: true,
-				message: fmt.Sprintf("the instance manager of %s is too old for volume snapshots; run kubectl cnmsql restart %s", name, c.Name)}
-		}
-	}
 	if donor == c.Status.CurrentPrimary && r.MySQL.Writable() && c.Spec.Instances > 1 && !r.RecoversFromDataVolume() {
 		d := wait(api.ReasonSnapshotNeedsReplica, "a snapshot of the primary %s would block client writes, because its binary logs are on another volume "+
 			"or its commits are not flushed; use target prefer-standby with a healthy replica, or method clone", donor)

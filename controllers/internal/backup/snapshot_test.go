@@ -59,11 +59,10 @@ func TestAPrimaryIsSnapshottedOnlyIfThatBlocksNoWriters(t *testing.T) {
 		"two volumes":       {func(*snapshot, *protocol.Report) {}, decision{reason: api.ReasonSnapshotNeedsReplica}},
 		"no replica in time": {func(s *snapshot, _ *protocol.Report) { s.now = s.now.Add(2 * joinTimeout) },
 			decision{reason: api.ReasonSnapshotNeedsReplica, final: true}},
-		"an old manager": {func(s *snapshot, _ *protocol.Report) { s.reports["c1-2"].Capabilities = nil }, decision{reason: api.ReasonManagerOutdated, final: true}},
 	} {
 		s := snapshot{backup: &api.Backup{}, cluster: healthyCluster(), reports: healthyReports()}
 		for _, r := range s.reports {
-			r.Capabilities, r.Volumes = protocol.Capabilities(), make([]protocol.Volume, 2)
+			r.Volumes = make([]protocol.Volume, 2)
 		}
 		tc.change(&s, s.reports["c1-1"])
 		if got := refuseSnapshot(s, "c1-1"); got.reason != tc.want.reason || got.final != tc.want.final {

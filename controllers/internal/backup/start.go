@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -104,7 +103,6 @@ func (r *reconciler) begin(ctx context.Context, s snapshot, donor string) (decis
 		next.Method, next.DestinationPath = b.Spec.Method, stores.URL(next.Store, c.Name, next.ArchiveID, "logical", next.BackupID)
 	}
 	next.BeginGTID = s.reports[donor].MySQL.Executed.String()
-	next.FullBecause = s.fullBecause()
 	next.StartedAt = new(metav1.NewTime(s.now))
 	var err error
 	if next.JobSettings, err = jobs.EncodeSettings(c); err != nil {
@@ -205,21 +203,16 @@ func (r *reconciler) jobSpec(ctx context.Context, b *api.Backup, c *api.Cluster)
 		chosenAt = b.Status.StartedAt.UTC()
 	}
 	report, _, _ := r.instances.Report(clusterKey(b), donor.Instance)
-	destination := stores.Destination(c, store)
-	destination.OldArchiver = slices.ContainsFunc(c.Status.InstanceNames, func(name string) bool {
-		report, _, known := r.instances.Report(clusterKey(b), name)
-		return known && !report.Can(protocol.CapabilityAuthentication)
-	})
 	return addSnapshot(jobs.Spec{
 		Name: b.Status.JobName, Owner: b, Cluster: c, Current: current, Store: b.Status.Store, Template: template(b, c),
 		Source: jobs.Source{Instance: donor.Instance, Report: &report}, Retries: b.Status.Retries, Architecture: cpuarch.ToClone(c, &report),
 		Epoch: r.epoch(b, c),
-		Job: protocol.Job{Destination: destination, Backup: &protocol.BackupJob{
+		Job: protocol.Job{Destination: stores.Destination(c, store), Backup: &protocol.BackupJob{
 			ID: b.Status.BackupID, Name: b.Name, Donor: donor, Server: jobs.ServerSettings(c),
 			Logical:   dumped(b),
 			Checksums: c.Spec.Backup.Verifies(),
 			Timeline:  protocol.ArchiveTimeline(&c.Status), DonorChosenAt: chosenAt, Origins: r.origins(b, c, report.MySQL),
-			Differential: b.Spec.Type == api.BackupDifferential && b.Status.FullBecause == "",
+			Differential: b.Spec.Type == api.BackupDifferential,
 		}},
 	}, b), nil
 }

@@ -45,8 +45,6 @@ type world struct {
 	// progress is what every Job reports, and polls counts the requests for it.
 	progress atomic.Pointer[protocol.Progress]
 	polls    atomic.Int64
-	// oldManagers makes the instances report no capabilities.
-	oldManagers atomic.Bool
 	// down names an instance whose server is down.
 	down atomic.Pointer[string]
 }
@@ -86,9 +84,7 @@ func newWorld(t *testing.T, server *apitest.Server, change func(*api.Cluster)) *
 func (w *world) Report(_ types.NamespacedName, instance string) (protocol.Report, time.Duration, bool) {
 	r := *healthyReports()[instance]
 	r.Volumes = apitest.FortyGiBUsed()
-	if r.ClusterUID = string(w.cluster.UID); !w.oldManagers.Load() {
-		r.Capabilities = protocol.Capabilities()
-	}
+	r.ClusterUID = string(w.cluster.UID)
 	if down := w.down.Load(); down != nil && *down == instance {
 		r.MySQL, r.Server.State = nil, protocol.ServerDown
 	}

@@ -199,7 +199,6 @@ func (b builder) job() *batchv1.Job {
 	if restores(b.Job) {
 		job.Labels[labelReads] = b.Job.Restore.Source.Cluster
 	}
-	metav1.SetMetaDataAnnotation(&job.ObjectMeta, annotationCopyPassword, "true")
 	job.Annotations[annotationSettings] = settingsDigest(cmp.Or(b.Current, b.cluster))
 	if b.Epoch != (Epoch{}) {
 		job.Annotations[annotationEpoch] = b.Epoch.encode()

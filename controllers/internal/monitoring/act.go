@@ -89,7 +89,7 @@ func (r *reconciler) send(ctx context.Context, c *api.Cluster, set protocol.Quer
 	var failed error
 	hash := set.Hash()
 	for _, report := range reports {
-		if !report.Can(protocol.CapabilityMonitoring) || report.Stopping || queriesHash(report) == hash {
+		if report.Stopping || queriesHash(report) == hash {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(ctx, sendTimeout)

@@ -69,7 +69,6 @@ func decide(c *api.Cluster, p *polled, reports []*protocol.Report) *metav1.Condi
 	add(api.ReasonQueryInvalid, p.invalid...)
 	failed, complete := failures(p.queries.Hash(), reports)
 	add(api.ReasonQueryFailed, failed...)
-	add(api.ReasonManagerOutdated, outdated(c, p.queries, reports)...)
 	if len(problems) > 0 {
 		out.Message = shortlist.Join(problems, maxShown, ". ", ". %d more not shown")
 		return out
@@ -90,7 +89,7 @@ func failures(hash string, reports []*protocol.Report) (texts []string, complete
 	instances := map[protocol.QueryFailure][]string{}
 	for _, r := range reports {
 		current := r.Queries != nil && r.Queries.Hash == hash
-		if r.MySQL != nil && r.Can(protocol.CapabilityMonitoring) && (!current || !r.Queries.Ran) {
+		if r.MySQL != nil && (!current || !r.Queries.Ran) {
 			complete = false
 		}
 		if current {
@@ -104,22 +103,4 @@ func failures(hash string, reports []*protocol.Report) (texts []string, complete
 	}
 	slices.Sort(texts)
 	return texts, complete
-}
-
-// outdated names the instances whose managers ignore what the spec asks of them.
-func outdated(c *api.Cluster, set protocol.QuerySet, reports []*protocol.Report) []string {
-	if len(set.Queries) == 0 && !c.MetricsTLSEnabled() && !c.Spec.Monitoring.DisableDefaultQueries {
-		return nil
-	}
-	var names []string
-	for _, r := range reports {
-		if !r.Can(protocol.CapabilityMonitoring) {
-			names = append(names, r.Instance)
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	return []string{fmt.Sprintf("the instance managers of %s are too old for TLS, disableDefaultQueries and custom queries; run kubectl cnmsql restart %s",
-		strings.Join(names, ", "), c.Name)}
 }

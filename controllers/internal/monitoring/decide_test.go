@@ -54,10 +54,6 @@ func TestTheConditionNamesEveryProblem(t *testing.T) {
 		"not run yet":       {func(w *world) { failedBefore(w); w.reports[1].Queries.Ran = false }, api.ReasonQueryFailed, "before"},
 		"no reports":        {func(w *world) { failedBefore(w); w.reports = nil }, api.ReasonQueryFailed, "before"},
 		"fixed, one fenced": {func(w *world) { failedBefore(w); w.reports[1].MySQL, w.reports[1].Queries = nil, nil }, api.ReasonReconciled, ""},
-		"an old manager":    {func(w *world) { w.reports[1] = &protocol.Report{Instance: "c1-2"} }, api.ReasonManagerOutdated, "of c1-2 are too old"},
-		"an old manager that has nothing to do": {func(w *world) {
-			w.p.queries, w.reports[1] = protocol.QuerySet{}, &protocol.Report{Instance: "c1-2"}
-		}, api.ReasonReconciled, ""},
 		"several": {func(w *world) {
 			w.p.podMonitor, w.p.invalid = &metav1.Condition{Reason: api.ReasonPodMonitorUnavailable, Message: "no CRD"}, []string{"bad file"}
 			fails(w.reports[1])
@@ -67,7 +63,7 @@ func TestTheConditionNamesEveryProblem(t *testing.T) {
 		w := &world{c: &api.Cluster{Spec: api.ClusterSpec{Monitoring: &api.MonitoringConfiguration{}}}, p: &polled{queries: set}}
 		for _, instance := range []string{"c1-1", "c1-2"} {
 			w.reports = append(w.reports, &protocol.Report{
-				Instance: instance, Capabilities: protocol.Capabilities(), MySQL: &protocol.MySQL{}, Queries: &protocol.Queries{Hash: set.Hash(), Ran: true},
+				Instance: instance, MySQL: &protocol.MySQL{}, Queries: &protocol.Queries{Hash: set.Hash(), Ran: true},
 			})
 		}
 		tc.change(w)

@@ -41,7 +41,7 @@ func (m *manager) Report(types.NamespacedName, string) (protocol.Report, time.Du
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.asked++
-	return protocol.Report{Capabilities: protocol.Capabilities(), Queries: &protocol.Queries{Hash: m.set.Hash(), Ran: true}}, 0, true
+	return protocol.Report{Queries: &protocol.Queries{Hash: m.set.Hash(), Ran: true}}, 0, true
 }
 
 func (m *manager) SetQueries(_ context.Context, _ types.NamespacedName, _ string, set protocol.QuerySet) error {

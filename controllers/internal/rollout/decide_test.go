@@ -92,7 +92,7 @@ func TestPodsWithoutAKnownRevisionAreAnnotatedNotRestarted(t *testing.T) {
 	for _, revision := range []string{"", "v0-1-2", "garbage"} {
 		w := newWorld(t, 3, strategy(""))
 		for n := range w.Instances {
-			w.Instances[n].Revision, w.Instances[n].Report.Capabilities, w.Instances[n].Report.Server.Reload = revision, nil, nil
+			w.Instances[n].Revision, w.Instances[n].Report.Server.Reload = revision, nil
 		}
 		if d := w.change(env("pending")).settle().last; d.Status != nil || w.i(1).Revision != revision {
 			t.Fatalf("a Cluster without a strategy was written to: %+v", d)

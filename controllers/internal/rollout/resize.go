@@ -50,8 +50,8 @@ func (p resizer) mayResize(i *Instance, to *api.Cluster) bool {
 // resizeObstacle is why a resize is not worth trying; nil if it is.
 func (p resizer) resizeObstacle(i *Instance, to *api.Cluster) *Obstacle {
 	switch {
-	case i.Size.Shape == "" || i.Report != nil && !i.Report.Can(protocol.CapabilityResize):
-		return &Obstacle{api.ReasonManagerOutdated, "its instance manager is too old"}
+	case i.Size.Shape == "":
+		return &Obstacle{api.ReasonResizeUnsupported, "its Pod lacks the annotation " + api.AnnotationShape}
 	case i.failing() || p.outOfService(i) || i.outsideGroup():
 		return &Obstacle{api.ReasonInstancesNotReady, "it is not serving"}
 	}

@@ -17,7 +17,7 @@ import (
 
 // PodSize is the size of a Pod. It shares memory with the object that it was read from.
 type PodSize struct {
-	// Shape is empty if an older operator created the Pod.
+	// Shape is empty if the Pod lacks the annotation.
 	Shape objects.Shape
 	// Spec is what the server's container asks for, and Actual what the kubelet reports for it.
 	Spec, Actual corev1.ResourceRequirements

@@ -118,7 +118,7 @@ func TestAResizeFallsBackToRestartsAndSaysWhy(t *testing.T) {
 		"lower request": {api.ReasonResizeUnsupported, func(w *world) {
 			w.Cluster.Spec.Resources.Requests[corev1.ResourceMemory] = resource.MustParse("512Mi")
 		}},
-		"released Pods": {api.ReasonManagerOutdated, func(w *world) {
+		"Pods without their shape": {api.ReasonResizeUnsupported, func(w *world) {
 			for _, i := range w.Instances {
 				i.Size.Shape = ""
 			}

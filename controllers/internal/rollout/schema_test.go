@@ -10,9 +10,8 @@ import (
 
 func TestAnUpgradeWithoutACleanRehearsalWarns(t *testing.T) {
 	for name, release := range map[string]func(*world){
-		"only warnings":  func(w *world) { w.Rehearsal.Result.Problems, w.Rehearsal.Result.Warnings = nil, []string{"old"} },
-		"skipped":        func(w *world) { w.Cluster.Annotations[api.AnnotationSkipSchemaCheck] = "mysql:9.7.0" },
-		"an old manager": func(w *world) { w.i(1).Report.Capabilities = []protocol.Capability{protocol.CapabilityUpgradeCheck} },
+		"only warnings": func(w *world) { w.Rehearsal.Result.Problems, w.Rehearsal.Result.Warnings = nil, []string{"old"} },
+		"skipped":       func(w *world) { w.Cluster.Annotations[api.AnnotationSkipSchemaCheck] = "mysql:9.7.0" },
 	} {
 		w := newWorld(t, 3)
 		w.Rehearsal.Result.Problems = []string{"table d.hashes"}

@@ -295,19 +295,13 @@ func (p *pass) reconfigure(i *Instance, revision string) stage {
 		// The step continues once the annotation has been read back.
 		p.annotate(i, revision)
 		return applying
-	case i.Revision == revision && (s.ReadySince != nil || !i.failing() && !i.Report.Can(protocol.CapabilityReload)):
+	case i.Revision == revision && (s.ReadySince != nil || !i.failing() && i.Report == nil):
 		return arrived
-	case s.Recreate, !api.SamePod(i.Revision, revision), i.failing(),
-		i.Report != nil && !p.canReload(i), r != nil && r.Outcome == protocol.ReloadNeedsRestart,
+	case s.Recreate, !api.SamePod(i.Revision, revision), i.failing(), r != nil && r.Outcome == protocol.ReloadNeedsRestart,
 		p.elapsed(s.StartedAt.Time, resizer{p}.reloadTime(r)):
 		return needsPod
 	}
 	return applying
-}
-
-// canReload reports whether an instance's manager understands the present spec well enough to apply it.
-func (p *pass) canReload(i *Instance) bool {
-	return i.Report.Can(protocol.CapabilityReload) && i.Report.CanTune(p.Cluster.Spec.MySQL.Tuning)
 }
 
 // requestPod has the topology recreate the step's Pod.

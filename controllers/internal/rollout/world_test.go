@@ -113,7 +113,7 @@ func (w *world) createPod(i *Instance) {
 	i.Revision, i.Image, i.Restarts, i.CreatedAt = from.Revision(), from.Spec.ImageName, 0, w.Now
 	i.Pod = &snapshot.Pod{UID: fmt.Sprint("pod-", w.pods), Ready: true, Running: true, RestartOrder: w.Cluster.Annotations[api.AnnotationRestart]}
 	i.Report = &protocol.Report{
-		PodUID: i.Pod.UID, Capabilities: protocol.Capabilities(), Upgrade: &protocol.Upgrade{DataVersion: version(from), Facts: &protocol.UpgradeFacts{}, Tables: &protocol.TableCheck{}},
+		PodUID: i.Pod.UID, Upgrade: &protocol.Upgrade{DataVersion: version(from), Facts: &protocol.UpgradeFacts{}, Tables: &protocol.TableCheck{}},
 		Server: protocol.Server{State: protocol.ServerRunning, Version: version(from)},
 	}
 	w.takeRole(i)
@@ -159,7 +159,7 @@ func (w *world) promote(name string) {
 
 // reload is what a manager does when the Cluster changes.
 func (w *world) reload(i *Instance) {
-	if !i.Running() || !i.Report.Can(protocol.CapabilityReload) {
+	if !i.Running() {
 		return
 	}
 	want, has := w.Cluster.ForInstance(i.Name).DeepCopy(), w.running[i.Name]

@@ -46,7 +46,6 @@ rules:
   - clusters/status
   verbs:
   - patch
-  - update
 - apiGroups:
   - coordination.k8s.io
   resourceNames:

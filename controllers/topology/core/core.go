@@ -20,7 +20,7 @@ func SameCourse(a, b *api.Cluster) bool { return decide.SameCourse(a, b) }
 
 // LossOf returns what promoting an instance would lose, or why an accept-loss request for it would be refused now.
 func LossOf(s snapshot.Snapshot, to string) (l Loss, problem string) {
-	return decide.LossOf(&s, to)
+	return decide.LossOf(s, to)
 }
 
 // Brake describes until when the failover cooldown blocks an automatic failover; empty if it does not.

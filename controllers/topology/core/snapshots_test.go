@@ -9,6 +9,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"sigs.k8s.io/yaml"
+
+	"cnmsql.co/operator/controllers/topology/explain"
+	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 var update = flag.Bool("update", false, "rewrite the decisions of the snapshots")
@@ -22,7 +25,7 @@ func TestSnapshotsMatchTheirGoldenDecisions(t *testing.T) {
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".yaml"), func(t *testing.T) {
-			got, err := yaml.Marshal(Explain(snapshotFrom(t, file)))
+			got, err := yaml.Marshal(explain.Explain(snapshotFrom(t, file)))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -43,7 +46,7 @@ func TestSnapshotsMatchTheirGoldenDecisions(t *testing.T) {
 	}
 }
 
-func snapshotFrom(t *testing.T, file string) Snapshot {
+func snapshotFrom(t *testing.T, file string) snapshot.Snapshot {
 	t.Helper()
 	raw, err := os.ReadFile(file)
 	if err != nil {
@@ -53,7 +56,7 @@ func snapshotFrom(t *testing.T, file string) Snapshot {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := ParseSnapshot(asJSON)
+	s, err := snapshot.Parse(asJSON)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,6 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/rules/deletion"
 	"cnmsql.co/operator/webhooks/validate"
@@ -40,10 +39,6 @@ type Facts struct {
 	// VolumeNodes holds, by PVC, what is known about the nodes of StrandedClaims.
 	VolumeNodes map[string]VolumeNode
 	Lease       snapshot.Lease
-	// Timeline is ignored.
-	//
-	// Deprecated: Snapshot reads the timeline from the Cluster's status.
-	Timeline gtid.Timeline
 	// Fresh is true if every instance was queried again after the Lease was read.
 	Fresh bool
 	// Deaf is true if there is no usable client certificate for querying the instances.

@@ -118,7 +118,7 @@ func (o *operator) suspect(c *protocol.PrimaryContact) {
 	w, n, timeout := o.w, ordinal(c.Instance), o.cluster.c.Spec.FailureTimeout()
 	s, peer := &o.sights[n], o.pod(n).mgr
 	var r *protocol.Report
-	w.call(o.p, w.net.operator, n, peer.p, timeout/2, func() bool { r = peer.fresh(); return true }, func(ok bool) {
+	w.call(o.p, w.net.operator, n, peer.p, timeout/2, func() bool { r = peer.answer(); return true }, func(ok bool) {
 		if ok {
 			o.heard(n, r)
 			return

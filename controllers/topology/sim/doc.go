@@ -21,7 +21,7 @@
 //
 //   - I1 to I6: The invariants of the same numbers in docs/reference/guarantees.md. I4 ignores a replica's own writes
 //     from 3 s before the election on. I6 compares each deleted volume with the commits that clients saw succeed, and
-//     requires that its successor has data.
+//     requires that its successor has data and can use the backup store.
 //   - I7: Writes resume, and replicas stop reporting a lost relay log, within 150 s of the last repair, unless no safe
 //     candidate exists. A spec that accepts a loss may add its ten-minute wait, and recreate its waits for a lost node. A replica
 //     cluster catches up, and completes its promotion or demotion, unless it has diverged from its source. With
@@ -31,8 +31,8 @@
 //     and maxReplicationLag allow.
 //   - F1, F2: A fenced instance is not promoted, and its Pod is not deleted.
 //   - L1: Writes resume within the same time while a lasting fault continues.
-//   - L2: A planned switchover without faults waits for a slow transaction. A client's commits are at most 10 s apart,
-//     including up to 3 s in which it is idle.
+//   - L2: A planned switchover without faults waits for a slow transaction and for a long write. A client's commits are
+//     at most 10 s apart, including up to 3 s in which it is idle.
 //   - L3: No instance is marked as diverged for its own transactions without data.
 //   - L4: A replica that has long been dead or diverged delays no failover, except on an unreachable MariaDB node.
 //   - L5, L6: After one restart of the primary, commits are at most 14 s apart, whatever the backlog. It takes the role
@@ -79,7 +79,7 @@
 // These have table tests of their rules instead: busy servers, most provisioning, image changes, resizes, supervised
 // and manual rollouts, applier errors, volumes that move between nodes, Service endpoints, a watchdog that hangs with
 // its manager, a lost status, heartbeat writes and the work queue; in a replica cluster also seeding, an archive as the
-// source, minApplyDelay and rollouts. controllers/topology/mortal_test.go kills the real reconciler at every write of a
+// source, minApplyDelay, rollouts and the wait for a standby before a demotion. controllers/topology/mortal_test.go kills the real reconciler at every write of a
 // promotion.
 //
 // The model also lacks torn relay log events, failed flushes, the upload and order of manager upgrades, the standby

@@ -49,6 +49,8 @@ var lastingFaults = []lastingFault{
 	{kind: freezePod, strike: (*World).freezePod, adapt: sometimesSingle},
 	{kind: stallDisk, strike: (*World).stallDisk},
 	{kind: stallDisk, strike: (*World).stallDisk, adapt: endsDuringFailover},
+	{kind: longWrite, strike: (*World).obstruct, adapt: aroundASwitchover},
+	{kind: failedCheck, strike: (*World).obstruct, adapt: aroundASwitchover},
 }
 
 // lastingOf returns the entry of a kind in lastingFaults.

@@ -45,7 +45,7 @@ func (k *leaseHolder) ask(q lease.Question, done func(lease.Verdict)) {
 	waiting := 0
 	var tally func()
 	tally = func() {
-		v := lease.TallySkipping(m.me(), known, attached, answers, skipped)
+		v := lease.Tally(m.me(), known, attached, answers, skipped)
 		for _, instance := range v.Ask {
 			if slices.Contains(asked, instance) {
 				continue

@@ -107,12 +107,12 @@ func assumeStopped(r *Rules) {
 		if t == nil {
 			return core.Decide(s)
 		}
-		return core.Decide(withReports(s, func(r *protocol.Report) { r.Lease.Vouching, r.Role.Attempt = false, &t.Attempt }))
+		return core.Decide(withReports(s, func(r *protocol.Report) { r.Lease.Vouching, r.Role.Attempt = false, t.Attempt }))
 	}
 }
 
 func ignorePeersID(r *Rules) {
 	r.Core = func(s snapshot.Snapshot) core.Decision {
-		return core.Decide(withReports(s, func(r *protocol.Report) { r.Lease.PeersID = &s.Cluster.Status.PrimaryKnowsID }))
+		return core.Decide(withReports(s, func(r *protocol.Report) { r.Lease.PeersID = s.Cluster.Status.PrimaryKnowsID }))
 	}
 }

@@ -10,9 +10,6 @@ import (
 
 // skipped returns the instances that the holder does not ask. Its manager has read the Cluster.
 func (k *leaseHolder) skipped() []string {
-	if k.w().rules.askEveryPeer {
-		return nil
-	}
 	return lease.SkippedBy(&k.m.cluster.c.Status, k.m.me())
 }
 
@@ -24,9 +21,9 @@ func (k *leaseHolder) reportPeers(l *protocol.Lease) {
 		return
 	}
 	s := &m.cluster.c.Status
-	l.Peers = lease.TallySkipping(m.me(), slices.Concat(s.InstanceNames, k.peers), nil, nil, k.skipped()).Peers
-	if !rules.askEveryPeer && len(l.Peers) > 0 {
-		l.PeersID = &s.PrimaryKnowsID
+	l.Peers = lease.Tally(m.me(), slices.Concat(s.InstanceNames, k.peers), nil, nil, k.skipped()).Peers
+	if len(l.Peers) > 0 {
+		l.PeersID = s.PrimaryKnowsID
 	}
 }
 
@@ -35,7 +32,7 @@ func (k *leaseHolder) reportPeers(l *protocol.Lease) {
 // C6: the primary has seen every status in which it may skip that instance, and relies on no round that skipped it.
 func (w *World) madeKnown(a, b *api.ClusterStatus) {
 	isNew := func(name string) bool { return !slices.Contains(a.PrimaryKnows, name) }
-	if a.PrimaryKnowsID == 0 || a.PrimaryTransition != nil || !slices.ContainsFunc(b.PrimaryKnows, isNew) || w.rules.askEveryPeer {
+	if a.PrimaryKnowsID == 0 || a.PrimaryTransition != nil || !slices.ContainsFunc(b.PrimaryKnows, isNew) {
 		return
 	}
 	m := w.named(ordinal(b.CurrentPrimary)).mgr

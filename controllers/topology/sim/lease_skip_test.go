@@ -7,18 +7,15 @@ import (
 )
 
 func TestWritesContinueInAnAPIServerOutageBesideADeadNode(t *testing.T) {
-	earlier := Shipped()
-	earlier.askEveryPeer = true
 	for name, c := range map[string]struct {
 		config Config
 		after  time.Duration
 		stops  bool
 	}{
-		"MySQL":                        {Config{Instances: 3, SemiSync: 1, Profile: true}, 90 * time.Second, false},
-		"MariaDB":                      {Config{Instances: 3, SemiSync: 1, Profile: true, MariaDB: true}, 90 * time.Second, false},
-		"the only replica":             {Config{Instances: 2}, 90 * time.Second, false},
-		"within the first minute":      {Config{Instances: 3, SemiSync: 1, Profile: true}, 30 * time.Second, true},
-		"an earlier release's manager": {Config{Instances: 3, SemiSync: 1, Profile: true, Rules: earlier}, 90 * time.Second, true},
+		"MySQL":                   {Config{Instances: 3, SemiSync: 1, Profile: true}, 90 * time.Second, false},
+		"MariaDB":                 {Config{Instances: 3, SemiSync: 1, Profile: true, MariaDB: true}, 90 * time.Second, false},
+		"the only replica":        {Config{Instances: 2}, 90 * time.Second, false},
+		"within the first minute": {Config{Instances: 3, SemiSync: 1, Profile: true}, 30 * time.Second, true},
 	} {
 		for seed := range uint64(10) {
 			at := c.after + time.Duration(seed)*500*time.Millisecond

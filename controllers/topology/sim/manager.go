@@ -131,6 +131,7 @@ func (m *manager) boot() {
 	m.leaseHolder = leaseHolder{m: m, state: lease.New(m.pod.holder(), w.rules.Times)}
 	m.leaseHolder.reportPromiseEnd()
 	w.after(p, w.between(time.Millisecond, 50*time.Millisecond), m.list)
+	m.checkStore()
 	m.wake()
 }
 

@@ -12,7 +12,7 @@ import (
 
 // checkRetirement checks the deletion of a PVC whose instance has left the Cluster. checkDiscard judges its commits.
 //
-// I6: the instance that replaces it has its data.
+// I6: the instance that replaces it has its data, and can use the backup store.
 func (w *World) checkRetirement(st *api.ClusterStatus, n int) {
 	s := stepOf(st)
 	if s == nil || name(n) != s.Instance {
@@ -21,6 +21,9 @@ func (w *World) checkRetirement(st *api.ClusterStatus, n int) {
 	// A re-clone that began after this decision is judged by itself.
 	if successor := ordinal(s.Successor); w.inst[successor].srv.blank && !w.cloningAgain(successor) {
 		w.violate("I6", "the operator deletes the PVC of %s before its successor %s has any data", name(n), s.Successor)
+	}
+	if !w.admittedByStore(ordinal(s.Successor)) {
+		w.violate("I6", "the operator deletes the PVC of %s before its successor %s can use the backup store", name(n), s.Successor)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // moveMutants each remove one guard of moves, of primaryUpdateMethod recreate, or of accept-loss.
@@ -17,6 +18,7 @@ var moveMutants = []Mutant{
 	{Name: "a retired PVC is kept until the successor has its data", change: deleteRetiredAtOnce, config: Config{Moves: true, NoSpareNode: true}, scene: replicasMove},
 	{Name: "a move keeps an instance with commits that the primary lacks", change: retireDiverged, config: Config{Moves: true, AckTimeout: 2, Preferred: true},
 		scene: append([]Fault{{Kind: changeClass, At: 26 * time.Second}}, lapsedAndReplaced...)},
+	{Name: "a move waits until the successor can use the backup store", change: skipStoreCheck, config: Config{Moves: true}, scene: replicasMove},
 	{Name: "an instance gives up its node for its successor", change: keepNodes, config: Config{Moves: true, NoSpareNode: true}, scene: replicasMove},
 	{Name: "the primary is awaited after all instances have stopped", change: forgetWaking, config: Config{Rollouts: true, RestartAll: true}, scene: changed(ChangePod)},
 	{Name: "no more is lost than the user accepted", change: acceptEverything, scene: laggardAccepted},
@@ -36,6 +38,12 @@ var (
 func deleteVolumes(d *core.Decision, i *snapshot.Instance) {
 	for _, v := range i.Volumes {
 		d.Actions = append(d.Actions, core.Action{Kind: core.DeleteVolume, Instance: i.Name, Volume: v.Name, VolumeUID: v.UID})
+	}
+}
+
+func skipStoreCheck(r *Rules) {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
+		return core.Decide(withReports(s, func(r *protocol.Report) { r.StoreAccess = nil }))
 	}
 }
 

@@ -17,7 +17,11 @@ var rolloutMutants = []Mutant{
 		{Kind: BreakPod, At: time.Second}, {Kind: DeletePod, A: 0, At: 1500 * time.Millisecond},
 	}},
 	{Name: "a dynamic parameter causes no switchover", config: Config{Rollouts: true}, scene: changed(ChangeDynamic), change: func(r *Rules) {
-		rolloutSees(r, func(report *protocol.Report) { report.Capabilities, report.Server.Reload = nil, nil })
+		rolloutSees(r, func(report *protocol.Report) {
+			if reload := report.Server.Reload; reload != nil && reload.Outcome != protocol.ReloadApplied {
+				report.Server.Reload = &protocol.Reload{Revision: reload.Revision, ConfigHash: reload.ConfigHash, Outcome: protocol.ReloadNeedsRestart}
+			}
+		})
 	}},
 	{Name: "a crash halts the rollout", config: Config{Rollouts: true}, scene: changed(BreakPod), change: func(r *Rules) {
 		rolloutSees(r, func(report *protocol.Report) { report.Server.FailedStarts, report.Server.Restarts = 0, 0 })

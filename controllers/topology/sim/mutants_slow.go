@@ -6,17 +6,30 @@ import (
 
 	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/instance/protocol"
 )
 
 // slowMutants each remove one guard of a planned pause.
 var slowMutants = []Mutant{
 	{Name: "a switchover target applies a recent GTID set first", change: trustCounts, scene: slowThenSwitchover(3 * time.Second)},
 	{Name: "a slow switchover is interrupted", change: neverInterrupt, scene: slowThenSwitchover(-300 * time.Millisecond)},
+	{Name: "a switchover waits for a long write", change: skipPreflight, scene: obstructedSwitchover(longWrite)},
+	{Name: "a failed check for long writes delays a switchover", change: skipPreflight, scene: obstructedSwitchover(failedCheck)},
 }
 
 func slowThenSwitchover(after time.Duration) []Fault {
 	const at = 3 * time.Second
 	return []Fault{{Kind: slowTransaction, At: at, For: ForGood}, {Kind: AskSwitchover, A: 1, At: at + after}}
+}
+
+func obstructedSwitchover(kind FaultKind) []Fault {
+	return []Fault{{Kind: kind, At: time.Second, For: ForGood}, {Kind: AskSwitchover, A: 1, At: 5 * time.Second}}
+}
+
+func skipPreflight(r *Rules) {
+	r.Core = func(s snapshot.Snapshot) core.Decision {
+		return core.Decide(withReports(s, func(r *protocol.Report) { r.Preflight = &protocol.Preflight{} }))
+	}
 }
 
 // trustCounts takes a backlog of a few transactions for none, until the switchover has started.

@@ -75,7 +75,7 @@ func (o *operator) askAll(timeout time.Duration, then func([]*protocol.Report)) 
 		if o.sights[i].failed {
 			timeout = 0
 		}
-		w.call(o.p, w.net.operator, i, peer.p, timeout, func() bool { r = peer.fresh(); return true }, func(ok bool) {
+		w.call(o.p, w.net.operator, i, peer.p, timeout, func() bool { r = peer.answer(); return true }, func(ok bool) {
 			if ok {
 				reports[i] = r
 				o.heard(i, r)

@@ -1,20 +1,13 @@
 package sim
 
 import (
-	"slices"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
 )
 
 // profileInstances is how many instances the guarantee of the profile needs.
 const profileInstances = 3
-
-// profileCapabilities are all that the model's manager has. They are never modified.
-var profileCapabilities = slices.Concat(revokes, capabilities, []protocol.Capability{
-	protocol.CapabilityProfile, protocol.CapabilityTuning, protocol.CapabilityTuningV2, protocol.CapabilityTuningV3,
-})
 
 // leftToProfile returns the configuration without the settings that the profile chooses.
 func (c Config) leftToProfile() Config {

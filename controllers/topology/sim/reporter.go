@@ -32,7 +32,7 @@ type outline struct {
 	hang                          protocol.Hang
 	partition                     *protocol.Partition
 	errantSaved, shutDown         bool
-	damaged                       bool
+	damaged, storeChecked         bool
 	lapse                         *protocol.Lapse
 	cloneFailed, stopping         bool
 	// These are set only with fencing by acknowledgements.
@@ -55,12 +55,6 @@ var (
 	full     = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, Full: true}}
 	hanging  = []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 1 << 30, AvailableBytes: 1 << 29, Hangs: true}}
 )
-
-// revokes are the capabilities of a manager in a world without rollouts. They are never modified.
-var revokes = []protocol.Capability{protocol.CapabilityWithoutData, protocol.CapabilityRevocation, protocol.CapabilityReplicaCluster, protocol.CapabilityExclusion, protocol.CapabilityErrantCopy, protocol.CapabilityRecall}
-
-// noAttempt is reported by a manager that knows of no transition. It is never modified.
-var noAttempt = new("")
 
 // locked is reported by a manager that waits for its volume. It is never modified.
 var locked = &protocol.Provision{Step: protocol.StepLocking, LastError: "another manager holds the volume"}
@@ -119,14 +113,14 @@ func (m *manager) draft() protocol.Report {
 	if r.Role.Name == "" {
 		r.Role.Name = role.None
 	}
-	r.Role.Attempt, r.Capabilities, r.PrimaryContact = noAttempt, revokes, m.probe.contact()
+	r.PrimaryContact, r.StoreAccess = m.probe.contact(), m.storeAccess()
 	r.Volumes, r.Lapse = s.volumes(), m.reportedLapse()
 	r.Stopping, r.Rewind, r.Server.ShutDown = m.stopping, s.rewind, m.reportsShutdown()
 	if m.cluster != nil {
 		errantcopy.AddTo(&r, &m.cluster.c.Status)
 		r.Role.Generation = m.cluster.c.Status.CurrentPrimaryGeneration
 		if t := m.cluster.c.Status.PrimaryTransition; t != nil {
-			r.Role.Attempt = &t.Attempt
+			r.Role.Attempt = t.Attempt
 		}
 	}
 	m.addServerState(&r)
@@ -136,9 +130,6 @@ func (m *manager) draft() protocol.Report {
 	r.Partition, r.ReadAt = m.partition.report, m.w.date(m.p)
 	m.reportFollowing(&r)
 	m.reportConfiguration(&r)
-	if m.w.cfg.leftToProduct() {
-		r.Capabilities = profileCapabilities
-	}
 	s.reportDamage(&r.Server)
 	return r
 }
@@ -149,12 +140,12 @@ func (m *manager) fresh() *protocol.Report { return m.report() }
 func outlineOf(r *protocol.Report) outline {
 	o := outline{
 		state: r.Server.State, role: r.Role.Name, generation: r.Role.Generation,
-		refusedResume: r.Role.ResumeRefused, refusedTo: r.Role.PromotionRefusedAttempt, attempt: *r.Role.Attempt, leaseHeld: r.Lease.Held, vouching: r.Lease.Vouching,
+		refusedResume: r.Role.ResumeRefused, refusedTo: r.Role.PromotionRefusedAttempt, attempt: r.Role.Attempt, leaseHeld: r.Lease.Held, vouching: r.Lease.Vouching,
 		full: r.Volumes[0].Trouble() != "", revoked: r.Role.Revoked, specGeneration: r.Role.SpecGeneration, nonAcker: r.Role.NonAcker,
 		following: followingOutlineOf(r), hang: r.Server.Hang, partition: r.Partition, errantSaved: r.ErrantCopy != nil, shutDown: r.Server.ShutDown,
 	}
 	o.cloneFailed, o.damaged = r.Provision == cloneFails, r.Server.DamagedExits > 0
-	o.lapse, o.stopping = r.Lapse, r.Stopping
+	o.lapse, o.stopping, o.storeChecked = r.Lapse, r.Stopping, r.StoreAccess != nil
 	if c := r.PrimaryContact; c != nil {
 		o.silentMillis = c.SilentMillis
 	}

@@ -24,8 +24,6 @@ type configuration struct {
 	reloading bool
 }
 
-var capabilities = []protocol.Capability{protocol.CapabilityWithoutData, protocol.CapabilityReload, protocol.CapabilityRevocation, protocol.CapabilityErrantCopy, protocol.CapabilityRecall}
-
 // revisionOf is the revision that an instance is built from.
 func (w *World) revisionOf(s *stored, n int) string {
 	if w.rules.PresentSpec {
@@ -131,7 +129,7 @@ func (m *manager) reportConfiguration(r *protocol.Report) {
 		return
 	}
 	s := &r.Server
-	r.Capabilities, s.Restarts, s.FailedStarts = capabilities, m.config.restarts, m.config.failedStarts
+	s.Restarts, s.FailedStarts = m.config.restarts, m.config.failedStarts
 	if s.FailedStarts > 0 {
 		s.LastExit = "exit code 1"
 	}

@@ -74,9 +74,8 @@ type Rules struct {
 	StaleFirstRead bool
 	// killDue decides when a manager kills a hung server.
 	killDue func(hang.Verdict, *api.Cluster, string, int) bool
-	// askEveryPeer makes lease holders act as those of an earlier release. reportWhileSkipping lets one report its peers
-	// although it relies on a round that skipped one.
-	askEveryPeer, reportWhileSkipping bool
+	// reportWhileSkipping lets a lease holder report its peers although it relies on a round that skipped one.
+	reportWhileSkipping bool
 	// readmitFenced admits readers after self-fencing. ignoreHeartbeat counts only clients' commits as blocked.
 	readmitFenced, ignoreHeartbeat bool
 	// noLoginLimit admits the connection that cancels a commit. hideLapse does not report a cancelled commit.

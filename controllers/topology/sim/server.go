@@ -54,6 +54,8 @@ type volume struct {
 
 // server is an instance's mysqld with its volume.
 type server struct {
+	obstacle obstacle
+
 	*volume
 
 	w   *World

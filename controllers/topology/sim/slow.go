@@ -47,11 +47,11 @@ func aroundASwitchover(p *Plan, r *rand.Rand) {
 	p.Faults = append(p.Faults, f.written())
 }
 
-// onlyPlanned reports whether a plan has a slow transaction, and otherwise only triggers of planned switchovers.
+// onlyPlanned reports whether a plan has something that delays a planned switchover, and otherwise only its triggers.
 func (p Plan) onlyPlanned() bool {
-	return p.lasting() == slowTransaction && p.Config.Source == "" && !slices.ContainsFunc(p.Faults, func(f Fault) bool {
-		return f.Kind != slowTransaction && f.Kind != AskSwitchover && f.Kind != CordonNode
-	})
+	delay := p.lasting()
+	return slices.Contains([]FaultKind{slowTransaction, longWrite, failedCheck}, delay) && p.Config.Source == "" &&
+		!slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Kind != delay && f.Kind != AskSwitchover && f.Kind != CordonNode })
 }
 
 // checkPause checks the time since the last commit.
@@ -69,6 +69,7 @@ func (w *World) checkTarget(t *api.PrimaryTransition) {
 	if !w.onlyPlanned {
 		return
 	}
+	w.checkObstacle(t)
 	s := w.inst[ordinal(t.To)].srv
 	if left := s.busyUntil - w.t; len(s.relay) > 0 && left > 0 && left < slowApply-noticeSlow {
 		w.violate("L2", "a switchover to %s starts while it needs %s more for one transaction", t.To, left.Round(time.Millisecond))

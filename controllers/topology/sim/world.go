@@ -148,6 +148,8 @@ type World struct {
 	// withdrawn in favor of the old primary.
 	applyTimes map[txn]time.Duration
 	takenBack  int
+	// storeAdmits is from when each added instance can use the backup store; 0 before its first start.
+	storeAdmits [MaxInstances]time.Duration
 	// lasting is true if the plan has a lasting fault.
 	lasting bool
 	// base is the index in uuid of the first instance.

@@ -32,11 +32,6 @@ func (i *Instance) ReceiverStopped() bool {
 	return i.Running() && i.Joined() && !i.ReceiverRunning() && i.Report.Role.Name == protocol.RoleLeaving
 }
 
-// OldManager reports whether the manager is too old to support leaving, or to report the transition that it knows.
-func (i *Instance) OldManager() bool {
-	return i != nil && i.Report != nil && i.Report.Role.Attempt == nil
-}
-
 // ReceiverRunning reports whether the server is connected or connecting to its source. The instance must be Running.
 func (i *Instance) ReceiverRunning() bool {
 	return i.Report.MySQL.Replication.Receives()

@@ -5,7 +5,6 @@ import "cnmsql.co/operator/instance/gtid"
 // Resolve sets the timeline, and resolves the GTID sets of the lease and the reports on it. It copies the reports that
 // it changes, because the observer shares them.
 func (s *Snapshot) Resolve(t gtid.Timeline) {
-	s.dropUnsupportedWithoutData()
 	if s.Timeline = t; t.IsZero() {
 		return
 	}

@@ -102,7 +102,7 @@ func (c *Configurer) try(ctx context.Context, text string) (refused string, err 
 	if exit.Code == 0 && !programs.ValidateByHelp {
 		return "", nil
 	}
-	log, last := mysqld.NewServerLogFor(c.Dialect, logr.Discard()), ""
+	log, last := mysqld.NewServerLog(c.Dialect, logr.Discard()), ""
 	for _, line := range lines {
 		log.Take(line)
 		// The help text may follow a message that has no level, only the program's name.

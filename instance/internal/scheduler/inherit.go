@@ -37,7 +37,7 @@ type Heir struct {
 	Unrecorded func(context.Context) (bool, error)
 	// Read reads the source.
 	Read func(context.Context) (source.Events, error)
-	// Keep is mysql.Server's KeepEvents, and Inherit is mysql.InheritAndHoldEvents.
+	// Keep is mysql.Server's KeepEvents, and Inherit is mysql.InheritEvents.
 	Keep    func(context.Context) error
 	Inherit func(ctx context.Context, running, dormant [][2]string) error
 	Log     logr.Logger

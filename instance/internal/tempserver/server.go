@@ -41,7 +41,7 @@ type Server struct {
 
 // Start starts the server and returns at once.
 func Start(o Options) (*Server, error) {
-	s := &Server{lines: mysqld.NewServerLogFor(o.Dialect, o.Log), socket: o.Socket}
+	s := &Server{lines: mysqld.NewServerLog(o.Dialect, o.Log), socket: o.Socket}
 	c := o.Command
 	c.Args, c.Output = slices.Concat(c.Args, o.Args), s.lines.Take
 	if o.Socket != "" {

@@ -42,7 +42,6 @@ const (
 // The proxy refused the client.
 const (
 	NoPrimary          Reason = "no_primary"
-	ManagerOutdated    Reason = "manager_outdated"
 	TooManyConnections Reason = "too_many_connections"
 	MalformedPacket    Reason = "malformed_packet"
 	OversizedPacket    Reason = "oversized_packet"
@@ -54,7 +53,7 @@ var Reasons = []Reason{
 	Client, Server, LoginRefused, WaitTimeout, Killed, Shutdown,
 	Failover, DrainTimeout, NoSecret, Password, UserVariable, TemporaryTable, Lock, SQLPrepare, Handler, Transaction,
 	PreparedStatement, Setting, Diagnostics, MoveFailed,
-	NoPrimary, ManagerOutdated, TooManyConnections, MalformedPacket, OversizedPacket, SlowClient,
+	NoPrimary, TooManyConnections, MalformedPacket, OversizedPacket, SlowClient,
 }
 
 // Error ends a session.
@@ -82,7 +81,6 @@ func (e *Error) ForClient() *wire.Error {
 var numbers = map[Reason]wire.Code{
 	Password:           errno.AccessDenied,
 	NoPrimary:          errno.ServerShutdown,
-	ManagerOutdated:    errno.NotSupported,
 	TooManyConnections: errno.TooManyConnections,
 	MalformedPacket:    errno.MalformedPacket,
 	OversizedPacket:    errno.PacketTooLarge,

@@ -13,8 +13,6 @@ const (
 	Serving
 	// Draining holds new connections, and moves each session off Route.Server when its transaction ends.
 	Draining
-	// ManagerOutdated refuses new connections, because the primary's manager has no role stream.
-	ManagerOutdated
 )
 
 // Server is an instance's database server.

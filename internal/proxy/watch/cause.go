@@ -15,8 +15,6 @@ const (
 	noCluster
 	noPod
 	noDNS
-	// outdated refuses clients, so any instance that might still be a current primary takes precedence.
-	outdated
 	unreachable
 	refused
 	dropped
@@ -67,12 +65,10 @@ func (v *view) describe(p problem, instance string) string {
 		return cluster + " has no running instance; it may be hibernated or starting: run " + status
 	case noDNS:
 		return "DNS does not answer for " + cluster + "; check the DNS service and this Pod's egress NetworkPolicy"
-	case outdated:
-		return "the instance manager does not serve " + port + "; upgrade the operator and let it update the instances, and keep spec.sidecars off that port"
 	case unreachable:
 		return port + " does not respond; the instance is down or hibernated, or a NetworkPolicy must allow the port: run " + status
 	case refused:
-		return port + " refuses connections; the instance is restarting or hibernated, a NetworkPolicy rejects them, or its manager is outdated: run " + status
+		return port + " refuses connections; the instance is restarting or hibernated, or a NetworkPolicy rejects them: run " + status
 	case dropped:
 		return port + " closed the connection; the instance is restarting or has too many proxies: run " + status
 	case untrusted:

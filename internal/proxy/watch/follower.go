@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
@@ -17,10 +16,6 @@ const (
 	lastRetry  = 500 * time.Millisecond
 	// resolvePause follows each lookup of a disconnected instance.
 	resolvePause = time.Second
-	// A manager is outdated once its control port has answered outdatedAfter probes in a row, probePause apart, while the
-	// stream's port refused.
-	probePause    = 2 * time.Second
-	outdatedAfter = 4
 )
 
 // follower keeps the stream of one instance open.
@@ -37,21 +32,12 @@ type follower struct {
 	peer             *peer
 	resolved, hinted []netip.Addr
 	lookupErr        error
-
-	// These belong to run.
-	probedAt time.Time
-	answered int
-	// streamed rules out an outdated manager. One that restarts opens the port only once it can read the Cluster.
-	streamed bool
 }
 
 func (f *follower) run(ctx context.Context) {
 	for pause := firstRetry; ctx.Err() == nil; pause = min(2*pause, lastRetry) {
 		f.resolve(ctx)
 		a := f.connect(ctx)
-		if f.provesOutdated(ctx, a) {
-			a.problem = outdated
-		}
 		if a.stream == nil {
 			f.update(func() { f.peer.problem = f.explain(a.problem) })
 		} else if f.read(ctx, a) > rolestream.Heartbeat {
@@ -131,25 +117,4 @@ func (f *follower) explain(p problem) problem {
 		return noDNS
 	}
 	return p
-}
-
-func (f *follower) provesOutdated(ctx context.Context, a attempt) bool {
-	if f.streamed = f.streamed || a.stream != nil; f.streamed || a.problem != refused {
-		f.answered = 0
-		return false
-	}
-	if time.Since(f.probedAt) >= probePause {
-		f.probedAt = time.Now()
-		// A NetworkPolicy may drop the probe, which must not delay the next attempt by much.
-		ctx, cancel := context.WithTimeout(ctx, lastRetry)
-		defer cancel()
-		conn, _ := f.handshake(ctx, netip.AddrPortFrom(a.address, api.PortControl))
-		if conn == nil {
-			f.answered = 0
-			return false
-		}
-		_ = conn.NetConn().Close()
-		f.answered++
-	}
-	return f.answered >= outdatedAfter
 }

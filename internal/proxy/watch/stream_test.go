@@ -2,7 +2,6 @@ package watch
 
 import (
 	"bufio"
-	"net/netip"
 	"strings"
 	"sync"
 	"testing"
@@ -10,7 +9,6 @@ import (
 
 	. "github.com/onsi/gomega"
 
-	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/internal/proxy/rolestream"
 	"cnmsql.co/operator/internal/proxy/route"
 )
@@ -173,17 +171,5 @@ func TestStalledHandshakesCountUntilTheyTimeOut(t *testing.T) {
 		w.Expect(m.Progress().Waiting).To(BeZero())
 		pass(rolestream.Timeout + lastRetry)
 		w.expectServing(1)
-	})
-}
-
-func TestAManagerThatRestartsWithoutTheAPIServerIsNotOutdated(t *testing.T) {
-	inWorld(t, func(w *world) {
-		m, _ := w.pair()
-		m.Publish(state(standby, 1, 1))
-		w.Expect(w.current().Phase).To(Equal(route.NoPrimary))
-		m.stop()
-		w.startAt(1, netip.AddrPortFrom(ip(1), api.PortControl), state(standby, 1, 1))
-		pass(3 * outdatedAfter * probePause)
-		w.Expect(w.current().Phase).To(Equal(route.NoPrimary))
 	})
 }

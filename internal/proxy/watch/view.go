@@ -71,7 +71,7 @@ func (v *view) forget(now time.Time) {
 		switch {
 		case p.connected:
 		case p.claims():
-			if p.problem == noPod || p.problem == outdated || v.overruled(p) {
+			if p.problem == noPod || v.overruled(p) {
 				p.state.Phase = rolestream.Standby
 			}
 		case now.Sub(p.lostAt) > evidenceLasts:
@@ -91,12 +91,7 @@ func (v *view) route() route.Route {
 		}
 		return route.Route{Phase: route.Serving, Server: server, Pod: p.state.Pod}
 	}
-	why, instance := v.diagnose()
-	r := route.Route{Phase: route.NoPrimary, Cause: v.describe(why, instance)}
-	if why == outdated {
-		r.Phase = route.ManagerOutdated
-	}
-	return r
+	return route.Route{Phase: route.NoPrimary, Cause: v.describe(v.diagnose())}
 }
 
 // listed returns the instances that the connected managers name, with the addresses that they have seen.

@@ -123,10 +123,6 @@ func TestTheCAIsReread(t *testing.T) {
 func TestTheRouteNamesTheCause(t *testing.T) {
 	replica := state(standby, 1, 1)
 	replica.ReplicaCluster = true
-	old := func(w *world) {
-		w.names.Store(host(1), ip(1))
-		w.startAt(1, netip.AddrPortFrom(ip(1), 8443), rolestream.State{})
-	}
 	for name, c := range map[string]struct {
 		given func(*world)
 		want  problem
@@ -140,9 +136,6 @@ func TestTheRouteNamesTheCause(t *testing.T) {
 		"no primary":       {func(w *world) { w.start(1, state(standby, 1, 1)) }, noPrimary},
 		"an unknown phase": {func(w *world) { w.start(1, state("future", 1, 1)) }, noPrimary},
 		"a starting Pod":   {func(w *world) { w.names.Store(host(1), ip(1)) }, refused},
-		"old managers":     {old, outdated},
-		"an old primary":   {func(w *world) { old(w); w.start(2, state(standby, 1, 1)) }, outdated},
-		"an old replica":   {func(w *world) { old(w); w.start(2, state(standby, 2, 1)) }, noPrimary},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -152,7 +145,6 @@ func TestTheRouteNamesTheCause(t *testing.T) {
 				w.Expect(w.current().Phase).To(Equal(route.NoPrimary))
 				pass(5 * time.Second)
 				w.Expect(w.current().Cause).To(Equal((&view{cluster: "c", namespace: "ns"}).describe(c.want, "c-1")))
-				w.Expect(w.current().Phase == route.ManagerOutdated).To(Equal(c.want == outdated))
 			})
 		})
 	}

@@ -93,7 +93,7 @@ func (r Reading) replicates() error {
 	primary, own := r.Primary.MySQL.Resolved(t), r.Donor.MySQL.Resolved(t)
 	channel := own.Replication
 	running := channel != nil && channel.Connected && channel.SQLRunning && channel.Fault() == nil
-	errant := own.ErrantIn(t, primary.Executed, primary.ServerUUID).Union(r.Donor.Role.Errant).Union(own.WithoutData.Minus(primary.Executed))
+	errant := own.Errant(t, primary.Executed, primary.ServerUUID).Union(r.Donor.Role.Errant).Union(own.WithoutData.Minus(primary.Executed))
 	switch {
 	case !running || channel.SourceUUID != primary.ServerUUID || channel.DelaySeconds > 0:
 		return errors.New("it is delayed or does not replicate from the primary")

@@ -19,12 +19,7 @@ type Verdict struct {
 
 // Judge reads a primary's report, which may be nil.
 func Judge(report *protocol.Archive) Verdict {
-	switch {
-	case report == nil:
-		return Verdict{}
-	case report.Check == nil:
-		return unchecked(report.State)
-	case !report.Check.Done:
+	if report == nil || report.Check == nil || !report.Check.Done {
 		return Verdict{}
 	}
 	failure, state := report.Check.Failure, report.State
@@ -55,19 +50,6 @@ func remedy(failure *protocol.Failure, state *protocol.ArchiveState) Verdict {
 		return gap(state)
 	}
 	return unavailable(string(failure.Cause), failure.Message+". The operator creates a new base backup")
-}
-
-// unchecked judges the report of an older manager, which only has what its archiver remembers.
-func unchecked(state *protocol.ArchiveState) Verdict {
-	switch {
-	case state == nil:
-		return Verdict{}
-	case state.Recoverable:
-		return available("a base backup reaches the end of the archive")
-	case state.Bases == 0:
-		return noBase()
-	}
-	return gap(state)
 }
 
 func available(message string) Verdict {

@@ -69,8 +69,6 @@ const (
 	UserConnections            uint16 = 1203 // ER_TOO_MANY_USER_CONNECTIONS
 	LockWaitTimeout            uint16 = 1205 // ER_LOCK_WAIT_TIMEOUT
 	Deadlock                   uint16 = 1213 // ER_LOCK_DEADLOCK
-	NoReferencedRow            uint16 = 1216 // ER_NO_REFERENCED_ROW
-	RowIsReferenced            uint16 = 1217 // ER_ROW_IS_REFERENCED
 	WrongUsage                 uint16 = 1221 // ER_WRONG_USAGE
 	UserLimit                  uint16 = 1226 // ER_USER_LIMIT_REACHED
 	PrivilegeNeeded            uint16 = 1227 // ER_SPECIFIC_ACCESS_DENIED_ERROR
@@ -104,8 +102,6 @@ const (
 	DefinitionChanged          uint16 = 1412 // ER_TABLE_DEF_CHANGED
 	UnsafeRoutine              uint16 = 1418 // ER_BINLOG_UNSAFE_ROUTINE
 	NoSuchDefiner              uint16 = 1449 // ER_NO_SUCH_USER
-	RowIsReferencedNamed       uint16 = 1451 // ER_ROW_IS_REFERENCED_2
-	NoReferencedRowNamed       uint16 = 1452 // ER_NO_REFERENCED_ROW_2
 	TooManyStatements          uint16 = 1461 // ER_MAX_PREPARED_STMT_COUNT_REACHED
 	StringTooLong              uint16 = 1470 // ER_WRONG_STRING_LENGTH
 	IllegalCreateOption        uint16 = 1478 // ER_ILLEGAL_HA_CREATE_OPTION

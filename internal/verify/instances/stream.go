@@ -63,9 +63,6 @@ func (s *stream) receive(ctx context.Context, q Request) error {
 	silence := time.AfterFunc(silenceTimeout, func() { s.stop(errSilent) })
 	defer silence.Stop()
 	response, err := call(ctx, s, http.MethodPost, q)
-	if errors.Is(err, errors.ErrUnsupported) {
-		return errors.New("its instance manager is too old; compare again after it has been upgraded")
-	}
 	if err != nil {
 		return err
 	}

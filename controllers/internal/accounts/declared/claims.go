@@ -161,13 +161,13 @@ func (s *snapshot) rivals(sub *subject) []protocol.Owner {
 }
 
 // unwanted returns the accounts of a deleted object that no other one wants. The others are inherited, so that their
-// clients can keep logging in. An older manager cannot pass an account on, and drops it for the heir to create again.
+// clients can keep logging in.
 func (s *snapshot) unwanted(deleted *subject) []protocol.DeclaredAccount {
 	// An heir that cannot be applied would leave the deleted object's password valid.
 	ready := func(heir *subject) bool {
 		return len(heir.invalid) == 0 && !slices.Contains(slices.Collect(maps.Values(s.versions(heir))), "")
 	}
 	return slices.DeleteFunc(slices.Clone(deleted.declaration.Accounts), func(a protocol.DeclaredAccount) bool {
-		return s.primary.Can(protocol.CapabilityLogins) && slices.ContainsFunc(s.declarers[grants.AccountName(a.Name, a.Host)], ready)
+		return s.primary != nil && slices.ContainsFunc(s.declarers[grants.AccountName(a.Name, a.Host)], ready)
 	})
 }

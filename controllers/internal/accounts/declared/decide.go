@@ -221,8 +221,6 @@ func (s *snapshot) unavailable() *result {
 			"waiting until it is promoted", c.Name)
 	case report == nil || c.Status.PendingTransition() != nil || !report.MySQL.Writable() || report.Role.Generation != c.Status.CurrentPrimaryGeneration:
 		return failure(api.ReasonNoPrimary, "waiting for a writable primary of Cluster %s", c.Name)
-	case !report.Can(protocol.CapabilityAccounts):
-		return s.outdated()
 	}
 	return nil
 }
@@ -233,7 +231,7 @@ func (s *snapshot) managerOutdated() bool {
 }
 
 func (s *snapshot) outdated() *result {
-	return failure(api.ReasonAccountManagerOutdated,
+	return failure(api.ReasonManagerOutdated,
 		"the primary %s runs an older instance manager: run kubectl cnmsql restart %s", s.cluster.Status.CurrentPrimary, s.cluster.Name)
 }
 

@@ -54,7 +54,6 @@ func TestSendScheduleAndInterimStatus(t *testing.T) {
 			s.cluster.Status.Replica = &api.ReplicaStatus{State: api.ReplicaDemoting}
 		}), false, api.ReasonClusterReadOnly},
 		{"changed, promoted", changed(func(s *snapshot) { s.cluster.Status.Replica = &api.ReplicaStatus{State: api.ReplicaPromoted} }), true, ""},
-		{"changed, old manager", changed(func(s *snapshot) { s.primary.Capabilities = nil }), false, api.ReasonAccountManagerOutdated},
 		{"no Cluster", func(s *snapshot, _ *api.DatabaseUser) { s.cluster = nil }, false, api.ReasonAccountClusterNotFound},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -72,7 +72,7 @@ func TestAnOlderManagerAdoptsNoAccountWhosePasswordItWouldReplace(t *testing.T) 
 	w.adopt(u)
 	w.settle()
 	w.shows(earlier, api.ReasonApplied, "")
-	w.shows(u, api.ReasonAccountManagerOutdated, "restart")
+	w.shows(u, api.ReasonManagerOutdated, "restart")
 	w.server.report = primaryReport(1)
 	w.bobKeepsHisPassword()
 }

@@ -53,7 +53,7 @@ func newServer() *server {
 }
 
 func primaryReport(generation int64) *protocol.Report {
-	return &protocol.Report{MySQL: &protocol.MySQL{}, Role: protocol.Role{Generation: generation}, Capabilities: protocol.Capabilities(), Protocol: protocol.Version}
+	return &protocol.Report{MySQL: &protocol.MySQL{}, Role: protocol.Role{Generation: generation}, Protocol: protocol.Version}
 }
 
 func (s *server) Report(types.NamespacedName, string) (protocol.Report, time.Duration, bool) {

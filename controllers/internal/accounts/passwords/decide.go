@@ -2,7 +2,6 @@ package passwords
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -53,9 +52,7 @@ func decide(f facts) record {
 // is still on its way would stop a replica that has created the account.
 func (f facts) localRoot() bool {
 	dialect, _ := flavor.DialectOf(flavor.Flavor(f.cluster.Spec.Flavor))
-	unable := func(i string) bool { return !f.reports[i].Can(protocol.CapabilityLocalRoot) }
-	names := f.cluster.Status.InstanceNames
-	return f.record.LocalRoot || dialect.OrDefault().Accounts.LocalRepair && !f.record.open() && len(names) > 0 && !slices.ContainsFunc(names, unable)
+	return f.record.LocalRoot || dialect.OrDefault().Accounts.LocalRepair && !f.record.open()
 }
 
 func (f facts) nextEntry(s credentials.Login) (e entry, known bool) {
@@ -139,9 +136,6 @@ func (f facts) unavailable(all bool) obstacle {
 		return obstacle{api.ReasonPasswordChanging, "waiting for a primary"}
 	}
 	needed := func(i string) bool { return all || i == primary }
-	if old := f.membersWhere(func(i string) bool { return needed(i) && f.outdated(i) }); len(old) > 0 {
-		return obstacle{api.ReasonManagerOutdated, fmt.Sprintf("the instance manager of %s is too old; run kubectl cnmsql restart %s", list(old), f.cluster.Name)}
-	}
 	if absent := f.membersWhere(func(i string) bool { return needed(i) && f.reports[i] == nil }); len(absent) > 0 {
 		return obstacle{api.ReasonPasswordChanging, "waiting for " + list(absent) + " to be reachable"}
 	}
@@ -172,7 +166,7 @@ func (f facts) cannotAdvance(account string) string {
 	case protocol.PhaseDiscard, protocol.PhaseStable:
 		behind = f.membersWhere(func(i string) bool {
 			p := f.answer(i).Accounts[account]
-			return !f.outdated(i) && (!p.Accepted || p.HasPrevious)
+			return !p.Accepted || p.HasPrevious
 		})
 	}
 	if len(behind) > 0 {
@@ -219,7 +213,7 @@ func (f facts) nextSuperuser() (bool, protocol.RotationPhase) {
 		return want, protocol.PhaseAdd
 	case r.SuperuserPhase == protocol.PhaseAdd && f.hasSuperuser(f.cluster.Status.CurrentPrimary):
 		return r.Superuser, protocol.PhaseUse
-	case r.SuperuserPhase == protocol.PhaseUse && len(f.membersWhere(func(i string) bool { return !f.outdated(i) && !f.hasSuperuser(i) })) == 0:
+	case r.SuperuserPhase == protocol.PhaseUse && len(f.membersWhere(func(i string) bool { return !f.hasSuperuser(i) })) == 0:
 		return r.Superuser, protocol.PhaseStable
 	}
 	return r.Superuser, r.SuperuserPhase

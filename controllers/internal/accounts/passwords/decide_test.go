@@ -32,7 +32,7 @@ func aCluster() *api.Cluster {
 }
 
 func aReport(replica bool) *protocol.Report {
-	r := &protocol.Report{Capabilities: protocol.Capabilities(), MySQL: &protocol.MySQL{}}
+	r := &protocol.Report{MySQL: &protocol.MySQL{}}
 	if replica {
 		r.MySQL.Replication = &protocol.Replication{Connected: true, SQLRunning: true, SecondsBehind: new(int64(0))}
 	}
@@ -101,10 +101,8 @@ func TestDecideAnAccount(t *testing.T) {
 		{"a changed value starts a change", app, stable, func(f *facts) { f.secret(app).Password = "new" }, "new old add"},
 		{"another user name is a new baseline", app, stable, func(f *facts) { f.secret(app).User, f.secret(app).Password = "other", "new" }, "new"},
 		{"root needs only the primary", root, stable, func(f *facts) {
-			f.secret(root).Password, f.reports["c1-2"], f.reports["c1-3"].Capabilities = "new", nil, nil
+			f.secret(root).Password, f.reports["c1-2"], f.reports["c1-3"] = "new", nil, nil
 		}, "new old add"},
-		{"an outdated primary blocks root", root, stable, func(f *facts) { f.secret(root).Password, f.reports["c1-1"].Capabilities = "new", nil }, "old"},
-		{"an outdated replica blocks control", control, stable, func(f *facts) { f.secret(control).Password, f.reports["c1-2"].Capabilities = "new", nil }, "old"},
 		{"an unreachable replica blocks control", control, stable, func(f *facts) { f.secret(control).Password, f.reports["c1-2"] = "new", nil }, "old"},
 		{"adoption sets root", root, stable, func(f *facts) { f.cluster.Status.AdoptedFrom = "former" }, "old  add"},
 		{"adoption sets root once", root, stable, func(f *facts) { f.cluster.Status.AdoptedFrom, f.record.AdoptedFrom = "former", "former" }, "old"},
@@ -144,7 +142,6 @@ func TestDecideAnAccount(t *testing.T) {
 
 		{"discard ends", control, discard, func(*facts) {}, "new"},
 		{"discard waits for every instance", root, discard, func(f *facts) { f.reported("c1-3", root, report{Accepted: true, HasPrevious: true}) }, "new old discard"},
-		{"but not for one that cannot report", root, discard, func(f *facts) { f.reports["c1-3"].Capabilities, f.reports["c1-3"].Passwords = nil, nil }, "new"},
 
 		{"a third value replaces root's second", root, use, func(f *facts) { f.grace(time.Hour); f.secret(root).Password = "third" }, "third new add"},
 		{"a third value waits while control's first is in use", control, use, func(f *facts) {
@@ -238,7 +235,6 @@ func TestSuperuserAccessFollowsOnlyChanges(t *testing.T) {
 		{"it is turned on", func(*facts) {}, true, add},
 		{"it is turned off", func(f *facts) { f.record.Superuser, f.cluster.Spec.EnableSuperuserAccess = true, false }, false, add},
 		{"not without root's password", func(f *facts) { delete(f.record.Accounts, root); f.secret(root).Usable = false }, false, stable},
-		{"not by an outdated manager", func(f *facts) { f.reports["c1-1"].Capabilities = nil }, false, stable},
 		{"it waits for the primary", enabledOn(add, "c1-2"), true, add},
 		{"the primary has it", enabledOn(add, "c1-1"), true, use},
 		{"it waits for the replicas", enabledOn(use, "c1-1", "c1-2"), true, use},
@@ -268,11 +264,7 @@ func TestDescribe(t *testing.T) {
 			f.cluster.Status.Passwords, _ = describe(*f)
 			f.reports["c1-1"] = nil
 		}, api.RotationApplied, api.ReasonReconciled, ""},
-		{"a manager that cannot check", "7", func(f *facts) {
-			f.reports["c1-1"].Capabilities, f.reports["c1-1"].Passwords.Checks = []protocol.Capability{protocol.CapabilityRotation}, nil
-		}, api.RotationApplied, api.ReasonReconciled, ""},
 		{"unusable", "6", func(f *facts) { f.secret(root).Usable = false }, api.RotationFailed, api.ReasonPasswordNotApplied, "CredentialsReady"},
-		{"outdated", "6", func(f *facts) { f.secret(root).Password, f.reports["c1-1"].Capabilities = "new", nil }, api.RotationWaiting, api.ReasonManagerOutdated, "c1-1"},
 		{"changing", "6", func(f *facts) { f.at(root, add); f.version = "next" }, api.RotationChanging, api.ReasonPasswordChanging, "primary"},
 		{"rejected", "6", func(f *facts) {
 			f.at(root, add)

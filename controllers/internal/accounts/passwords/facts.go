@@ -21,8 +21,6 @@ type facts struct {
 	reports map[string]*protocol.Report
 	// oldestBackup is when the oldest unfinished backup Job was created; zero for none.
 	oldestBackup time.Time
-	// olderJob reports whether an unfinished backup Job requests its copy without the replication password.
-	olderJob bool
 }
 
 func internal(account string) bool {
@@ -37,11 +35,6 @@ func (f facts) members() []string {
 
 func (f facts) membersWhere(match func(instance string) bool) []string {
 	return slices.DeleteFunc(f.members(), func(name string) bool { return !match(name) })
-}
-
-func (f facts) outdated(instance string) bool {
-	r := f.reports[instance]
-	return r != nil && !r.Can(protocol.CapabilityRotation)
 }
 
 func (f facts) running(instance string) bool {

@@ -15,7 +15,6 @@ import (
 	"cnmsql.co/operator/controllers/credentials"
 	"cnmsql.co/operator/controllers/internal/jobs"
 	"cnmsql.co/operator/controllers/internal/reconcile/scope"
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/protocol"
 )
 
@@ -37,7 +36,7 @@ func (r *reconciler) observe(ctx context.Context, c *api.Cluster) (facts, stored
 	if f.secrets, err = credentials.Logins(ctx, r.live, c); err != nil {
 		return f, s, err
 	}
-	if s.Accounts[api.BuiltinReplication].Phase == protocol.PhaseUse || servesCopies(c) {
+	if s.Accounts[api.BuiltinReplication].Phase == protocol.PhaseUse {
 		err = r.observeBackups(ctx, &f)
 	}
 	f.version = f.request(s).Version
@@ -65,26 +64,12 @@ func (r *reconciler) observeBackups(ctx context.Context, f *facts) error {
 		if jobs.BackingUp(job) && (f.oldestBackup.IsZero() || job.CreationTimestamp.Time.Before(f.oldestBackup)) {
 			f.oldestBackup = job.CreationTimestamp.Time
 		}
-		f.olderJob = f.olderJob || servesCopies(f.cluster) && jobs.CopiesWithoutPassword(job)
 	}
 	return nil
 }
 
-// servesCopies reports whether the Cluster's backups read protocol.PathCopy.
-func servesCopies(c *api.Cluster) bool {
-	dialect, _ := flavor.DialectOf(flavor.Flavor(c.Spec.Flavor))
-	return dialect.OrDefault().DataTools() != nil
-}
-
-// request is what the managers are sent for a record. On MariaDB the version includes CopyNeedsPassword, so that a
-// change of that is sent too.
-func (f facts) request(s stored) protocol.Passwords {
-	request := s.request(f.cluster, s.revision())
-	if request.CopyNeedsPassword = !f.olderJob; request.CopyNeedsPassword && servesCopies(f.cluster) {
-		request.Version += "/copy"
-	}
-	return request
-}
+// request is what the managers are sent for a record.
+func (f facts) request(s stored) protocol.Passwords { return s.request(f.cluster, s.revision()) }
 
 // convergence is remembered so that report changes, which are frequent during a failover, cause no API requests.
 type convergence struct{ inputs, version string }

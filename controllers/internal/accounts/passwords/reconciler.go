@@ -139,7 +139,7 @@ func (r *reconciler) pass(ctx context.Context, c *api.Cluster, inputs string) (c
 	switch {
 	case !sent:
 		return ctrl.Result{RequeueAfter: time.Second}, nil
-	case after.open() || f.olderJob:
+	case after.open():
 		return ctrl.Result{RequeueAfter: f.pause()}, nil
 	case condition.Status == metav1.ConditionTrue:
 		r.converged.Put(client.ObjectKeyFromObject(c), convergence{inputs, request.Version})
@@ -181,10 +181,10 @@ func (r *reconciler) send(ctx context.Context, f facts, request protocol.Passwor
 
 // lacks reports whether a manager needs to be sent a request.
 func lacks(r *protocol.Report, version string) bool {
-	return r.Can(protocol.CapabilityRotation) && (r.Passwords == nil || r.Passwords.Version != version)
+	return r != nil && (r.Passwords == nil || r.Passwords.Version != version)
 }
 
-// writeStatus patches instead of applying, which would fail while the CRD is too old to have status.passwords.
+// writeStatus patches status.passwords and the condition.
 func (r *reconciler) writeStatus(ctx context.Context, c *api.Cluster, accounts []api.BuiltinPassword, condition metav1.Condition) error {
 	condition.ObservedGeneration = c.Generation
 	patch := func() (bool, error) {

@@ -164,18 +164,10 @@ func TestAnOwnerThatDoesNotLogInIsNotApplied(t *testing.T) {
 	g.Expect(b.settle().Status.Passwords).To(HaveEach(HaveField("State", api.RotationApplied)))
 }
 
-func TestACopyNeedsThePasswordOnceTheJobsOfAnOlderOperatorHaveEnded(t *testing.T) {
-	older := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "nightly", Labels: map[string]string{api.LabelCluster: "c1", jobs.LabelTask: "backup"}}}
-	g, c := NewWithT(t), aCluster()
-	c.Spec.Flavor = api.FlavorMariaDB
-	b := newBench(t, c)
-	g.Expect(b.Create(t.Context(), older)).To(Succeed())
+func TestTheLastReleasesManagersAreToldThatACopyNeedsThePassword(t *testing.T) {
+	g, b := NewWithT(t), newBench(t, aCluster())
 	b.settle()
-	g.Expect(b.managers.requests).To(And(HaveLen(3), HaveEach(HaveField("CopyNeedsPassword", false))))
-	g.Expect(b.Delete(t.Context(), older)).To(Succeed())
-	b.settle()
-	g.Expect(b.managers.requests).To(HaveEach(HaveField("CopyNeedsPassword", true)))
-	g.Expect(b.managers.sent).To(Equal(6))
+	g.Expect(b.managers.requests).To(And(HaveLen(3), HaveEach(HaveField("CopyNeedsPassword", true))))
 }
 
 func TestAnotherRootSecretChangesThePassword(t *testing.T) {

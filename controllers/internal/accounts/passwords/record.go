@@ -60,7 +60,7 @@ func (r record) open() bool {
 
 // request returns what the managers are sent. revision identifies the stored record.
 func (r record) request(c *api.Cluster, revision string) protocol.Passwords {
-	out := protocol.Passwords{Version: revision, Accounts: map[string]protocol.BuiltinAccount{}, Reconnect: r.Reconnect, LocalRoot: r.LocalRoot}
+	out := protocol.Passwords{Version: revision, Accounts: map[string]protocol.BuiltinAccount{}, Reconnect: r.Reconnect, LocalRoot: r.LocalRoot, CopyNeedsPassword: true}
 	if r.open() {
 		out.Primary, out.Generation = c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration
 		out.Version = fmt.Sprintf("%s/%d", revision, out.Generation)

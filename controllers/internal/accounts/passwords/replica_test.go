@@ -30,10 +30,8 @@ func TestRootBecomesLocalBetweenChangesOnceAllManagersSupportIt(t *testing.T) {
 		change func(*facts)
 		want   bool
 	}{
-		{"all managers support it", func(*facts) {}, true},
+		{"MariaDB", func(*facts) {}, true},
 		{"MySQL", func(f *facts) { f.cluster.Spec.Flavor = api.FlavorMySQL }, false},
-		{"an older manager", func(f *facts) { f.reports["c1-2"].Capabilities = nil }, false},
-		{"an unreachable instance", func(f *facts) { delete(f.reports, "c1-2") }, false},
 		{"a change in progress", func(f *facts) { f.at(root, discard) }, false},
 		{"it stays set", func(f *facts) { f.record.LocalRoot = true; delete(f.reports, "c1-2") }, true},
 	} {

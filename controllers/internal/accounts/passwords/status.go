@@ -14,7 +14,7 @@ import (
 
 // reasons are those of PasswordsApplied, the most urgent first.
 var reasons = []string{
-	api.ReasonPasswordNotApplied, api.ReasonManagerOutdated, api.ReasonClusterReadOnly, api.ReasonPasswordChanging,
+	api.ReasonPasswordNotApplied, api.ReasonClusterReadOnly, api.ReasonPasswordChanging,
 	api.ReasonPasswordRetiring, api.ReasonReconciled,
 }
 
@@ -77,14 +77,13 @@ func (f facts) stateOf(s credentials.Login) (api.RotationState, obstacle) {
 func (f facts) checkedState(s credentials.Login) (api.RotationState, obstacle) {
 	primary := f.cluster.Status.CurrentPrimary
 	check, checked := f.answer(primary).Checks[s.Account]
-	tooOld := f.reports[primary] != nil && !f.reports[primary].Can(protocol.CapabilityLogins)
 	wasApplied := slices.ContainsFunc(f.cluster.Status.Passwords, func(p api.BuiltinPassword) bool {
 		return p.Account == s.Account && p.SecretResourceVersion == s.ResourceVersion && (p.State == api.RotationApplied || p.State == api.RotationRetiring)
 	})
 	switch {
 	case check.Fault != "":
 		return api.RotationFailed, obstacle{api.ReasonPasswordNotApplied, "the account " + check.Account + " " + explain(check, s.Secret)}
-	case checked || wasApplied || tooOld || internal(s.Account):
+	case checked || wasApplied || internal(s.Account):
 		return api.RotationApplied, obstacle{}
 	}
 	return api.RotationWaiting, obstacle{api.ReasonPasswordChanging, "waiting for the primary to check the password"}

@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -28,13 +27,11 @@ func storeAccessible(f *facts) *metav1.Condition {
 	if failure := f.accessFailure(); failure != nil {
 		return failure
 	}
-	var passed, pending, outdated []string
+	var passed, pending []string
 	var oldVersions, expiry string
 	for _, instance := range f.cluster.Status.InstanceNames {
 		switch report := f.reports[instance]; {
 		case report == nil:
-		case !report.Can(protocol.CapabilityStoreCheck):
-			outdated = append(outdated, instance)
 		case report.StoreAccess == nil:
 			pending = append(pending, instance)
 		default:
@@ -43,7 +40,7 @@ func storeAccessible(f *facts) *metav1.Condition {
 		}
 	}
 	switch {
-	case len(passed)+len(pending) == 0 && (before == nil || len(outdated) > 0):
+	case len(passed)+len(pending) == 0 && before == nil:
 		return nil
 	case f.cluster.Hibernated():
 		return condition(metav1.ConditionUnknown, api.ReasonHibernated, "the Cluster is hibernated")
@@ -51,9 +48,6 @@ func storeAccessible(f *facts) *metav1.Condition {
 		return condition(metav1.ConditionTrue, string(protocol.CauseStoreMisconfigured), expiry)
 	case oldVersions != "":
 		return condition(metav1.ConditionTrue, api.ReasonOldVersionsKept, oldVersions)
-	case len(outdated) > 0:
-		return condition(metav1.ConditionUnknown, api.ReasonStoreNotChecked, fmt.Sprintf(
-			"the instance manager of %s is too old to check the store; it does after its next restart", strings.Join(outdated, ", ")))
 	case len(passed) > 0 && len(pending) == 0:
 		return condition(metav1.ConditionTrue, api.ReasonStoreChecked, "every running instance can use the backup store")
 	case before != nil && before.ObservedGeneration == f.cluster.Generation:
@@ -77,9 +71,7 @@ func (f *facts) accessFailure() *metav1.Condition {
 		if report := f.reports[instance]; report != nil {
 			access = report.StoreAccess
 		}
-		switch id, old := f.identities[instance], f.tooOldFor(instance, f.cluster.BackupStore()); {
-		case old != nil:
-			failures[instance] = old
+		switch id := f.identities[instance]; {
 		case bootstrap.Pending(f.cluster): // The identities are for the source's store.
 			if access != nil && access.Failure != nil {
 				failures[instance] = condition(metav1.ConditionFalse, string(access.Failure.Cause), access.Failure.Message)

@@ -18,7 +18,7 @@ import (
 var accessDenied = &protocol.Failure{Cause: protocol.CauseStoreAccessDenied, Message: "denied"}
 
 func passesStoreCheck(r *protocol.Report) {
-	r.Capabilities, r.StoreAccess = protocol.Capabilities(), &protocol.StoreAccess{}
+	r.StoreAccess = &protocol.StoreAccess{}
 }
 
 func TestEveryInstancesAccessToTheStoreIsShown(t *testing.T) {
@@ -34,8 +34,6 @@ func TestEveryInstancesAccessToTheStoreIsShown(t *testing.T) {
 		{"a replica is down", func(f *facts) { delete(f.reports, "c1-2") }, checked, archives},
 		{"a replica has restarted", func(f *facts) { replica(f).StoreAccess = nil }, checked, archives},
 		{"the spec has changed", func(f *facts) { replica(f).StoreAccess = nil; f.cluster.Generation++ }, "Unknown/StoreNotChecked", archives},
-		{"one manager is old", func(f *facts) { *replica(f) = protocol.Report{} }, "Unknown/StoreNotChecked", archives},
-		{"all managers are old", func(f *facts) { f.reports = map[string]*protocol.Report{"c1-1": healthyReport()} }, "", archives},
 		{"the bucket keeps versions", func(f *facts) { replica(f).StoreAccess.OldVersions = "add a rule" }, "True/OldVersionsKept", archives},
 		{"a role was added", func(f *facts) {
 			f.identities = map[string]identity{"c1-1": {wanted: "a"}}

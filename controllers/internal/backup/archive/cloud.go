@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -69,15 +68,4 @@ func (f *facts) workloadIdentityFailure(instance, account string, failure protoc
 		failure.Message += ". The Pod runs as " + account
 	}
 	return condition(metav1.ConditionFalse, string(failure.Cause), failure.Message)
-}
-
-// tooOldFor is the condition for an instance whose manager does not know the store's provider; nil otherwise. Such a
-// manager writes nothing, but reports only that no store is set.
-func (f *facts) tooOldFor(instance string, s api.Store) *metav1.Condition {
-	o, report := s.ObjectStore, f.reports[instance]
-	if o == nil || o.Provider == "" || o.Provider == api.ProviderS3 || report == nil || report.Can(protocol.CapabilityCloudStores) {
-		return nil
-	}
-	return condition(metav1.ConditionFalse, api.ReasonArchiverOutdated, fmt.Sprintf(
-		"the instance manager of %s is too old for provider %s; run: %s", instance, o.Provider, f.restartCommand(instance)))
 }

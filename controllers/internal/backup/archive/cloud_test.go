@@ -27,8 +27,6 @@ func TestACloudStoreNamesTheRestartThatItNeeds(t *testing.T) {
 		accessible, archiving string
 	}{
 		{"healthy", api.ProviderGCS, func(*facts) {}, checked, archives},
-		{"a replica's manager is old", api.ProviderGCS, func(f *facts) { f.reports["c1-2"].Capabilities = nil }, restart, archives},
-		{"the primary's manager is old", api.ProviderAzure, func(f *facts) { f.primary().Capabilities = nil }, restart, restart},
 		{"Google denies", api.ProviderGCS, deny(nil), denied, denied},
 		{"the Pod predates its identity", api.ProviderAzure, deny(map[string]identity{"c1-1": {wanted: "a"}}), restart, restart},
 		{"there is no identity", api.ProviderAzure, deny(map[string]identity{"c1-1": {}}), denied, denied},
@@ -43,7 +41,6 @@ func TestACloudStoreNamesTheRestartThatItNeeds(t *testing.T) {
 			tc.given(f)
 			s := f.step(time.Second)
 			g.Expect([]string{shown(s, api.ConditionStoreAccessible), shown(s, api.ConditionContinuousArchiving)}).To(Equal([]string{tc.accessible, tc.archiving}))
-			g.Expect(shown(s, api.ConditionRecoverable) == restart).To(Equal(f.primary().Capabilities == nil))
 		})
 	}
 }

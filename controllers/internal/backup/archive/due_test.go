@@ -27,9 +27,9 @@ func TestAnAutomaticBackupIsCreatedOnlyWhenItCanHelp(t *testing.T) {
 		wait    time.Duration
 	}{
 		{"no base", func(*facts) {}, "1", 0},
-		{"recoverable", func(f *facts) { f.state().Recoverable = true }, "", 0},
-		{"a new gap", func(f *facts) { f.state().Bases = 1 }, "", gapGrace},
-		{"a lasting gap", func(f *facts) { f.state().Bases = 1; f.step(gapGrace) }, "1", 0},
+		{"recoverable", func(f *facts) { f.checked("", false) }, "", 0},
+		{"a new gap", func(f *facts) { f.checked(protocol.CauseTargetInGap, true); f.state().Bases = 1 }, "", gapGrace},
+		{"a lasting gap", func(f *facts) { f.checked(protocol.CauseTargetInGap, true); f.state().Bases = 1; f.step(gapGrace) }, "1", 0},
 		{"a report of an earlier generation", func(f *facts) { f.cluster.Status.CurrentPrimaryGeneration++ }, "", 0},
 		{"the store is down", func(f *facts) { f.primary().Archive.Failure = &protocol.Failure{Cause: protocol.CauseStoreFull} }, "", 0},
 		{"a Backup is pending", func(f *facts) { f.add("b", "", noon) }, "", 0},
@@ -44,7 +44,7 @@ func TestAnAutomaticBackupIsCreatedOnlyWhenItCanHelp(t *testing.T) {
 		{"one failed before the archive was last recoverable", func(f *facts) { f.addAutomatic(api.BackupFailed, 9, noon.Add(-time.Minute)) }, "1", 0},
 	} {
 		f := healthy()
-		f.state().Recoverable, f.state().Bases = false, 0
+		f.checked(protocol.CauseBackupNotFound, true).BackedUp, f.state().Bases = time.Time{}, 0
 		f.step(0)
 		tc.given(f)
 		b, wait := nextBackup(f, f.step(0))

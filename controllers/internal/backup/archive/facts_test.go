@@ -49,7 +49,7 @@ func healthyReport() *protocol.Report {
 	return &protocol.Report{MySQL: &protocol.MySQL{}, Archive: &protocol.Archive{State: &protocol.ArchiveState{
 		Generation: 1, Covered: gtids("1-10"), LastBinlog: "binlog.000002", LastUpload: noon.Add(-time.Second),
 		Bases: 1, Recoverable: true, Windows: []protocol.Window{{From: noon.Add(-time.Hour), To: noon}},
-	}}}
+	}, Check: &protocol.StoreCheck{Generation: 1, Done: true}}}
 }
 
 // healthy is an established Cluster whose status is up to date.

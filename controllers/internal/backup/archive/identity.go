@@ -98,9 +98,7 @@ func (f *facts) storeFailure(instance string, failure protocol.Failure) *metav1.
 	hasRole := id.role != "" || id.podIdentity
 	suspect := failure.Cause == protocol.CauseStoreAccessDenied || failure.Cause == protocol.CauseStoreUnreachable && !hasRole
 	account := fmt.Sprintf("system:serviceaccount:%s:%s", f.cluster.Namespace, api.InstanceServiceAccountName(instance))
-	switch old := f.tooOldFor(instance, f.neededStore()); {
-	case old != nil:
-		return old
+	switch {
 	case f.workloadIdentity() != "":
 		return f.workloadIdentityFailure(instance, account, failure)
 	case !known || !suspect:

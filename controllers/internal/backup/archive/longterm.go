@@ -26,16 +26,6 @@ func longTermPolicy(c *api.Cluster) map[protocol.Tier]int {
 	return policy
 }
 
-// tooOldForLongTerm names an instance that could not open the archive once it has a long-term backup; empty if there is none.
-func (f *facts) tooOldForLongTerm() string {
-	for _, name := range f.cluster.Status.InstanceNames {
-		if r := f.reports[name]; f.cluster.Spec.Backup.LongTermRetention != nil && r != nil && !r.Can(protocol.CapabilityBaseFormats) {
-			return name
-		}
-	}
-	return ""
-}
-
 // recordLongTerm writes status.keptAs of the archive's Backups.
 func (p *pass) recordLongTerm(ctx context.Context, kept *protocol.LongTermBackups) error {
 	for _, shared := range p.stored(func(b *api.Backup) bool { return !slices.Equal(b.Status.KeptAs, kept.Of(b.Status.BackupID)) }) {

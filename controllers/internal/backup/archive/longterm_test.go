@@ -21,12 +21,6 @@ func longTermRetention(w *world) {
 		w.Expect(w.Client.Status().Update(w.t.Context(), b)).To(Succeed())
 	}
 	b := w.addBackup("newest", api.BackupCompleted, time.Hour, api.ReclaimRetain)
-	w.report("c1-1", func(r *protocol.Report) { r.Capabilities = nil })
-	w.settle()
-	w.Expect(w.jobs("prune")).To(BeEmpty())
-	w.Expect(w.emitted()).To(ContainElement("Warning RetentionIncomplete"))
-
-	w.report("c1-1", func(r *protocol.Report) { r.Capabilities = []protocol.Capability{protocol.CapabilityBaseFormats} })
 	w.settle()
 	_, task := w.job("prune")
 	w.Expect(task.Prune.LongTerm).To(Equal(map[protocol.Tier]int{"weekly": 0, "monthly": 2}))

@@ -96,12 +96,6 @@ func (p *pass) startPrune(ctx context.Context, name string) error {
 		p.warn("prune", api.EventInvalidSpec, "%s.retentionPolicy: %s", fieldBackup, err)
 		return nil
 	}
-	if old := p.tooOldForLongTerm(); old != "" {
-		p.warn("prune", api.EventRetentionIncomplete, "retention is paused, because the instance manager of %s is too old for %s.longTermRetention; "+
-			"run: kubectl cnmsql restart %s", old, fieldBackup, p.cluster.Name)
-		p.requeue(statusInterval)
-		return nil
-	}
 	if other, err := jobs.Deleting(ctx, p.Live, p.cluster.Namespace, p.cluster.Name); err != nil || other != "" && other != name {
 		p.requeue(pollBusy)
 		return err

@@ -132,9 +132,6 @@ func (p *pass) poll() {
 	case c.BackupStore().IsSet():
 		p.requeue(pollIdle)
 	}
-	if wait := p.archiverGraceLeft(p.next); wait > 0 {
-		p.requeue(wait)
-	}
 }
 
 // requeue requests the next reconcile in d at the latest.

@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/internal/rules/recoverable"
 )
 
-// check is the primary's check of the store in the current generation; nil if its manager makes none.
+// check is the primary's check of the store in the current generation; nil if it reports none.
 func (f *facts) check() *protocol.StoreCheck {
 	primary := f.primary()
 	if primary == nil || primary.Archive == nil || primary.Archive.Check == nil {
@@ -62,9 +62,6 @@ func (f *facts) verdict(s *api.ClusterBackupStatus) recoverable.Verdict {
 	switch {
 	case s.LastSuccessful == nil && (!v.Known || v.Reason == api.ReasonNoBaseBackup):
 		return recoverable.Verdict{Known: true, Reason: api.ReasonNoBaseBackup, Message: "no backup has completed; create a Backup or a ScheduledBackup"}
-	case check == nil && f.primary() != nil && f.primary().MySQL != nil && f.primary().Archive == nil:
-		return recoverable.Verdict{Known: true, Recoverable: true, Reason: api.ReasonBaseBackupExists,
-			Message: "a backup has completed, but the instance manager is too old to check the store; point-in-time recovery needs continuousArchiving"}
 	case newest == nil:
 	case v.NeedsBackup && !f.sawBackup(newest):
 		return recoverable.Verdict{}
@@ -98,9 +95,6 @@ func (f *facts) otherArchive() (message string) {
 // result stands.
 func summarizeRecoverable(f *facts, next *api.ClusterStatus) {
 	v := f.verdict(next.Backup)
-	if old := f.tooOldFor(f.cluster.Status.CurrentPrimary, f.cluster.BackupStore()); old != nil {
-		v = recoverable.Verdict{Known: true, Reason: old.Reason, Message: old.Message}
-	}
 	if f.storeProblem.blocks() {
 		v = recoverable.Verdict{Known: true, Reason: f.storeProblem.reason, Message: f.storeProblem.message}
 	}

@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -14,8 +13,6 @@ import (
 )
 
 const (
-	// archiverGrace is how long a manager gets to notice that archiving is enabled.
-	archiverGrace = 15 * time.Second
 	// uploadGrace is how far beyond targetRPOSeconds archiving may lag and still count as keeping up.
 	uploadGrace = 30 * time.Second
 	// maxMessage bounds a condition's message, in bytes. GTID sets and errors can be of any length.
@@ -123,33 +120,15 @@ func archiving(f *facts, before *metav1.Condition) *metav1.Condition {
 		return condition(metav1.ConditionUnknown, api.ReasonHibernated, "the Cluster is hibernated")
 	case f.storeProblem != nil && report.State == nil:
 		return condition(metav1.ConditionUnknown, api.ReasonProvisioning, f.storeProblem.message)
-	case f.tooOldFor(f.cluster.Status.CurrentPrimary, f.cluster.BackupStore()) != nil:
-		return f.tooOldFor(f.cluster.Status.CurrentPrimary, f.cluster.BackupStore())
 	case report.Failure != nil:
 		return f.storeFailure(f.cluster.Status.CurrentPrimary, *report.Failure)
 	case report.State != nil:
 		return condition(metav1.ConditionTrue, api.ReasonArchiving, "the primary archives its binary log")
-	case primary != nil && primary.MySQL != nil && primary.Archive == nil: // a manager that runs a server has read the spec
-		if before != nil && (before.Reason == api.ReasonArchiverOutdated ||
-			before.Reason == api.ReasonArchiverStarting && f.now.Sub(before.LastTransitionTime.Time) >= archiverGrace) {
-			return condition(metav1.ConditionFalse, api.ReasonArchiverOutdated, fmt.Sprintf(
-				"the instance manager of %s is too old to archive; restart the instances with: kubectl cnmsql restart %s",
-				f.cluster.Status.CurrentPrimary, f.cluster.Name))
-		}
-	case before == nil:
+	case before == nil, primary != nil && primary.MySQL != nil && primary.Archive == nil: // its manager has not seen the store yet
 	case before.Status == metav1.ConditionTrue, before.Status == metav1.ConditionFalse && primary == nil && f.cluster.Established():
 		return before // a change of primary causes no write
 	}
 	return condition(metav1.ConditionUnknown, api.ReasonArchiverStarting, "waiting for the primary to start archiving")
-}
-
-// archiverGraceLeft is the time until a primary that reports no archiver counts as outdated.
-func (f *facts) archiverGraceLeft(s *api.ClusterStatus) time.Duration {
-	c := meta.FindStatusCondition(s.Conditions, api.ConditionContinuousArchiving)
-	if c == nil || c.Reason != api.ReasonArchiverStarting {
-		return 0
-	}
-	return archiverGrace - f.now.Sub(c.LastTransitionTime.Time)
 }
 
 func forked(s *protocol.ArchiveState) *metav1.Condition {

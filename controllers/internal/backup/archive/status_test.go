@@ -26,16 +26,12 @@ func TestConditionsFollowThePrimarysReport(t *testing.T) {
 		{"the takeover fails", func(f *facts) { f.primary().Archive = &protocol.Archive{Failure: denied} }, "False/StoreAccessDenied", linear, available},
 		{"a Secret is missing", func(f *facts) { f.storeProblem = &problem{"StoreMisconfigured", "gone"} }, "False/StoreMisconfigured", linear, "False/StoreMisconfigured"},
 		{"the volume store restarts", func(f *facts) { f.storeProblem = waiting("starting") }, ok, linear, available},
-		{"no base", func(f *facts) { f.state().Recoverable, f.state().Bases = false, 0 }, ok, linear, "False/NoBaseBackup"},
-		{"a gap", func(f *facts) { f.state().Recoverable = false }, ok, linear, "False/ArchiveGap"},
+		{"no base", func(f *facts) { f.checked(protocol.CauseBackupNotFound, true) }, ok, linear, "False/NoBaseBackup"},
+		{"a gap", func(f *facts) { f.checked(protocol.CauseTargetInGap, true) }, ok, linear, "False/ArchiveGap"},
 		{"a fork", func(f *facts) { f.state().Forked = true }, ok, "True/TransactionsDisowned", available},
 		{"the primary is unreachable", func(f *facts) { clear(f.reports) }, ok, linear, available},
 		{"a new primary has not taken over yet", func(f *facts) { f.primary().Archive.State = nil }, ok, linear, available},
 		{"a manager has not seen the spec yet", func(f *facts) { f.primary().Archive = nil }, "Unknown/ArchiverStarting", linear, available},
-		{
-			"a manager is too old", func(f *facts) { f.primary().Archive = nil; f.step(0); f.step(archiverGrace) },
-			"False/RestartRequired", linear, available,
-		},
 		{
 			"hibernated", func(f *facts) {
 				f.set(&f.cluster.Status, api.ConditionHibernated, condition(metav1.ConditionTrue, api.ReasonHibernated, ""))
@@ -46,15 +42,9 @@ func TestConditionsFollowThePrimarysReport(t *testing.T) {
 		}, "True/Archiving", linear, available},
 		{
 			"the store alone, with outdated managers", func(f *facts) { f.cluster.Spec.Backup.ContinuousArchiving = nil },
-			"False/RestartRequired", "", "False/NoBaseBackup",
+			"False/RestartRequired", "", available,
 		},
-		{"archiving is turned off", func(f *facts) { f.cluster.Spec.Backup.ContinuousArchiving.Enabled = new(false) }, "", "", "False/NoBaseBackup"},
-		{
-			"backups without archiving, and an older manager", func(f *facts) {
-				f.cluster.Spec.Backup.ContinuousArchiving.Enabled, f.primary().Archive = new(false), nil
-				f.add("b", api.BackupCompleted, noon)
-			}, "", "", available,
-		},
+		{"archiving is turned off", func(f *facts) { f.cluster.Spec.Backup.ContinuousArchiving.Enabled = new(false) }, "", "", available},
 		{"spec.backup is removed", func(f *facts) { f.cluster.Spec.Backup = nil }, "", "", ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -68,7 +68,7 @@ func (p Progress) Imported() *metav1.Condition {
 		return nil
 	default:
 		return condition(metav1.ConditionUnknown, api.ReasonImportUnconfirmed, "no instance reports the import. If the Cluster adopted volumes, "+
-			"or an older operator created it, nothing was imported: check the data, and create a new Cluster to import it")
+			"nothing was imported: check the data, and create a new Cluster to import it")
 	}
 	return p.unfinished("import", protocol.StepImporting, protocol.StepChecking)
 }

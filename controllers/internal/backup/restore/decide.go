@@ -25,8 +25,6 @@ func unavailable(c *api.Cluster, reports map[string]*protocol.Report) state {
 		return statef(api.ReasonClusterReadOnly, "Cluster %s is a read-only replica cluster; restore into its source, or promote it", c.Name)
 	case primary == nil || c.Status.PendingTransition() != nil || !primary.MySQL.Writable() || primary.Role.Generation != c.Status.CurrentPrimaryGeneration:
 		return statef(api.ReasonNoPrimary, "Cluster %s has no writable primary, or is changing it", c.Name)
-	case !primary.Can(protocol.CapabilityAccounts):
-		return statef(api.ReasonManagerOutdated, "the primary %s runs an older instance manager; run kubectl cnmsql restart %s", c.Status.CurrentPrimary, c.Name)
 	}
 	return state{}
 }

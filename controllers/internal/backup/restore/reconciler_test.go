@@ -86,7 +86,7 @@ func (w *world) promote() {
 }
 
 func (w *world) Report(types.NamespacedName, string) (protocol.Report, time.Duration, bool) {
-	r := protocol.Report{ClusterUID: string(w.cluster.UID), MySQL: &protocol.MySQL{}, Capabilities: protocol.Capabilities()}
+	r := protocol.Report{ClusterUID: string(w.cluster.UID), MySQL: &protocol.MySQL{}}
 	r.Role.Generation = w.cluster.Status.CurrentPrimaryGeneration
 	r.Volumes = apitest.FortyGiBUsed()
 	return r, 0, true
@@ -308,7 +308,7 @@ func snapshotIsDeleted(w *world) {
 
 func TestARestoreWaitsForAWritablePrimaryAndOneSeries(t *testing.T) {
 	report := func(version string) *protocol.Report {
-		r := &protocol.Report{MySQL: &protocol.MySQL{}, Capabilities: protocol.Capabilities()}
+		r := &protocol.Report{MySQL: &protocol.MySQL{}}
 		r.Server.Version = version
 		return r
 	}
@@ -321,7 +321,6 @@ func TestARestoreWaitsForAWritablePrimaryAndOneSeries(t *testing.T) {
 			c.Status.Replica = &api.ReplicaStatus{State: api.ReplicaDemoting}
 		},
 		api.ReasonNoPrimary:               func(_ *api.Cluster, r map[string]*protocol.Report) { r["c-1"].MySQL = nil },
-		api.ReasonManagerOutdated:         func(_ *api.Cluster, r map[string]*protocol.Report) { r["c-1"].Capabilities = nil },
 		api.ReasonRestoreClusterUpgrading: func(_ *api.Cluster, r map[string]*protocol.Report) { r["c-2"] = report("8.4.2") },
 	} {
 		c, reports := &api.Cluster{}, map[string]*protocol.Report{"c-1": report("8.0.33"), "c-2": report("8.0.40")}

@@ -11,12 +11,7 @@ import (
 	"cnmsql.co/operator/internal/rehearsal/launch"
 )
 
-// Definitions has an instance read its definitions, which opens all of its tables.
-func (o *Observer) Definitions(ctx context.Context, cluster types.NamespacedName, instance string) (rehearsal.Definitions, error) {
-	return o.ReadDefinitions(ctx, cluster, instance, func(rehearsal.Progress) {})
-}
-
-// ReadDefinitions is Definitions, and reports its progress.
+// ReadDefinitions has an instance read its definitions, which opens all of its tables, and reports its progress.
 func (o *Observer) ReadDefinitions(
 	ctx context.Context, cluster types.NamespacedName, instance string, report func(rehearsal.Progress),
 ) (rehearsal.Definitions, error) {

@@ -100,56 +100,48 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	var sent delivery
+	var failed []string
 	// Without valid Secrets since the operator started, an empty access would withdraw what the instances still have.
 	if len(read.problems) == 0 || read.access.Version != "" {
-		sent = r.send(ctx, c, read.access)
+		failed = r.send(ctx, c, read.access)
 	}
 	// A status write would conflict with those of a promotion.
 	if wait := status.Moving(c, r.now(), time.Time{}); wait > 0 {
 		return ctrl.Result{RequeueAfter: min(wait, sendAgain)}, nil
 	}
-	switch err := r.writeStatus(ctx, c, describe(read, sent)); {
+	switch err := r.writeStatus(ctx, c, describe(read, failed)); {
 	case apierrors.IsConflict(err):
 		return ctrl.Result{RequeueAfter: scope.StaleAgain}, nil
-	case err != nil || len(sent.failed) == 0:
+	case err != nil || len(failed) == 0:
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
 	return ctrl.Result{RequeueAfter: sendAgain}, nil
 }
 
-// delivery is the outcome of sending an access.
-type delivery struct {
-	// outdated are the instances whose manager cannot take it, and failed those whose request failed.
-	outdated, failed []string
-}
-
-// send gives the access to every reachable manager that reports another version, all at once.
-func (r *reconciler) send(ctx context.Context, c *api.Cluster, a protocol.SourceAccess) delivery {
+// send gives the access to every reachable manager that reports another version, all at once. It returns the
+// instances whose request failed.
+func (r *reconciler) send(ctx context.Context, c *api.Cluster, a protocol.SourceAccess) (failed []string) {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
-	key, d := client.ObjectKeyFromObject(c), delivery{}
+	key := client.ObjectKeyFromObject(c)
 	var group sync.WaitGroup
 	var mu sync.Mutex
 	for _, name := range c.Status.InstanceNames {
-		switch report, age, ok := r.instances.Report(key, name); {
-		case !ok || age > protocol.SilentAfter || report.SourceAccess == a.Version:
-		case !report.Can(protocol.CapabilityReplicaCluster):
-			d.outdated = append(d.outdated, name)
-		default:
-			group.Go(func() {
-				if err := r.instances.SetSourceAccess(ctx, key, name, a); err != nil {
-					ctrl.LoggerFrom(ctx).Info("cannot send the source's credentials", "instance", name, "error", err.Error())
-					mu.Lock()
-					defer mu.Unlock()
-					d.failed = append(d.failed, name)
-				}
-			})
+		if report, age, ok := r.instances.Report(key, name); !ok || age > protocol.SilentAfter || report.SourceAccess == a.Version {
+			continue
 		}
+		group.Go(func() {
+			if err := r.instances.SetSourceAccess(ctx, key, name, a); err != nil {
+				ctrl.LoggerFrom(ctx).Info("cannot send the source's credentials", "instance", name, "error", err.Error())
+				mu.Lock()
+				defer mu.Unlock()
+				failed = append(failed, name)
+			}
+		})
 	}
 	group.Wait()
-	slices.Sort(d.failed)
-	return d
+	slices.Sort(failed)
+	return failed
 }
 
 // writeStatus stores the condition, or removes it if it is nil.

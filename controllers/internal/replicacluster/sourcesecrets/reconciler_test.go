@@ -22,12 +22,12 @@ import (
 	"cnmsql.co/operator/instance/protocol"
 )
 
-// managers are still provisioning. The named ones are outdated, fail to store an access, or do not report.
+// managers are still provisioning. The named ones fail to store an access, or do not report.
 type managers struct {
-	mu                        sync.Mutex
-	access                    map[string]protocol.SourceAccess
-	sent                      int
-	outdated, failing, silent string
+	mu              sync.Mutex
+	access          map[string]protocol.SourceAccess
+	sent            int
+	failing, silent string
 }
 
 func (m *managers) SetSourceAccess(_ context.Context, _ types.NamespacedName, instance string, a protocol.SourceAccess) error {
@@ -44,9 +44,6 @@ func (m *managers) Report(_ types.NamespacedName, instance string) (protocol.Rep
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := protocol.Report{SourceAccess: m.access[instance].Version, Provision: &protocol.Provision{Step: protocol.StepCheckingSource}}
-	if instance != m.outdated {
-		r.Capabilities = []protocol.Capability{protocol.CapabilityReplicaCluster}
-	}
 	return r, 0, instance != m.silent
 }
 
@@ -171,9 +168,7 @@ func TestAnInstanceThatLacksTheCredentialsIsReportedAndDelaysNoOther(t *testing.
 	g, b := NewWithT(t), newBench(t)
 	b.managers.silent = "c1-1"
 	b.expect(api.ReasonReconciled, "", "hunter-1")
-	b.managers.silent, b.managers.outdated = "", "c1-1"
-	b.expect(api.ReasonManagerOutdated, "", "hunter-1")
-	b.managers.outdated, b.managers.failing = "", "c1-1"
+	b.managers.silent, b.managers.failing = "", "c1-1"
 	g.Expect(b.expect(api.ReasonApplyFailed, "", "hunter-1").RequeueAfter).To(Equal(sendAgain))
 	b.managers.failing = ""
 	b.expect(api.ReasonReconciled, "hunter-1", "hunter-1")

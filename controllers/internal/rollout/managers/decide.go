@@ -58,8 +58,8 @@ func decide(in input) decision {
 	case f != nil && f.Hash == in.hash:
 		return d.with(api.ReasonManagerUpgradeFailed, fmt.Sprintf("instance manager %.12s failed on %s: %s; install another operator image", f.Hash, f.Instance, f.Message))
 	case len(outdated) == 0:
-		return d.with(api.ReasonManagerRestartRequired, fmt.Sprintf("cannot be upgraded in place: %s; these managers predate the feature or are not "+
-			"built for %s; kubectl cnmsql restart %s replaces them", strings.Join(restart, ", "), in.architecture, c.Name))
+		return d.with(api.ReasonManagerRestartRequired, fmt.Sprintf("cannot be upgraded in place: %s; these managers are not built for %s; "+
+			"kubectl cnmsql restart %s replaces them", strings.Join(restart, ", "), in.architecture, c.Name))
 	case in.failedElsewhere:
 		return d.with(api.ReasonManagerUpgradeFailed, fmt.Sprintf("instance manager %.12s failed in another Cluster (status.failedExecutable); "+
 			"install another operator image", in.hash))

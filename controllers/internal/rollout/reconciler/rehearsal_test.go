@@ -30,7 +30,7 @@ type upgrading struct {
 
 func (u *upgrading) Report(cluster types.NamespacedName, instance string) (protocol.Report, time.Duration, bool) {
 	r, _, _ := u.world.Report(cluster, instance)
-	r.Capabilities, r.Upgrade = protocol.Capabilities(), &protocol.Upgrade{Facts: &protocol.UpgradeFacts{}}
+	r.Upgrade = &protocol.Upgrade{Facts: &protocol.UpgradeFacts{}}
 	return r, 0, true
 }
 

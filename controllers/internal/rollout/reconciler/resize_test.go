@@ -22,7 +22,6 @@ type resizingManager struct{ *served }
 
 func (m resizingManager) Report(key types.NamespacedName, name string) (protocol.Report, time.Duration, bool) {
 	report, age, ok := m.served.Report(key, name)
-	report.Capabilities = protocol.Capabilities()
 	if s := m.c.Status.Rollout.Step; s != nil && s.Resize != nil {
 		report.Server.Reload = &protocol.Reload{Revision: s.Resize.Revision, Resize: s.Resize.ID, Outcome: protocol.ReloadApplied}
 	}

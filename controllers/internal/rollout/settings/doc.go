@@ -1,5 +1,5 @@
 // Package settings reports whether the running servers use what the spec configures. It owns the conditions
 // SettingsInEffect and ExtensionsReady, and changes nothing else.
 //
-// Instances that report no settings, such as those of an older instance manager, are not judged.
+// Instances that report no settings are not judged.
 package settings

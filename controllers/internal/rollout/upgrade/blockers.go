@@ -56,9 +56,6 @@ func (c change) unsupported() (reason, message string) {
 func (c change) factsMissing() (reason, message string) {
 	name := c.Cluster.Status.CurrentPrimary
 	switch r := c.Reports[name]; {
-	case r != nil && !r.Can(protocol.CapabilityUpgradeCheck):
-		return api.ReasonManagerOutdated, fmt.Sprintf("the manager of %s is too old to check the upgrade to %s: revert the image, "+
-			"run kubectl cnmsql restart %s, then change the image again", name, series(c.target), c.Cluster.Name)
 	case r != nil && r.Upgrade != nil && r.Upgrade.Error != "":
 		return api.ReasonUpgradeCheckPending, fmt.Sprintf("%s cannot check the upgrade to %s: %s", name, series(c.target), r.Upgrade.Error)
 	case r == nil || r.Upgrade == nil || r.Upgrade.Facts == nil:

@@ -17,7 +17,7 @@ var changedAt = time.Date(2026, 1, 2, 3, 4, 5, 5e8, time.UTC)
 
 func running(version string) *protocol.Report {
 	return &protocol.Report{
-		Capabilities: protocol.Capabilities(), Server: protocol.Server{Version: version}, MySQL: &protocol.MySQL{},
+		Server: protocol.Server{Version: version}, MySQL: &protocol.MySQL{},
 		Upgrade: &protocol.Upgrade{Facts: &protocol.UpgradeFacts{}},
 	}
 }
@@ -106,7 +106,6 @@ func TestBlockersNameTheirCause(t *testing.T) {
 		{"an unreachable primary", []change{func(in *Input) { delete(in.Reports, "c-1") }}, api.ReasonUpgradeCheckPending, "waiting"},
 		{"no facts yet", []change{func(in *Input) { in.Reports["c-1"].Upgrade.Facts = nil }}, api.ReasonUpgradeCheckPending, "waiting"},
 		{"unreadable facts", []change{func(in *Input) { in.Reports["c-1"].Upgrade = &protocol.Upgrade{Error: "denied"} }}, api.ReasonUpgradeCheckPending, "denied"},
-		{"a released manager", []change{func(in *Input) { in.Reports["c-1"] = &protocol.Report{} }}, api.ReasonManagerOutdated, "kubectl cnmsql restart c"},
 		{"an unreachable replica", []change{func(in *Input) { delete(in.Reports, "c-2") }}, "", ""},
 		{"native passwords", []change{native, noBackup}, api.ReasonAuthenticationPluginDisabled, "old@% and 2 more"},
 		{"the plugin is enabled", []change{native, parameter("loose-mysql-native-password", "on")}, "", ""},

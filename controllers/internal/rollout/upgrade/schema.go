@@ -30,8 +30,6 @@ func (c change) planRehearsal() (rehearse bool, warning string) {
 		return false, ""
 	case skipsSchemaCheck(c.Cluster):
 		return false, unchecked + "of the annotation " + api.AnnotationSkipSchemaCheck
-	case !c.Reports[primary].Can(protocol.CapabilityRehearsal):
-		return false, unchecked + "the manager of " + primary + " is too old; tables are checked only after each instance's upgrade"
 	case c.Rehearsal.Result != nil:
 		return true, strings.Join(c.Rehearsal.Result.Warnings, " ")
 	}
@@ -62,7 +60,7 @@ func (c change) incompatibleSchema() (reason, message string) {
 // be opened before the upgrade.
 func LostTables(c *api.Cluster, instance string, r *protocol.Report, before protocol.TableCheck) (reason, message string) {
 	switch {
-	case skipsSchemaCheck(c) || !r.Can(protocol.CapabilityRehearsal):
+	case skipsSchemaCheck(c) || r == nil:
 		return "", ""
 	case r.Upgrade == nil || r.Upgrade.Tables == nil:
 		return api.ReasonUpgradeCheckPending, "opening its tables"

@@ -94,15 +94,14 @@ type standing struct {
 func (s standing) Replica() plan.Replica {
 	view, i := s.p.View, s.i
 	return plan.Replica{
-		Receiving:    health.Receiving(view, i),
-		Following:    health.Following(view, i),
-		Disconnected: health.Disconnected(view, i),
-		Lagging:      health.Lagging(view, i),
-		Acknowledging: !view.SemiSync() || durability.UnawareOfSemiSync(view, view.Primary()) ||
-			view.Cluster.Spec.NeverPromotes(s.name) || i.Running() && i.Report.MySQL.SemiSync.ReplicaActive,
-		NeedsPurged:  s.needsPurged(),
-		FailoverNote: health.ExclusionNote(view, s.name),
-		NeedsRestart: health.CannotAcknowledge(view, i) || durability.UnawareOfSemiSync(view, i),
+		Receiving:     health.Receiving(view, i),
+		Following:     health.Following(view, i),
+		Disconnected:  health.Disconnected(view, i),
+		Lagging:       health.Lagging(view, i),
+		Acknowledging: !view.SemiSync() || view.Cluster.Spec.NeverPromotes(s.name) || i.Running() && i.Report.MySQL.SemiSync.ReplicaActive,
+		NeedsPurged:   s.needsPurged(),
+		FailoverNote:  health.ExclusionNote(view, s.name),
+		NeedsRestart:  health.CannotAcknowledge(view, i),
 	}
 }
 

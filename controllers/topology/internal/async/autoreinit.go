@@ -24,7 +24,7 @@ func (j judge) WithinPrimary(name string) bool {
 		return false
 	}
 	// On MariaDB, equal numbers are no proof of equal transactions.
-	return own.ErrantIn(t, primary.Executed, primary.ServerUUID).IsEmpty() && (t.IsZero() || t.Proves(own.Held()))
+	return own.Errant(t, primary.Executed, primary.ServerUUID).IsEmpty() && (t.IsZero() || t.Proves(own.Held()))
 }
 
 func (s standing) needsPurged() bool {

@@ -71,9 +71,6 @@ func removal(p *plan.Plan, name string, stay []string, told bool) plan.Removal {
 		p.Recheck(time.Second)
 	case othersReady(p, name, stay, need, told):
 		p.Recheck(time.Second)
-		if p.Instance(name).OldManager() {
-			p.AddWait(fmt.Sprintf("%s is not removed yet: its instance manager is too old to leave safely; restart it (kubectl cnmsql restart %s %s)", name, p.Cluster.Name, name))
-		}
 		return plan.Leave
 	}
 	return plan.Keep

@@ -128,12 +128,6 @@ func TestNoRecloneWhileTheOnlyOtherReplicaIsLeaving(t *testing.T) {
 	WantActions(t, d)
 }
 
-func TestManagerThatDoesNotSupportLeavingIsNamed(t *testing.T) {
-	w := Scaling(2)
-	w.Inst(3).Report.Role.Attempt = nil
-	Want(t, w.Decide(), HasMessage("kubectl cnmsql restart c1 c1-3"))
-}
-
 func TestLeavingInstanceIsACandidateWhenThePrimaryFails(t *testing.T) {
 	w := Scaling(2)
 	w.Apply(w.Decide())

@@ -27,8 +27,8 @@ func Run(s snapshot.Snapshot) plan.Decision { return modeOf(s.Cluster).run(&s) }
 func Observe(s *snapshot.Snapshot) *plan.Plan { return modeOf(s.Cluster).observe(s) }
 
 // LossOf returns what promoting an instance would lose, or why an accept-loss request for it would be refused now.
-func LossOf(s *snapshot.Snapshot, to string) (l durability.Loss, problem string) {
-	return modeOf(s.Cluster).lossOf(Observe(s), to)
+func LossOf(s snapshot.Snapshot, to string) (l durability.Loss, problem string) {
+	return modeOf(s.Cluster).lossOf(Observe(&s), to)
 }
 
 func (m mode) observe(s *snapshot.Snapshot) *plan.Plan {

@@ -2,11 +2,9 @@ package decide
 
 import (
 	"slices"
-	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
-	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
 // explainRollout shows an open rollout in the phase. A fault takes precedence, but the downtime of the instance that is
@@ -49,11 +47,4 @@ func onlyStepIsAway(p *plan.Plan, step *api.RolloutStep) bool {
 func serving(p *plan.Plan) bool {
 	rolling := p.Status.Phase == api.PhaseUpgrading || p.Status.Phase == api.PhaseWaitingForUser
 	return p.Status.Phase == api.PhaseReady || rolling && p.Outcome.Reason == api.ReasonHealthy
-}
-
-// explainIgnoredProfile names the instances that need a new Pod before the profile's guarantees hold.
-func explainIgnoredProfile(p *plan.Plan) {
-	if old := p.Names(func(i *snapshot.Instance) bool { return p.IgnoresProfile(i.Report) }); len(old) > 0 {
-		p.AddNote("spec.profile has no effect on " + strings.Join(old, ", ") + " until a rollout or kubectl cnmsql restart updates the instance manager")
-	}
 }

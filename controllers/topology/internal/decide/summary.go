@@ -55,7 +55,6 @@ func summarize(p *plan.Plan) {
 	explainDeletedClaims(p)
 	explainFinalizers(p)
 	explainRollout(p)
-	explainIgnoredProfile(p)
 	explainHeldExpansion(p)
 	if p.Snapshot.SpecProblem != "" && p.Outcome.Message == "" {
 		p.Outcome.Message = "the spec is invalid: " + p.Snapshot.SpecProblem

@@ -75,7 +75,7 @@ func compare(p *plan.Plan, i, primary *snapshot.Instance, mark *api.Divergence) 
 		return p.NewDivergence(i.Name, primary.Name, reused, mark)
 	}
 	executed := primary.Report.MySQL.Executed
-	errant := i.Report.MySQL.ErrantIn(p.Snapshot.Timeline, executed, primary.Report.MySQL.ServerUUID)
+	errant := i.Report.MySQL.Errant(p.Snapshot.Timeline, executed, primary.Report.MySQL.ServerUUID)
 	ahead := false
 	if p.Status.FollowsSource() && !errant.IsEmpty() {
 		errant, ahead = sourceLacks(p.View, i, errant), true

@@ -55,7 +55,7 @@ func UnknownToPrimary(view *plan.View, known gtid.Set) map[string]gtid.Set {
 		if !i.Running() || !i.Joined() || i.Name == view.Status.CurrentPrimary {
 			continue
 		}
-		errant := i.Report.MySQL.ErrantIn(view.Snapshot.Timeline, known, view.Status.CurrentPrimaryServerUUID)
+		errant := i.Report.MySQL.Errant(view.Snapshot.Timeline, known, view.Status.CurrentPrimaryServerUUID)
 		if view.Status.FollowsSource() {
 			errant = writtenLocally(view, i, errant)
 		}

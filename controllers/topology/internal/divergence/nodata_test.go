@@ -7,16 +7,11 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
 )
 
 // flushed has one transaction without data on each replica.
 func flushed() *World {
 	w := Healthy().SemiSync(1, api.DurabilityRequired).Holds(2, "1:1-100, 2:1", "").Holds(3, "1:1-100, 3:1", "")
-	for n := range w.Instances {
-		w.Instances[n].Report.Capabilities = protocol.Capabilities()
-	}
 	w.Inst(2).Report.MySQL.WithoutData, w.Inst(3).Report.MySQL.WithoutData = GTIDs("2:1"), GTIDs("3:1")
 	return w
 }
@@ -38,17 +33,6 @@ func TestDataNextToATransactionWithoutDataIsDivergence(t *testing.T) {
 	g, d := gomega.NewWithT(t), flushed().Holds(3, "1:1-100, 3:1-2", "").Decide()
 	g.Expect(d.Status.Divergence).To(gomega.ConsistOf(gomega.HaveField("GTIDSet", GTIDs("3:2").String())))
 	g.Expect(d.Status.GTIDsWithoutData).NotTo(gomega.HaveKey("c1-3"))
-}
-
-func TestTransactionsWithoutDataAreErrantWhileAnOlderManagerRuns(t *testing.T) {
-	g, w := gomega.NewWithT(t), flushed()
-	w.Inst(1).Report.Capabilities = nil
-	w.Resolve(gtid.Timeline{})
-	d := w.Decide()
-	g.Expect(d.Status.DivergedInstances).To(gomega.HaveLen(2))
-	w = flushed()
-	w.Apply(d)
-	g.Expect(w.Decide().Status.DivergedInstances).To(gomega.BeEmpty())
 }
 
 func TestAFailoverBeforeTheReconciliationPromotesTheReplicaWithMostData(t *testing.T) {

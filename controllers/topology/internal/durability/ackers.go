@@ -96,13 +96,3 @@ func StoppedAcknowledging(i *snapshot.Instance, entry api.NonAcker) bool {
 func LostRelayLog(view *plan.View, i *snapshot.Instance) bool {
 	return i.Running() && i.Report.MySQL.RelayLogLost && AckCount(view) > 0
 }
-
-// UnawareOfSemiSync reports whether only spec.profile enables semi-sync, and an instance's manager is too old to know.
-func UnawareOfSemiSync(view *plan.View, i *snapshot.Instance) bool {
-	return view.SemiSync() && i.Running() && view.IgnoresProfile(i.Report) && !i.Report.MySQL.SemiSync.ReplicaEnabled && !i.Report.MySQL.SemiSync.SourceEnabled
-}
-
-// WouldNotWait reports whether a replica, once promoted, would commit without the acknowledgements that the status promises.
-func WouldNotWait(view *plan.View, i *snapshot.Instance) bool {
-	return UnawareOfSemiSync(view, i) && view.Status.AcksBegan() && i.Name != view.Status.CurrentPrimary
-}

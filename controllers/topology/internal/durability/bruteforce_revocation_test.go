@@ -4,7 +4,6 @@ import (
 	"math/bits"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -25,8 +24,6 @@ const (
 	peerWithoutPod
 	peerCloning
 	peerLostRelayLog
-	peerTooOld
-	peerIgnoresProfile
 	peerRemoved
 	peerGone
 	peerExcluded
@@ -45,8 +42,6 @@ const (
 	otherBoot
 	leaseNeverExpires
 	fencesByLease
-	managerTooOld
-	managerIgnoresProfile
 )
 
 // forever is the timeout of a primary that has none.
@@ -70,7 +65,7 @@ func randomRevocation(r *rand.Rand) revocation {
 	rarely := func(last int) int { return r.IntN(4) / 3 * (1 + r.IntN(last)) }
 	limit := func() time.Duration { return pick(r, forever, forever, time.Duration(25+r.IntN(20))*time.Second) }
 	v := revocation{
-		flaw: flaw(rarely(int(managerIgnoresProfile))), published: pick(r, 0, 1, 1, 1, 1, 2, 2, 2, 3),
+		flaw: flaw(rarely(int(fencesByLease))), published: pick(r, 0, 1, 1, 1, 1, 2, 2, 2, 3),
 		reportedTimeout: limit(), specTimeout: limit(), age: time.Duration(r.IntN(8)) * time.Second,
 		blocked: r.IntN(4) == 0, reachable: r.IntN(4) == 0,
 	}
@@ -147,7 +142,7 @@ func (v revocation) view() *plan.View {
 	st.SemiSync.Effective, st.InstanceNames = int32(v.published), slices.Clone(st.InstanceNames)
 	for n := range view.Snapshot.Instances {
 		i := &view.Snapshot.Instances[n]
-		i.Pod, i.Report.Capabilities = &snapshot.Pod{}, []protocol.Capability{protocol.CapabilityRevocation, protocol.CapabilityProfile}
+		i.Pod = &snapshot.Pod{}
 		if n > 0 {
 			v.peers[n-1].show(st, i)
 		}
@@ -178,10 +173,6 @@ func (p peer) show(st *api.ClusterStatus, i *snapshot.Instance) {
 		i.Report.Provision = &protocol.Provision{}
 	case peerLostRelayLog:
 		i.Report.MySQL.RelayLogLost = true
-	case peerTooOld:
-		i.Report.Capabilities = []protocol.Capability{protocol.CapabilityProfile}
-	case peerIgnoresProfile:
-		i.Report.Capabilities = []protocol.Capability{protocol.CapabilityRevocation}
 	case peerGone:
 		i.Pod, i.Report = nil, nil
 		fallthrough
@@ -212,32 +203,8 @@ func (f flaw) show(view *plan.View) {
 		lease.Kept = true
 	case fencesByLease:
 		view.Cluster.Spec.FailoverPolicy.Fencing = api.FencingLease
-	case managerTooOld:
-		peerTooOld.show(view.Status, i)
-	case managerIgnoresProfile:
-		peerIgnoresProfile.show(view.Status, i)
 	case noFlaw:
 	}
-}
-
-// worthRestarting returns the instances with an old manager: the primary, or else the peers if nothing else is in the way.
-func (v revocation) worthRestarting() (all []string) {
-	if v.flaw == managerTooOld || v.flaw == managerIgnoresProfile {
-		return names[:1]
-	}
-	old := []peer{peerTooOld, peerIgnoresProfile}
-	for n, p := range v.peers {
-		if slices.Contains(old, p) && v.escapes(peerObeys) && !v.escapes(append(old, peerObeys)...) {
-			all = append(all, names[n+1])
-		}
-	}
-	return all
-}
-
-func namedAsOld(f plan.Fallback) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return f.Cause != plan.FallbackOldManager || !strings.Contains(f.String(), name)
-	})
 }
 
 func TestRevocationBlockerAgreesWithBruteForce(t *testing.T) {
@@ -248,9 +215,6 @@ func TestRevocationBlockerAgreesWithBruteForce(t *testing.T) {
 		if got, want := blocker.Applies(), v.escapes(peerObeys); got != want {
 			t.Fatalf("%+v: RevocationBlocker applies: %t (%s), want %t", v, got, blocker, want)
 		}
-		if got, want := namedAsOld(blocker), v.worthRestarting(); !slices.Equal(got, want) {
-			t.Fatalf("%+v: RevocationBlocker asks to restart %q (%s), want %q", v, got, blocker, want)
-		}
 		if external := v.mode == externalAckers || v.mode == reportedExternal; external && blocker.Cause == plan.FallbackLapsed {
 			t.Fatalf("%+v: RevocationBlocker is %s, want it to name the external replica", v, blocker)
 		}
@@ -258,7 +222,7 @@ func TestRevocationBlockerAgreesWithBruteForce(t *testing.T) {
 		causes[blocker.Cause]++
 	}
 	results.wantBoth(t, "RevocationBlocker")
-	if len(causes) != 7 {
-		t.Errorf("the inputs reach %v, want no blocker and each of its six causes", causes)
+	if len(causes) != 6 {
+		t.Errorf("the inputs reach %v, want no blocker and each of its five causes", causes)
 	}
 }

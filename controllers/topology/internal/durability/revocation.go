@@ -2,7 +2,6 @@ package durability
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,17 +16,7 @@ func RevocationBlocker(view *plan.View) plan.Fallback {
 	if f := commitsAlone(view); f.Applies() {
 		return f
 	}
-	if f := TooFewReplicas(view, "cannot confirm", func(*snapshot.Instance) bool { return true }); f.Applies() {
-		return f
-	}
-	capable := func(i *snapshot.Instance) bool {
-		return i.Report.Can(protocol.CapabilityRevocation) && !view.IgnoresProfile(i.Report)
-	}
-	if old := unrevoked(view, capable); len(old) >= AckCount(view) {
-		old = slices.DeleteFunc(old, func(name string) bool { return view.Instance(name).Report == nil || capable(view.Instance(name)) })
-		return oldManager(old...)
-	}
-	return plan.Fallback{}
+	return TooFewReplicas(view, "cannot confirm", func(*snapshot.Instance) bool { return true })
 }
 
 // TooFewReplicas returns a cause unless every possible set of ackers includes a replica that confirms and still holds
@@ -52,18 +41,11 @@ func unrevoked(view *plan.View, confirms func(*snapshot.Instance) bool) []string
 	})
 }
 
-func oldManager(names ...string) plan.Fallback {
-	return plan.NewFallback(plan.FallbackOldManager, "the instance manager of %s is too old; restart the instance", strings.Join(names, ", "))
-}
-
 // commitsAlone returns why the primary may commit without the acknowledgement of an instance, now or before it
 // self-fences. It relies on the primary's last report, because the status may not show that yet.
 func commitsAlone(view *plan.View) plan.Fallback {
 	i := view.InstanceOrEmpty(view.Status.CurrentPrimary)
 	r := cmp.Or(i.Report, i.LastReport)
-	if r != nil && !r.Can(protocol.CapabilityRevocation) || view.IgnoresProfile(r) {
-		return oldManager(i.Name)
-	}
 	if why := semiSyncUnknown(view, r); why != "" {
 		return plan.NewFallback(plan.FallbackSemiSyncUnknown, "%s %s", i.Name, why)
 	}

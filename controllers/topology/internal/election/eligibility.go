@@ -8,7 +8,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/divergence"
-	"cnmsql.co/operator/controllers/topology/internal/durability"
 	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
@@ -77,10 +76,6 @@ var roleChecks = []Bar{
 	}},
 	{"has a missing or terminating Pod", "its Pod is recreated", func(_ *plan.View, i *snapshot.Instance, _ *candidate) string {
 		return when(i.Pod == nil || i.Stopping(), "has a missing or terminating Pod")
-	}},
-	{oldForReplicaCluster, "its Pod is recreated", wouldWrite},
-	{"has an instance manager that is too old for spec.profile", "its Pod is recreated", func(view *plan.View, i *snapshot.Instance, _ *candidate) string {
-		return when(durability.WouldNotWait(view, i), "has an instance manager that is too old for spec.profile (delete its Pod to update it)")
 	}},
 }
 
@@ -235,9 +230,9 @@ func Partitioned(view *plan.View, i *snapshot.Instance) bool {
 	return t.To == i.Name && free && view.Snapshot.Lease.Free() && min(d, view.Snapshot.Lease.Unchanged) >= NoticeTimeout+api.PrimaryLeaseTTL
 }
 
-// knows reports whether an instance has seen this change of primary, as far as its manager reports.
+// knows reports whether an instance has seen this change of primary. One without a report counts.
 func knows(i *snapshot.Instance, t *api.PrimaryTransition) bool {
-	return i.Report == nil || i.Report.Role.Attempt == nil || *i.Report.Role.Attempt == t.Attempt
+	return i.Report == nil || i.Report.Role.Attempt == t.Attempt
 }
 
 // unknownPeer is why an instance that the primary does not know is not promoted.

@@ -71,15 +71,14 @@ func TestInstanceBeingReclonedIsIneligible(t *testing.T) {
 func TestTargetThatCannotReachTheAPIServerIsNotPromoted(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
-		attempt *string
+		attempt string
 		ago     time.Duration
 		to      string
 	}{
-		{"it has seen the attempt", new("attempt-1"), election.NoticeTimeout, "c1-2"},
-		{"it has seen no attempt", new(""), election.NoticeTimeout, "c1-3"},
-		{"it has seen another attempt", new("attempt-0"), election.NoticeTimeout, "c1-3"},
-		{"it still has time to see the attempt", new(""), election.NoticeTimeout - time.Second, "c1-2"},
-		{"its manager does not report attempts", nil, election.NoticeTimeout, "c1-2"},
+		{"it has seen the attempt", "attempt-1", election.NoticeTimeout, "c1-2"},
+		{"it has seen no attempt", "", election.NoticeTimeout, "c1-3"},
+		{"it has seen another attempt", "attempt-0", election.NoticeTimeout, "c1-3"},
+		{"it still has time to see the attempt", "", election.NoticeTimeout - time.Second, "c1-2"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := FailingOver()

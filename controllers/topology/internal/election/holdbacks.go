@@ -8,7 +8,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/internal/durability"
-	"cnmsql.co/operator/controllers/topology/internal/health"
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/protocol"
@@ -56,11 +55,6 @@ type holdback struct {
 
 // Holdbacks are checked in this order; the first that applies decides.
 var Holdbacks = []HoldbackRule{
-	{
-		"Would it be writable before the primary is back?",
-		"waits up to 45 s for a killed primary that is restarting under an older instance manager, if every replica needs longer to apply its relay log",
-		[]string{api.ReasonPrimaryFailed}, "the primary's return; the timeout; or request another primary", primaryReturns,
-	},
 	{
 		"Has a primary that was [shut down outside the operator](../topics/replication.md#blocked-commits) been read since?",
 		"waits up to 45 s; then FailoverBlocked, unless the spec [accepts a loss](../topics/failover.md#limit-data-loss)",
@@ -245,24 +239,6 @@ func handedOff(view *plan.View) bool {
 	handoff, t := view.Snapshot.Lease.Handoff, view.Snapshot.Timeline
 	promoted, err := t.Parse(view.Status.PromotionGTIDExecuted)
 	return handoff != nil && err == nil && !t.BySource(*handoff, view.Status.CurrentPrimaryServerUUID).Minus(promoted).IsEmpty()
-}
-
-// primaryReturns waits for a failed primary that is restarting, when the best candidate has such a backlog that it
-// would become writable much later. The candidate keeps applying meanwhile, so waiting costs little. It applies only to a
-// manager that cannot be recalled, and so would not start its server during the promotion.
-func primaryReturns(view *plan.View, _ *Result, c *candidate) *holdback {
-	old, left := view.Primary(), snapshot.ReturnTimeout
-	if since := view.Status.PrimaryFailingSince; since != nil {
-		left -= view.Snapshot.Now.Sub(since.Time)
-	}
-	if old == nil || cmp.Or(old.Report, old.LastReport).Can(protocol.CapabilityRecall) || !MayResume(view) {
-		return nil
-	}
-	if !c.late || left <= 0 || view.Pending() != nil || view.RequestedPrimary() != "" || view.Fenced(view.Status.CurrentPrimary) || !health.Restarting(old) && !ContainerRestarting(view, old) {
-		return nil
-	}
-	return &holdback{reason: api.ReasonPrimaryFailed, awaiting: old.Name, left: left, verdict: fmt.Sprintf(
-		"it is restarting; waiting up to %d s for it, because %s needs longer to apply its relay log", int(snapshot.ReturnTimeout.Seconds()), c.name)}
 }
 
 // ContainerRestarting reports whether the container of the last lease holder has exited and the kubelet is restarting it, or just

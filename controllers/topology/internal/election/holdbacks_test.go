@@ -106,6 +106,7 @@ func TestTargetThatRefusesIsNotPartitioned(t *testing.T) {
 	for refused, want := range map[string]bool{"": true, "attempt": false} {
 		s := afterNodeCrash(t)
 		s.Lease.Unchanged, s.Instances[2].Report.Role.PromotionRefusedAttempt = time.Minute, refused
+		s.Instances[2].Report.Role.Attempt = "attempt"
 		s.Cluster.Status.PrimaryTransition = &api.PrimaryTransition{
 			Attempt: "attempt", Kind: api.TransitionFailover, From: "c-1", To: "c-3", Generation: 1, StartedAt: metav1.NewMicroTime(s.Now.Add(-time.Minute)),
 		}

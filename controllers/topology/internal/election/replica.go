@@ -5,15 +5,7 @@ import (
 
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
 )
-
-const oldForReplicaCluster = "has an instance manager that is too old for a replica cluster"
-
-// wouldWrite rejects a manager that ignores status.replica, and so would make its server writable.
-func wouldWrite(view *plan.View, i *snapshot.Instance, _ *candidate) string {
-	return when(view.Status.ReadOnly() && i.Report != nil && !i.Report.Can(protocol.CapabilityReplicaCluster), oldForReplicaCluster+" (delete its Pod to update it)")
-}
 
 // belowFloor rejects a candidate that lacks transactions from before the Cluster's last demotion or promotion. Clients
 // saw them succeed, and semi-sync does not protect them.

@@ -26,8 +26,7 @@ func holderStopped(view *plan.View) bool {
 		return false
 	}
 	return anyKnownPeer(view, func(i *snapshot.Instance) bool {
-		attempt := i.Report.Role.Attempt
-		return attempt != nil && *attempt == t.Attempt && !i.Report.Lease.Vouching
+		return i.Report.Role.Attempt == t.Attempt && !i.Report.Lease.Vouching
 	})
 }
 

@@ -9,7 +9,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/controllers/topology/internal/health"
 	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
 	"cnmsql.co/operator/controllers/topology/internal/transition"
 	"cnmsql.co/operator/controllers/topology/snapshot"
@@ -248,52 +247,6 @@ func TestEachServerStartGetsTheFullTimeToBecomeWritable(t *testing.T) {
 	w.Cluster.Status.PrimaryOpening = &api.PrimaryOpening{}
 	if d := w.Decide(); d.Status.PrimaryOpening != nil {
 		t.Error("a healthy primary still has status.primaryOpening")
-	}
-}
-
-// A killed server is back in seconds. A promoted replica with minutes of relay log would be writable much later.
-func TestKilledPrimaryIsAwaitedIfEveryReplicaHasALongBacklog(t *testing.T) {
-	const late = 20 * time.Minute
-	killed := func() *World { return FailedPrimary().Backlog(2, late).Lag(2, late).Backlog(3, late).Lag(3, late) }
-	w := killed()
-	d := w.Decide()
-	Want(t, d, HasPhase(api.PhaseFailingOver, api.ReasonPrimaryFailed, "45 s", "c1-2 needs longer"))
-	if d.Status.PrimaryTransition != nil || d.Status.Phase != api.PhaseFailingOver {
-		t.Errorf("phase %s, transition %+v", d.Status.Phase, d.Status.PrimaryTransition)
-	}
-	// The same applies if the whole container was killed.
-	c := killed()
-	c.Unreachable(1).Inst(1).Pod.Running, c.Inst(1).Pod.Ready, c.Inst(1).Pod.EndedBoots, c.Lease.Boot = false, false, []string{"boot-1"}, "boot-1"
-	if d := c.Decide(); d.Status.PrimaryTransition != nil {
-		t.Errorf("a killed container is not waited for: %s", d.Status.PhaseReason)
-	}
-	c.Lease.Boot = "boot-2"
-	if d := c.Decide(); d.Status.PrimaryTransition == nil {
-		t.Errorf("it waits for a container that exited long ago: %s", d.Status.PhaseReason)
-	}
-	w.Apply(d)
-	w.Now = w.Now.Add(snapshot.ReturnTimeout)
-	if tr := w.Decide().Status.PrimaryTransition; tr == nil || tr.To != "c1-2" {
-		t.Errorf("45 s later: %+v", tr)
-	}
-	for name, change := range map[string]func(*World){
-		"another has caught up":                    func(w *World) { w.Backlog(3, 0).Lag(3, 0).Prefer("c1-2") },
-		"the clocks differ":                        func(w *World) { w.Backlog(2, 0).Backlog(3, 0) },
-		"one long transaction is being applied":    func(w *World) { w.Lag(2, 0).Lag(3, 0) },
-		"the lag is unknown":                       func(w *World) { w.Inst(2).Report.MySQL.Replication.SecondsBehind = nil },
-		"the server does not start":                func(w *World) { w.Inst(1).Report.Server.FailedStarts = 1 },
-		"the server is crash-looping":              func(w *World) { w.Inst(1).Report.Server.EndsInARow = health.CrashLoop },
-		"the primary's Pod is being stopped":       func(w *World) { w.Inst(1).Pod.Terminating = true },
-		"the primary's Pod is gone":                func(w *World) { w.LosePod(1) },
-		"the primary is fenced":                    func(w *World) { w.Fence(1) },
-		"the user requests another primary":        func(w *World) { w.Cluster.Status.TargetPrimary = "c1-2" },
-		"the elected replica has failed meanwhile": func(w *World) { w.StartTransition(api.TransitionFailover, "c1-3"); w.Crash(3) },
-	} {
-		w := killed()
-		change(w)
-		if tr := w.Decide().Status.PrimaryTransition; tr == nil || tr.Attempt != w.NewAttempt {
-			t.Errorf("%s: %+v", name, tr)
-		}
 	}
 }
 

@@ -48,8 +48,6 @@ func TestSilentPrimaryIsRevoked(t *testing.T) {
 		{"the spec's timeout is short", func(w *World) { w.Cluster.Spec.MySQL.SemiSync.TimeoutMillis = 10_000 }, false, plan.FallbackTimeout},
 		{"its commits were blocked", func(w *World) { lastSeen(w).TimeoutMillis, lastSeen(w).Blocked = minute, true }, false, plan.FallbackTimeout},
 		{"half of its timeout has passed", func(w *World) { lastSeen(w).TimeoutMillis, w.Inst(1).Unread = minute, 30*time.Second }, false, plan.FallbackTimeout},
-		{"its manager is old", func(w *World) { w.Inst(1).LastReport.Capabilities = nil }, false, plan.FallbackOldManager},
-		{"a replica's manager is old", func(w *World) { w.Inst(3).Report.Capabilities = nil }, false, plan.FallbackOldManager},
 		{"a replica is unreachable", func(w *World) { w.Inst(3).Report = nil }, false, plan.FallbackUnconfirmed},
 		{"a replica is being cloned", func(w *World) { w.UnfinishedClone(3) }, false, plan.FallbackUnconfirmed},
 		{"a replica may have lost its relay log", func(w *World) { w.Inst(3).Report.MySQL.RelayLogLost = true }, false, plan.FallbackUnconfirmed},

@@ -98,7 +98,7 @@ func TestNoElectionWhilePeersConfirmThePrimarysLease(t *testing.T) {
 	gone.Fresh = true
 	moved := Partitioned(0)
 	moved.StartTransition(api.TransitionSwitchover, "c1-2")
-	moved.Fresh, moved.Inst(1).Report.Role.Attempt = true, new("")
+	moved.Fresh, moved.Unaware, moved.Inst(1).Report.Role.Attempt = true, true, ""
 	given := Partitioned(0).LosePod(1).AcceptLoss("c1-2", "")
 	given.Fresh = true
 	for name, w := range map[string]*World{"its Pod object was deleted": gone, "a switchover was requested": moved, "a loss was accepted": given} {
@@ -161,7 +161,7 @@ func TestFailoverWaitsForAnUnroutedPrimaryToStop(t *testing.T) {
 		w.Cluster.Status.PrimaryTransition.Cause = api.CauseUnreachable
 		w.Cluster.Status.TargetPrimary = "c1-1"
 		w.Inst(1).Report.MySQL.ReadOnly, w.Inst(1).Report.MySQL.SuperReadOnly = true, true
-		w.Inst(1).Report.Role.Attempt = new("")
+		w.Inst(1).Report.Role.Attempt = ""
 		return w.ExpireLease()
 	}
 	for _, tc := range []struct {
@@ -174,7 +174,7 @@ func TestFailoverWaitsForAnUnroutedPrimaryToStop(t *testing.T) {
 		{"its lease has not expired for this operator yet", func(w *World) { w.Lease.Unchanged, w.Lease.Holder = time.Second, "c1-9/x" }, "", false},
 		{"there is no Lease", func(w *World) { w.Lease = snapshot.Lease{} }, "", false},
 		{"it renews its lease again", func(w *World) { w.Lease.Unchanged = time.Second }, "", true},
-		{"it reached the API server and handed over", func(w *World) { w.StepDown("1:1-100").Fresh = true; w.Inst(1).Report.Role.Attempt = new("attempt-1") }, "c1-1", true},
+		{"it reached the API server and handed over", func(w *World) { w.StepDown("1:1-100").Fresh = true; w.Inst(1).Report.Role.Attempt = "attempt-1" }, "c1-1", true},
 		{"it handed over, and its Pod is being stopped", func(w *World) { w.StepDown("1:1-100").Fresh = true; w.Inst(1).Pod.Terminating = true }, "c1-2", false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -90,7 +90,7 @@ func sourceProblem(p *plan.Plan, t *api.PrimaryTransition) (fault, why string) {
 	if t.Cause == api.CauseUnreachable {
 		caller = p.Instance(t.To)
 	}
-	if r := caller.Report; r != nil && r.Role.Attempt != nil && *r.Role.Attempt == t.Attempt || r == nil && !caller.Asked {
+	if r := caller.Report; r != nil && r.Role.Attempt == t.Attempt || r == nil && !caller.Asked {
 		return "", ""
 	}
 	if elapsed(p, t.StartedAt.Time, election.NoticeTimeout) {

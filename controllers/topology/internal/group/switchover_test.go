@@ -76,7 +76,7 @@ func TestSwitchoverInAGroupEnds(t *testing.T) {
 		"overdue":           aborted("it did not finish within maxSwitchoverDelay", func(w *GroupWorld) { w.After(24 * time.Hour) }, resumes),
 		"the target is out": aborted("c1-2 cannot take over", func(w *GroupWorld) { w.Offline(2).View(1, 1, 3) }, `label Pod c1-2 "replica" false`, resumes),
 		"unnoticed": aborted("the manager of c1-1 has not seen the request", func(w *GroupWorld) {
-			w.After(9 * time.Second).Inst(1).Report.Role.Attempt = new("")
+			w.After(9 * time.Second).Inst(1).Report.Role.Attempt = ""
 		}, resumes),
 		"the primary has crashed": aborted("c1-1 has failed", func(w *GroupWorld) { w.Crash(1); w.After(10 * time.Second) }),
 	})

@@ -116,9 +116,3 @@ func repairState(a *protocol.Accounts) string {
 	}
 	return "the manager is repairing the internal accounts from the Secrets"
 }
-
-// Restarting reports whether the server has exited and nothing known prevents a prompt restart.
-func Restarting(i *snapshot.Instance) bool {
-	return i.Joined() && i.Pod != nil && !i.Stopping() && serverProblem(i.Report.Server) == "" &&
-		(i.Report.Server.State == protocol.ServerDown || i.Report.Server.State == protocol.ServerStarting)
-}

@@ -67,11 +67,6 @@ func errantCopyEnded(p *plan.Plan, r *api.Repair) bool {
 
 // errantResult returns the result of an open request for count transactions. Both values are empty while there is none.
 func errantResult(p *plan.Plan, name string, e *api.ErrantCopy, count int64) (file, problem string) {
-	for _, who := range []string{e.Holder, name} {
-		if !p.InstanceOrEmpty(who).Report.Can(protocol.CapabilityErrantCopy) {
-			return "", "the instance manager of " + who + " is too old"
-		}
-	}
 	answer := p.Primary().Report.ErrantCopy
 	if !answer.Answers(name, e) {
 		answer = &protocol.ErrantCopy{}

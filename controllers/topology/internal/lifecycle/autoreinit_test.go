@@ -395,7 +395,6 @@ func TestErrantTransactionsAreSavedOrTheRecloneIsRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := diverge(selfHealing(), 3)
-			w.Inst(1).Report.Capabilities, w.Inst(3).Report.Capabilities = protocol.Capabilities(), protocol.Capabilities()
 			delayed(w).Settle()
 			if e := w.Cluster.Status.Repair("c1-3").Errant; !e.Open() || e.Holder != "c1-1" || e.GTIDSet != GTIDs("3:1-2").String() {
 				t.Fatalf("the request is %+v", e)
@@ -434,7 +433,6 @@ func TestErrantTransactionsAreSavedOrTheRecloneIsRefused(t *testing.T) {
 			}
 		})
 	}
-	Want(t, delayed(diverge(selfHealing(), 3)).Decide(), HasEvent(api.EventErrantNotSaved, "too old"))
 }
 
 func TestAnErrantCopyIsNotNamedOnceItsHolderIsRecloned(t *testing.T) {

@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
 	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -292,13 +291,4 @@ func TestPrimaryIsRestartedThoughAReplicaWaitsForItsNewSeries(t *testing.T) {
 	WantRestart(t, w.Decide(), "", api.ReasonRestartWaits, "set spec.enableSwitchoverOnDrain to false")
 	w.Cluster.Spec.EnableSwitchoverOnDrain = new(false)
 	WantRestart(t, w.Decide(), "c1-1", api.ReasonRestarting, "c1-1")
-}
-
-func TestManagersThatIgnoreTheProfileAreRestartedAlthoughNoneAcknowledges(t *testing.T) {
-	w := Healthy().Annotate(api.AnnotationRestart, RestartOrder)
-	w.Cluster.Spec.Profile = api.ProfileProduction
-	w.Cluster.Default()
-	if d := w.Decide(); !slices.ContainsFunc(d.Actions, func(a core.Action) bool { return a.Kind == core.DeletePod }) {
-		t.Errorf("nothing is restarted: %s", d.Status.PhaseReason)
-	}
 }

@@ -8,7 +8,6 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/protocol"
 )
 
 // continueStep decides again in every pass which of the two instances goes, until that one has stopped replicating.
@@ -111,7 +110,7 @@ func awaitStoreCheck(p *plan.Plan, names []string) plan.Move {
 	}
 	for _, name := range names {
 		switch i := p.InstanceOrEmpty(name); {
-		case HasOldVolume(p, name) || passed(i) || !i.Report.Can(protocol.CapabilityStoreCheck):
+		case HasOldVolume(p, name) || passed(i) || i.Report == nil:
 		case i.Report.StoreAccess == nil:
 			return moving("%s has not checked the backup store yet", name)
 		default:
@@ -202,6 +201,8 @@ func finishStep(p *plan.Plan, s *api.StorageStep) plan.Move {
 		}
 	}
 	volumes := slices.DeleteFunc(slices.Clone(gone.Volumes), func(v snapshot.Volume) bool { return v.Terminating || !slices.Contains(s.ClaimUIDs, v.UID) })
+	// An instance that gave up its node has left before its successor could check the store.
+	unchecked := awaitStoreCheck(p, []string{stays})
 	switch why := cmp.Or(sourceProblem(p), notCaughtUp(p, stays)); {
 	case len(volumes) == 0 || !p.IsMember(stays) || p.IsMember(gone.Name):
 		p.Status.Storage.Step = nil
@@ -211,6 +212,8 @@ func finishStep(p *plan.Plan, s *api.StorageStep) plan.Move {
 		return recloneForMove(p, stays)
 	case why != "":
 		return moving("the volumes of %s are kept: %s", gone.Name, why)
+	case unchecked.Reason != "" && stays == s.Successor:
+		return unchecked
 	case gone.Pod == nil && !p.Disrupted:
 		for _, v := range volumes {
 			p.Act(plan.Action{Kind: plan.DeleteVolume, Instance: gone.Name, Volume: v.Name, VolumeUID: v.UID, Why: stays + " has replaced it",

@@ -20,7 +20,7 @@ func leaving() *World {
 // retired has removed c1-2 and its Pod. Only the deletion of its PVC is left.
 func retired() *World {
 	w := leaving().Leaves(2)
-	w.Inst(2).Report.Role.Attempt = new("")
+	w.Inst(2).Report.Role.Attempt = ""
 	return w.Apply(w.Decide()).FinishDeletions(2)
 }
 

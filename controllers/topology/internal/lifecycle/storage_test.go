@@ -198,8 +198,10 @@ func TestAMoveWaitsForTheSuccessorsStoreCheck(t *testing.T) {
 	} {
 		for _, old := range []string{"c1-1", "c1-2"} {
 			w := withSuccessor(old)
-			w.Inst(1).Report.StoreAccess, w.Inst(4).Report.StoreAccess = tc.primary, tc.successor
-			w.Inst(4).Report.Capabilities = protocol.Capabilities()
+			for _, i := range w.Instances {
+				i.Report.StoreAccess = tc.primary
+			}
+			w.Inst(4).Report.StoreAccess = tc.successor
 			s := w.Decide().Status
 			if got := s.PrimaryTransition != nil || s.Storage.Step.Retiring != ""; got != tc.continues {
 				t.Errorf("%s: the move of %s continues: %t, want %t", name, old, got, tc.continues)

@@ -15,8 +15,6 @@ const (
 	FallbackExternalReplica FallbackCause = "ExternalReplica"
 	// FallbackTimeout means that its semi-sync timeout could expire before it self-fences.
 	FallbackTimeout FallbackCause = "SemiSyncTimeout"
-	// FallbackOldManager means that an instance manager lacks the capability.
-	FallbackOldManager FallbackCause = "OldManager"
 	// FallbackUnconfirmed means that too few replicas can confirm the revocation, or have.
 	FallbackUnconfirmed FallbackCause = "TooFewReplicas"
 	// FallbackNoCandidate means that an election has no winner yet.

@@ -10,7 +10,6 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
 )
 
 // View is the read-only part of a Plan.
@@ -197,9 +196,4 @@ func (view *View) FailingOver() bool {
 // HeardByReplica reports whether any replica has received from its source within this time.
 func (view *View) HeardByReplica(within time.Duration) bool {
 	return len(view.Names(func(i *snapshot.Instance) bool { return i.HeardSource(within) })) > 0
-}
-
-// IgnoresProfile reports whether a manager is too old for spec.profile, and so acts on the fields as they are written.
-func (view *View) IgnoresProfile(r *protocol.Report) bool {
-	return view.Cluster.Spec.Profile != "" && r != nil && !r.Can(protocol.CapabilityProfile)
 }

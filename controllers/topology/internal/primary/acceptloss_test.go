@@ -58,7 +58,7 @@ func TestRefusedAcceptLossReportsWhyAndRemovesTheAnnotation(t *testing.T) {
 			w := Torn().AcceptLoss("c1-2", "3:1")
 			w.StartTransition(api.TransitionFailover, "c1-3")
 			w.Cluster.Status.PrimaryTransition.StartedAt = metav1.NewMicroTime(Now.Add(-election.NoticeTimeout))
-			w.Inst(2).Report.Role.Attempt = new("an earlier one")
+			w.Inst(2).Report.Role.Attempt = "an earlier one"
 			return w
 		}(), "c1-2 cannot reach the API server"},
 		{"the primary may not know it as a peer", func() *World {

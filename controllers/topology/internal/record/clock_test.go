@@ -42,7 +42,7 @@ func TestTimesInTheFutureCountFromNow(t *testing.T) {
 	promoting := func() *World {
 		w := FailingOver()
 		w.Cluster.Status.PrimaryTransition.StartedAt = future()
-		w.Inst(2).Report.Role.Attempt = new("")
+		w.Unaware, w.Inst(2).Report.Role.Attempt = true, ""
 		return w
 	}
 	notRouted := func() *World {

@@ -19,13 +19,12 @@ import (
 
 // faultOf returns why a replica should be excluded; empty if it should not, or could not be kept from acknowledging.
 func faultOf(p *plan.Plan, i *snapshot.Instance) api.NonAckerFault {
-	capable := i.Report.Can(protocol.CapabilityExclusion)
 	switch _, outrun := health.NeedsPurged(p.View, i); {
 	case p.Diverged(i.Name) && i.Running():
 		return api.NonAckerDiverged
-	case outrun && capable:
+	case outrun && i.Report != nil:
 		return api.NonAckerBinlogsPurged
-	case p.Status.Down(i.Name) && (capable && hasVolumeLock(i) && !i.Report.Hung() || runsNowhere(p, i)):
+	case p.Status.Down(i.Name) && (i.Report != nil && hasVolumeLock(i) && !i.Report.Hung() || runsNowhere(p, i)):
 		return api.NonAckerDown
 	}
 	return ""

@@ -53,7 +53,6 @@ func TestAFaultyReplicaIsExcludedOnlyIfItCannotAcknowledge(t *testing.T) {
 		"it needs purged logs":            {func(w *World) { w.StopReceiverAt(3, "1:1-50").Purge("1:1-60") }, api.NonAckerBinlogsPurged},
 		"its server stays down":           {crashed, api.NonAckerDown},
 		"its server just went down":       {func(w *World) { w.Crash(3) }, ""},
-		"its manager is too old":          {func(w *World) { crashed(w); w.Inst(3).Report.Capabilities = nil }, ""},
 		"another Pod has its volume": {func(w *World) {
 			crashed(w)
 			w.Inst(3).Report.Provision = &protocol.Provision{Step: protocol.StepLocking}

@@ -17,8 +17,7 @@ func recordKnown(p *plan.Plan) {
 	removed := false
 	if i := p.Primary(); i.Leads(p.Status) && len(i.Report.Lease.Peers) > 0 {
 		addKnown(p, i.Report.Lease)
-		// An earlier release's manager reports no ID, and would keep asking the replica.
-		removed = i.Report.Lease.PeersID != nil && removeDown(p)
+		removed = removeDown(p)
 	}
 	if removed || len(added(p.Cluster.Status.SkippedPeers(), p.Status.SkippedPeers())) > 0 {
 		// A counter would repeat after the status is lost.
@@ -28,7 +27,7 @@ func recordKnown(p *plan.Plan) {
 
 // addKnown adds the peers of the primary's report, and removes the instances that no longer exist.
 func addKnown(p *plan.Plan, l protocol.Lease) {
-	current, skipped := l.PeersID == nil || *l.PeersID == p.Status.PrimaryKnowsID, p.Cluster.Status.SkippedPeers()
+	current, skipped := l.PeersID == p.Status.PrimaryKnowsID, p.Cluster.Status.SkippedPeers()
 	p.Status.PrimaryKnows = slices.DeleteFunc(slices.Clone(p.Status.InstanceNames), func(name string) bool {
 		asked := current && slices.Contains(l.Peers, name) && !slices.Contains(skipped, name)
 		return name != p.Status.CurrentPrimary && !asked && !slices.Contains(p.Status.PrimaryKnows, name)

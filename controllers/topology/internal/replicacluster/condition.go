@@ -62,15 +62,9 @@ func judge(p *plan.Plan) verdict {
 		return verdict{reason: api.ReasonDemoting, message: fmt.Sprintf("writes continue until %s has caught up, for up to maxSwitchoverDelay (%d s)", spec.Replica.Source, spec.MaxSwitchoverDelay)}
 	case !p.Status.ReadOnly():
 		return verdict{reason: api.ReasonInvalid, phase: api.PhaseBlocked, message: "the Cluster is not demoted and still accepts writes: " + demotionBlocker(p)}
-	case primary != nil && primary.Report != nil && !primary.Report.Can(protocol.CapabilityReplicaCluster):
-		return fault(api.ReasonConfigurationNotApplied, api.PhaseBlocked,
-			"the instance manager of the primary %s is too old for a replica cluster, so its server may accept writes; run kubectl cnmsql restart %s", primary.Name, p.Cluster.Name)
 	case spec.ReplicaSource() == nil:
 		return fault(api.ReasonInvalid, api.PhaseBlocked,
 			"the Cluster stays read-only, because spec.replica or its source %s was removed; restore both, and set spec.replica.enabled to false to promote the Cluster", r.Source)
-	case tooOldForSourceStore(p):
-		return fault(api.ReasonConfigurationNotApplied, api.PhaseBlocked,
-			"the instance manager of the primary %s is too old for the provider of the source's store; run kubectl cnmsql restart %s", primary.Name, p.Cluster.Name)
 	case r.State == api.ReplicaSeeding:
 		return judgeSeeding(p)
 	case r.State == api.ReplicaDemoting:
@@ -192,11 +186,4 @@ var waits = []protocol.SourceReason{
 // faults returns the problems that keep the Cluster from following its source.
 func faults(problems []protocol.SourceProblem) []protocol.SourceProblem {
 	return slices.DeleteFunc(slices.Clone(problems), func(s protocol.SourceProblem) bool { return slices.Contains(waits, s.Reason) })
-}
-
-// tooOldForSourceStore reports whether the primary must follow an archive in a kind of store that its manager does not know.
-func tooOldForSourceStore(p *plan.Plan) bool {
-	primary, store := p.Primary(), p.Cluster.Spec.ReplicaSource().ObjectStore
-	return p.Cluster.Spec.FollowsArchive() && store != nil && store.Provider != "" && store.Provider != api.ProviderS3 &&
-		primary != nil && primary.Report != nil && !primary.Report.Can(protocol.CapabilityCloudStores)
 }

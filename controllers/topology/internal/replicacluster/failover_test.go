@@ -62,7 +62,6 @@ func TestInstanceThatIsAheadIsNotRecloned(t *testing.T) {
 }
 
 func TestElectionWhileFollowing(t *testing.T) {
-	old := func(n int) func(*World) { return func(w *World) { w.Inst(n).Report.Capabilities = nil } }
 	for _, c := range []struct {
 		name, winner string
 		world        *World
@@ -72,8 +71,6 @@ func TestElectionWhileFollowing(t *testing.T) {
 		{"a local write is errant", "c1-3", Standby().Holds(2, "1:1-100, 2:1", ""), []string{"c1-2"}},
 		{"no acker is needed", "c1-2", Standby().SemiSync(1, api.DurabilityRequired).Lapse(3, "1:1-200").Unreachable(3), nil},
 		{"ackers are needed while demoting", "", Demoting().SemiSync(1, api.DurabilityRequired).Unreachable(3), nil},
-		{"an old manager is passed over", "c1-3", with(Standby(), old(2)), nil},
-		{"only old managers", "", with(with(Demoting(), old(2)), old(3)), nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := c.world.Crash(1).ExpireLease().Decide()
@@ -82,12 +79,6 @@ func TestElectionWhileFollowing(t *testing.T) {
 			Want(t, d, HasRisk(core.Risk{}))
 		})
 	}
-}
-
-func TestOldManagerIsNoSwitchoverTarget(t *testing.T) {
-	w := Standby()
-	w.Inst(2).Report.Capabilities, w.Cluster.Status.TargetPrimary = nil, "c1-2"
-	Want(t, w.Decide(), HasEvent(api.EventSwitchoverRefused))
 }
 
 func TestNoInstanceBelowTheFloorIsElected(t *testing.T) {

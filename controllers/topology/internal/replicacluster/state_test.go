@@ -70,7 +70,7 @@ func TestStateFollowsTheSpecAndThePrimary(t *testing.T) {
 		{"a backlog", Promoting().SourceProblem(api.ReasonApplyingBacklog, ""), api.ReplicaPromoting, api.ReasonApplyingBacklog, HasPhase(api.PhaseSwitchover, api.ReasonApplyingBacklog)},
 		{"a promotion completes", Promoting().Complete(), api.ReplicaPromoted, "", All(HasEvent(api.EventClusterPromoted), HasPhase(api.PhaseSwitchover, api.ReasonNoPrimary))},
 		{"a cancellation beats the completion", Promoting().Complete().WantReplica(true), api.ReplicaFollowing, api.ReasonSourceNotChecked, HasNoEvent(api.EventClusterPromoted)},
-		{"a demotion starts", Healthy().WantReplica(true), api.ReplicaDemoting, api.ReasonDemoting, HasPhase(api.PhaseSwitchover, api.ReasonDemoting)},
+		{"a demotion starts", demotionRequested(nil), api.ReplicaDemoting, api.ReasonDemoting, HasPhase(api.PhaseSwitchover, api.ReasonDemoting)},
 		{"a demotion completes", Demoting().Complete(), api.ReplicaFollowing, api.ReasonSourceNotChecked, HasEvent(api.EventClusterDemoted)},
 		{"a demotion is cancelled", Demoting().Complete().WantReplica(false), "", "", HasPhase(api.PhaseSwitchover, api.ReasonNoPrimary)},
 		{"a later demotion is cancelled", with(Demoting().WantReplica(false), func(w *World) { w.Cluster.Status.Replica.PromotedGeneration = 2 }), api.ReplicaPromoted, "", nil},
@@ -78,16 +78,6 @@ func TestStateFollowsTheSpecAndThePrimary(t *testing.T) {
 		{"spec.replica is removed", with(Standby(), func(w *World) { w.Cluster.Spec.Replica = nil }), api.ReplicaFollowing, api.ReasonInvalid, HasPhase(api.PhaseBlocked, api.ReasonInvalid, "east")},
 		{"it is removed in a demotion", with(Demoting(), func(w *World) { w.Cluster.Spec.Replica = nil }), api.ReplicaDemoting, api.ReasonInvalid, nil},
 		{"the source is removed in a promotion", with(Promoting().Complete(), func(w *World) { w.Cluster.Spec.ExternalClusters = nil }), api.ReplicaPromoting, api.ReasonInvalid, nil},
-		{
-			"the primary's manager is too old", with(Demoting(), func(w *World) { w.Inst(1).Report.Capabilities = nil }), api.ReplicaDemoting, api.ReasonConfigurationNotApplied,
-			HasPhase(api.PhaseBlocked, api.ReasonConfigurationNotApplied, "kubectl cnmsql restart c1"),
-		},
-		{
-			"the primary's manager is too old for the source's store", with(Standby(), func(w *World) {
-				w.Cluster.Spec.ExternalClusters[0] = api.ExternalCluster{Name: "east", Store: api.Store{ObjectStore: &api.ObjectStore{Provider: api.ProviderGCS}}}
-				w.Inst(1).Report.Capabilities = []protocol.Capability{protocol.CapabilityReplicaCluster}
-			}), api.ReplicaFollowing, api.ReasonConfigurationNotApplied, HasPhase(api.PhaseBlocked, api.ReasonConfigurationNotApplied),
-		},
 		{
 			"the primary is writable", with(Standby(), func(w *World) { w.Inst(1).Report.MySQL.ReadOnly, w.Inst(1).Report.MySQL.SuperReadOnly = false, false }),
 			api.ReplicaFollowing, api.ReasonConfigurationNotApplied, HasPhase(api.PhaseDegraded, api.ReasonConfigurationNotApplied),

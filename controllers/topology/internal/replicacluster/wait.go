@@ -6,7 +6,6 @@ import (
 	"cnmsql.co/operator/controllers/topology/internal/plan"
 	"cnmsql.co/operator/controllers/topology/internal/switchover/catchup"
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
 )
 
 // mayDemote reports whether a requested demotion may stop writes now. If the Cluster that takes over replicates from this
@@ -15,7 +14,7 @@ func mayDemote(p *plan.Plan, wait *api.DemotionWait) bool {
 	switch {
 	case wait != nil && p.Snapshot.Now.Sub(wait.Since.Time).Abs() >= p.MaxSwitchoverDelay():
 		return true
-	case p.Pending() != nil || !catchup.Checkable(p.View) || !p.Primary().Report.Can(protocol.CapabilityPreflight):
+	case p.Pending() != nil || !catchup.Checkable(p.View):
 		// A wait outlasts a restart of the operator and a change of primary.
 		if wait == nil && !health.Busy(p.View) {
 			return true

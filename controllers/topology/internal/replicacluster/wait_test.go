@@ -15,7 +15,7 @@ import (
 func demotionRequested(standby *gtid.Set) *World {
 	w := Healthy().WantReplica(true)
 	r := w.Inst(1).Report
-	w.Fresh, r.Capabilities, r.Preflight = true, protocol.Capabilities(), &protocol.Preflight{Standby: standby}
+	w.Fresh, r.Preflight = true, &protocol.Preflight{Standby: standby}
 	return w
 }
 

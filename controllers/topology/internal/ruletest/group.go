@@ -52,7 +52,7 @@ func (w *GroupWorld) Start(n int) *GroupWorld {
 	i.Asked, i.Pod = true, &snapshot.Pod{UID: fmt.Sprintf("pod-%d-%d", n, w.views), Running: true, RestartOrder: w.Cluster.Annotations[api.AnnotationRestart]}
 	i.Report = &protocol.Report{
 		Instance: i.Name, PodUID: i.Pod.UID, Server: protocol.Server{State: protocol.ServerRunning, Version: "8.4.2"},
-		Role: protocol.Role{Generation: w.Cluster.Status.CurrentPrimaryGeneration}, Membership: &protocol.Membership{},
+		Role: protocol.Role{Generation: w.Cluster.Status.CurrentPrimaryGeneration}, Membership: &protocol.Membership{}, Preflight: &protocol.Preflight{},
 		MySQL: &protocol.MySQL{ServerUUID: fmt.Sprintf("aaaaaaaa-0000-4000-8000-%012d", n), Executed: GTIDs("4:1-100")},
 	}
 	return w.Offline(n)
@@ -136,16 +136,12 @@ func (w *GroupWorld) Restart(instances ...string) *GroupWorld {
 func (w *GroupWorld) Step() core.Decision {
 	d := w.Decide()
 	w.Apply(d)
-	attempt := ""
-	if t := d.Status.PendingTransition(); t != nil {
-		attempt = t.Attempt
-	}
 	for _, i := range w.Instances {
 		if i.Pod != nil && i.Pod.UID == "new-"+i.Name {
 			i.Pod.RestartOrder = w.Cluster.Annotations[api.AnnotationRestart]
 		}
 		if i.Report != nil {
-			i.Report.Role.Generation, i.Report.Role.Attempt = d.Status.CurrentPrimaryGeneration, &attempt
+			i.Report.Role.Generation = d.Status.CurrentPrimaryGeneration
 		}
 	}
 	return d

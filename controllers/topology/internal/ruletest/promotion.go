@@ -34,6 +34,20 @@ func (w *World) StartTransition(kind api.TransitionKind, to string) {
 			w.Instances[n].Pod.Role, w.Instances[n].Pod.Routable = "", false
 		}
 	}
+	w.noticeTransition()
+}
+
+// noticeTransition lets the managers see the transition in the status.
+func (w *World) noticeTransition() {
+	attempt := ""
+	if t := w.Cluster.Status.PendingTransition(); t != nil {
+		attempt = t.Attempt
+	}
+	for _, i := range w.Instances {
+		if i.Report != nil {
+			i.Report.Role.Attempt = attempt
+		}
+	}
 }
 
 // BecomingReadOnly makes c1-1 refuse clients while SET GLOBAL super_read_only = ON waits for a running statement.

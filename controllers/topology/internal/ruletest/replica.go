@@ -30,20 +30,16 @@ func Promoting() *World {
 // Demoting is a writable Cluster whose demotion is recorded, and has not been acted on.
 func Demoting() *World {
 	w := Healthy().WantReplica(true)
+	w.Fresh = true
 	w.Settle()
-	w.NewAttempt = "attempt-next"
+	w.Fresh, w.NewAttempt = false, "attempt-next"
 	return w
 }
 
-// WantReplica sets spec.replica, and gives every manager the capability for it.
+// WantReplica sets spec.replica.
 func (w *World) WantReplica(enabled bool) *World {
 	w.Cluster.Spec.Replica = &api.ReplicaConfiguration{Source: "east", Enabled: &enabled}
 	w.Cluster.Spec.ExternalClusters = []api.ExternalCluster{{Name: "east", ConnectionParameters: &api.ConnectionParameters{Host: "east.example", User: "replicator"}}}
-	for _, i := range w.Instances {
-		if i.Report != nil && !i.Report.Can(protocol.CapabilityReplicaCluster) {
-			i.Report.Capabilities = append(i.Report.Capabilities, protocol.CapabilityReplicaCluster)
-		}
-	}
 	return w
 }
 

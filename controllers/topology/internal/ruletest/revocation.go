@@ -15,7 +15,7 @@ func Revocable(effective int32) *World {
 	w.Cluster.Status.SemiSync.Active, w.Lease.Version = true, "70"
 	for n := range w.Instances {
 		r := w.Instances[n].Report
-		r.Capabilities, r.Role.SpecGeneration = protocol.Capabilities(), w.Cluster.Generation
+		r.Role.SpecGeneration = w.Cluster.Generation
 	}
 	w.Inst(1).Report.MySQL.SemiSync = protocol.SemiSync{
 		SourceEnabled: true, SourceActive: true, Clients: 2, WaitFor: int(effective), TimeoutMillis: api.LongestSemiSyncTimeout,

@@ -149,7 +149,7 @@ func Scaling(instances int32) *World {
 	w.Cluster.Spec.Instances = instances
 	for n := range w.Instances {
 		r := w.Instances[n].Report
-		r.MySQL.SemiSync.ReplicaActive, r.Role.Attempt = n > 0, new("")
+		r.MySQL.SemiSync.ReplicaActive = n > 0
 	}
 	w.Inst(1).Report.MySQL.SemiSync.Clients = 2
 	return w

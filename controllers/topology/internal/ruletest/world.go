@@ -41,7 +41,11 @@ func GTIDs(text string) gtid.Set {
 }
 
 // World is a snapshot with methods that change it as the instances, Kubernetes or the user would.
-type World struct{ snapshot.Snapshot }
+type World struct {
+	snapshot.Snapshot
+	// Unaware keeps the managers from seeing a transition that Apply stores.
+	Unaware bool
+}
 
 // Add adds a running instance: the primary if the status names it, otherwise a replica.
 func (w *World) Add(n int) *snapshot.Instance {
@@ -51,7 +55,7 @@ func (w *World) Add(n int) *snapshot.Instance {
 	}
 	i.Volumes = []snapshot.Volume{{Name: i.Name}}
 	i.Report = &protocol.Report{
-		Instance: i.Name, PodUID: i.Pod.UID, Server: protocol.Server{State: protocol.ServerRunning},
+		Instance: i.Name, PodUID: i.Pod.UID, Server: protocol.Server{State: protocol.ServerRunning}, Preflight: &protocol.Preflight{},
 		Role: protocol.Role{Name: "replica", Generation: w.Cluster.Status.CurrentPrimaryGeneration},
 		MySQL: &protocol.MySQL{ServerUUID: UUIDs[n-1], ReadOnly: true, SuperReadOnly: true, Executed: GTIDs("1:1-100"), Replication: &protocol.Replication{
 			SourceHost: w.Cluster.InstanceHost(w.Cluster.Status.CurrentPrimary), SourceUUID: UUIDs[0],
@@ -89,6 +93,9 @@ func (w *World) Inst(n int) *snapshot.Instance { return w.Instance(w.Cluster.Ins
 // Apply stores a decision's status and carries out its actions.
 func (w *World) Apply(d core.Decision) *World {
 	d.Status.DeepCopyInto(&w.Cluster.Status)
+	if !w.Unaware {
+		w.noticeTransition()
+	}
 	for _, a := range slices.Concat(d.First, d.Actions) {
 		if a.Kind == core.RecordFailover {
 			w.annotate(a.Record.Annotations())

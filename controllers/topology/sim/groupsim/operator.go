@@ -203,7 +203,9 @@ func (o *operator) refresh(then func(*answers)) {
 		var shape int
 		w.call(o.p, &i.node, protocol.RefreshTimeout, func() {
 			if m = i.manager; m.responds() {
-				r, shape = m.report(), m.shapes
+				if r, shape = m.report(), m.shapes; r.MySQL.Writable() {
+					r.Preflight = &protocol.Preflight{}
+				}
 			}
 		}, func(ok bool) {
 			if ok && r != nil {

@@ -58,14 +58,13 @@ func (m *manager) report() *protocol.Report {
 	r := &protocol.Report{
 		Instance: m.i.name, PodUID: m.podUID, ClusterUID: groupName, Boot: m.boot, Sequence: m.sequence, Stopping: m.stopping,
 		Server: protocol.Server{State: m.shape.state}, Provision: m.provisioning, Membership: new(d.Membership),
-		Role: protocol.Role{Name: member.Replica, Generation: m.shape.generation, Doing: d.Why, Errant: d.Errant, Attempt: new(m.shape.attempt)},
+		Role: protocol.Role{Name: member.Replica, Generation: m.shape.generation, Doing: d.Why, Errant: d.Errant, Attempt: m.shape.attempt},
 	}
 	if m.cluster == nil {
 		r.Role.IntentAgeMillis = -1
 	} else {
 		errantcopy.AddTo(r, &m.cluster.Status)
 	}
-	r.Capabilities = []protocol.Capability{protocol.CapabilityErrantCopy}
 	if s := m.i.server; s != nil {
 		r.Server.Hang = s.hang
 	}

@@ -7,12 +7,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// AllowsCopy reports whether a caller with the replication certificate and this password may copy all data. It needs
-// none only while the operator says that its backup Jobs may not send one.
+// AllowsCopy reports whether a caller with the replication certificate and this password may copy all data.
 func (k *Keyring) AllowsCopy(password string) bool {
-	if r := k.lastRequest(); r.Version != "" && !r.CopyNeedsPassword {
-		return true
-	}
 	return slices.ContainsFunc(k.Candidates(api.BuiltinReplication), func(known string) bool {
 		return subtle.ConstantTimeCompare([]byte(known), []byte(password)) == 1
 	})

@@ -40,10 +40,6 @@ type Options struct {
 	Attached func(ctx context.Context) ([]string, error)
 	// Switch receives the deadline by which the server must be read-only. It may be nil.
 	Switch Switch
-	// Timeline is ignored.
-	//
-	// Deprecated: the role loop resolves a handoff with the timeline in the status.
-	Timeline gtid.Timeline
 	// Stopping reports that the manager is giving up its role in order to exit. It may be nil.
 	Stopping func() bool
 	// Blocked reports that commits get no acknowledgements; see lease.State.WithBlocked. It may be nil.
@@ -199,8 +195,8 @@ type State struct {
 	FencedFor time.Duration
 	// Peers are the instances that must confirm the lease when it cannot be renewed.
 	Peers []string
-	// PeersID is the status.primaryKnowsID that Peers is based on, or nil without Peers.
-	PeersID *int64
+	// PeersID is the status.primaryKnowsID that Peers is based on.
+	PeersID int64
 	// Vouching reports that another instance may be writable because this one confirmed its lease.
 	Vouching bool
 }
@@ -219,7 +215,7 @@ func (h *Holder) State() State {
 		out.RenewedAgo = now - at
 	}
 	if h.state.MayReportPeers(now) && len(peers) > 0 {
-		out.Peers, out.PeersID = peers, &id
+		out.Peers, out.PeersID = peers, id
 	}
 	if d, fenced := h.state.Fenced(now); fenced {
 		out.FencedFor = d
@@ -234,7 +230,7 @@ func (h *Holder) notePeers() (peers []string, id int64) {
 	view := h.view()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	peers = lease.TallySkipping(h.o.Instance, append(view.Instances, h.peers...), nil, nil, view.Skipped).Peers
+	peers = lease.Tally(h.o.Instance, append(view.Instances, h.peers...), nil, nil, view.Skipped).Peers
 	if s := h.state.WithAlone(view.Only && len(peers) == 0); s != h.state {
 		h.setState(s)
 	}

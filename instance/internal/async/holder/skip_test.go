@@ -64,7 +64,7 @@ func TestSkippedReplicaIsReportedOnlyAfterARenewal(t *testing.T) {
 		k.api.Outage(false, false)
 		time.Sleep(10 * time.Second)
 		synctest.Wait()
-		if r := k.holder.Report(); !slices.Equal(r.Peers, []string{"a", "c"}) || *r.PeersID != 7 {
+		if r := k.holder.Report(); !slices.Equal(r.Peers, []string{"a", "c"}) || r.PeersID != 7 {
 			t.Errorf("after a renewal: %+v, want the peers a and c under the ID 7", r)
 		}
 	})

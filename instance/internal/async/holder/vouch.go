@@ -108,7 +108,7 @@ func (h *Holder) round(ctx context.Context) lease.Verdict {
 	var asked []string
 	var answers []lease.Answer
 	for waiting := 0; ; waiting-- {
-		v := lease.TallySkipping(h.o.Instance, view.Instances, attached, answers, view.Skipped)
+		v := lease.Tally(h.o.Instance, view.Instances, attached, answers, view.Skipped)
 		for _, name := range v.Ask {
 			if slices.Contains(asked, name) {
 				continue

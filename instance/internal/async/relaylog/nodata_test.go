@@ -5,17 +5,17 @@ import (
 
 	"github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/internal/async/relaylog"
 	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/internal/sql/errno"
 )
 
 func (i *instance) awaitOutOfOrder(t *testing.T) {
 	t.Helper()
 	eventually(t, "the applier stops", func() bool {
 		r := i.read(t).Replication
-		return !r.SQLRunning && r.SQLErrno == flavor.ErrnoOutOfOrder
+		return !r.SQLRunning && r.SQLErrno == int(errno.OutOfOrder)
 	})
 }
 

@@ -34,7 +34,7 @@ func TestALocalWriteAfterATruncationIsErrant(t *testing.T) {
 	for range 2 {
 		m := former.read(t)
 		g.Expect(m.Executed.String()).To(gomega.Equal(primary.Executed.String()), "the GTID is reused")
-		g.Expect(m.Errant(primary.Executed, primary.ServerUUID).String()).To(gomega.Equal(m.Executed.String()))
+		g.Expect(m.Errant(gtid.Timeline{}, primary.Executed, primary.ServerUUID).String()).To(gomega.Equal(m.Executed.String()))
 		g.Expect(m.RelayLogLost).To(gomega.BeTrue())
 		g.Expect(former.guard.Follow(t.Context(), former.source(t, successor), m.Held())).To(gomega.MatchError(relaylog.ErrLocalWrite))
 		former.kill()

@@ -238,17 +238,6 @@ func TestAPlantedDescendantIsNotChosen(t *testing.T) {
 	NewWithT(t).Expect(protocol.CauseOf(err)).To(Equal(protocol.CauseAmbiguousArchive))
 }
 
-func TestAnArchiveWithAnOldArchiverDoesNotRequireAuthentication(t *testing.T) {
-	for _, old := range []bool{false, true} {
-		r, err := repository.Open(protocol.Destination{
-			Store: protocol.Store{Directory: t.TempDir(), EncryptionKey: newIdentity(t)}, Cluster: "c1", ArchiveID: "first", OldArchiver: old,
-		})
-		must(t, err)
-		must(t, r.Init(t.Context()))
-		NewWithT(t).Expect(r.Authenticated(t.Context())).To(Equal(!old))
-	}
-}
-
 func FuzzNoDocumentChangesARecovery(f *testing.F) {
 	f.Add(uint8(2), []byte(`{"format":1,"id":"b1","method":"clone","recipient":"age1other"}`), true)
 	f.Add(uint8(6), []byte(`{"format":1,"writer":{"term":1,"generation":1},"next":2}`), false)

@@ -54,7 +54,7 @@ func (r *Repository) newInfo(ctx context.Context) (format.Info, error) {
 		if err != nil {
 			return info, err
 		}
-		r.learn(empty && !r.oldArchiver)
+		r.learn(empty)
 	}
 	var c format.Catalog
 	_, err := r.Refresh(ctx, &c)

@@ -26,8 +26,6 @@ type Repository struct {
 	policy    policy
 	// decoding is held while a large document is in memory.
 	decoding sync.Mutex
-	// oldArchiver is that of protocol.Destination.
-	oldArchiver bool
 }
 
 // Open returns the archive of a destination. It makes no request.
@@ -43,7 +41,6 @@ func Open(d protocol.Destination) (*Repository, error) {
 		ID: d.ArchiveID, Cluster: d.Cluster, Namespace: d.Namespace,
 		Parent: d.Parent, ParentEnd: d.ParentEnd, ParentBackup: d.ParentBackup, Adopted: d.Adopted, AdoptedEarlier: d.AdoptedEarlier,
 	})
-	r.oldArchiver = d.OldArchiver
 	return WithSnapshots(r, d.Snapshots), nil
 }
 

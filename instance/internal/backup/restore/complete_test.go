@@ -55,7 +55,7 @@ func tablesAreCompleteAfterEveryWrite(t *testing.T, w *world) {
 		w.live.do(t, since)
 		r := w.restorer(t, w.job(t, protocol.RestoreJob{Databases: []string{"app"}, Replace: true}))
 		r.afterWrite = func(string) {
-			if err := w.live.root.Exec(t.Context(), "INSERT INTO app.t0 VALUES ()"); !sqlconn.HasErrno(err, flavor.ErrnoNoSuchTable, flavor.ErrnoUnknownDatabase) {
+			if err := w.live.root.Exec(t.Context(), "INSERT INTO app.t0 VALUES ()"); !sqlconn.HasErrno(err, errno.NoSuchTable, errno.UnknownDatabase) {
 				check(t, err)
 			}
 		}

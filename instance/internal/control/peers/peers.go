@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/control/certs"
 	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/protocol"
 )
@@ -33,16 +32,9 @@ type Client struct {
 	address func(instance string) string
 }
 
-// New returns a Client. address returns the host:port of an instance's control API.
-func New(certificates *certs.Reloader, address func(instance string) string) *Client {
-	dialer := &net.Dialer{Timeout: dialTimeout}
-	return NewDialing(func(ctx context.Context, network, address string) (net.Conn, error) {
-		return certificates.Dial(ctx, dialer, network, address)
-	}, address)
-}
-
-// NewDialing is like New, but dialTLS opens the connections and verifies the peer.
-func NewDialing(dialTLS func(ctx context.Context, network, address string) (net.Conn, error), address func(instance string) string) *Client {
+// New returns a Client. dialTLS opens the connections and verifies the peer. address returns the host:port of an
+// instance's control API.
+func New(dialTLS func(ctx context.Context, network, address string) (net.Conn, error), address func(instance string) string) *Client {
 	transport := &http.Transport{
 		DialTLSContext: dialTLS,
 		// Requests are rare, and an idle connection to a failed node would lose the one that matters.

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"context"
 	"crypto/tls"
 	"encoding/json"
 	"net"
@@ -40,7 +41,11 @@ func peer(t *testing.T, pki *mysqltest.PKI, name string, handler http.HandlerFun
 
 func asking(t *testing.T, pki *mysqltest.PKI, addresses map[string]string) *Client {
 	t.Helper()
-	return New(certificates(t, pki, "c-2"), func(i string) string { return addresses[i] })
+	own := certificates(t, pki, "c-2")
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		return own.Dial(ctx, &net.Dialer{}, network, address)
+	}
+	return New(dial, func(i string) string { return addresses[i] })
 }
 
 func reporting(name string) http.HandlerFunc {

@@ -331,11 +331,10 @@ func (r *Reporter) Report() protocol.Report {
 	out := protocol.Report{
 		Instance: r.o.Instance, PodUID: r.o.PodUID, ClusterUID: r.o.ClusterUID,
 		Boot: r.o.Boot, Sequence: r.sequence, ReadAt: r.readWall, ManagerVersion: r.o.Version, Stopping: stopping,
-		Protocol:     protocol.Version,
-		Capabilities: protocol.Capabilities(),
-		Server:       serverOf(st, r.version),
-		Volumes:      r.measured(),
-		Provision:    provisioning,
+		Protocol:  protocol.Version,
+		Server:    serverOf(st, r.version),
+		Volumes:   r.measured(),
+		Provision: provisioning,
 		Role: protocol.Role{
 			Name: d.Role, Doing: d.Why, ResumeRefused: d.ResumeRefused,
 			PromotionRefused: d.PromotionRefused, PromotionRefusedAttempt: d.PromotionRefusedAttempt,
@@ -351,11 +350,10 @@ func (r *Reporter) Report() protocol.Report {
 	if out.Role.Name == "" {
 		out.Role.Name = role.None
 	}
-	out.Role.Attempt = new("")
 	if cluster != nil {
 		out.Role.Generation = cluster.Status.CurrentPrimaryGeneration
 		if t := cluster.Status.PrimaryTransition; t != nil {
-			out.Role.Attempt = &t.Attempt
+			out.Role.Attempt = t.Attempt
 		}
 	}
 	if r.o.Server.Running() {

@@ -125,7 +125,7 @@ func settledPrimary(r protocol.Report) bool {
 	return report.WritablePrimary(r) && !r.Stopping && !inTransition(r)
 }
 
-func inTransition(r protocol.Report) bool { return r.Role.Attempt != nil && *r.Role.Attempt != "" }
+func inTransition(r protocol.Report) bool { return r.Role.Attempt != "" }
 
 // stillMissing reports whether enough replicas were connected at both readings, and either the same commits wait or the
 // server commits without waiting because of the timeout.

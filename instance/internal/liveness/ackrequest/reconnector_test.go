@@ -31,7 +31,7 @@ func reconnects(t *testing.T, released *[]int, change func(second int, primary, 
 		began := time.Now()
 		second := func() int { return int(time.Since(began).Seconds()) }
 		reports := func() (primary, replica protocol.Report) {
-			primary = protocol.Report{Role: protocol.Role{Name: role.Primary, Attempt: new("")}, MySQL: &protocol.MySQL{
+			primary = protocol.Report{Role: protocol.Role{Name: role.Primary, Attempt: ""}, MySQL: &protocol.MySQL{
 				ServerUUID: source, Executed: executed,
 				SemiSync: protocol.SemiSync{SourceEnabled: true, SourceActive: true, Clients: 1, WaitFor: 1, Waiting: 1},
 			}}
@@ -83,7 +83,7 @@ func TestCommitsThatStillWaitAfterAReconnectAreReleased(t *testing.T) {
 	released = nil
 	reconnects(t, &released, func(second int, p, _ *protocol.Report) {
 		if second > 12 {
-			p.Role.Attempt = new("a")
+			p.Role.Attempt = "a"
 		}
 	})
 	g.Expect(released).To(gomega.BeEmpty(), "during a change of primary")
@@ -95,9 +95,9 @@ func TestReplicasAreNotReconnected(t *testing.T) {
 		"acknowledgements arrive":        func(s int, p, _ *protocol.Report) { p.MySQL.SemiSync.Done = uint64(s) },
 		"idle after a timeout":           func(_ int, p, _ *protocol.Report) { p.MySQL.SemiSync.SourceActive, p.MySQL.SemiSync.Waiting = false, 0 },
 		"too few replicas have it":       func(_ int, p, _ *protocol.Report) { p.MySQL.SemiSync.Clients, p.MySQL.SemiSync.WaitFor = 2, 2 },
-		"the primary is changing":        func(_ int, p, _ *protocol.Report) { p.Role.Attempt = new("a") },
-		"a change begins late":           func(s int, p, _ *protocol.Report) { p.Role.Attempt = new(map[bool]string{true: "a"}[s > 10]) },
-		"only a peer knows of a change":  func(_ int, _, r *protocol.Report) { r.Role.Attempt = new("a") },
+		"the primary is changing":        func(_ int, p, _ *protocol.Report) { p.Role.Attempt = "a" },
+		"a change begins late":           func(s int, p, _ *protocol.Report) { p.Role.Attempt = map[bool]string{true: "a"}[s > 10] },
+		"only a peer knows of a change":  func(_ int, _, r *protocol.Report) { r.Role.Attempt = "a" },
 		"a peer has a later generation":  func(_ int, _, r *protocol.Report) { r.Role.Generation++ },
 		"the primary is stopping":        func(_ int, p, _ *protocol.Report) { p.Stopping = true },
 		"the primary is read-only":       func(_ int, p, _ *protocol.Report) { p.MySQL.ReadOnly = true },

@@ -68,15 +68,13 @@ func refusesAnOversizedStatement(t *testing.T, a, _ *server) {
 }
 
 func refusesWithoutAPrimary(t *testing.T, a, _ *server) {
-	for phase, want := range map[route.Phase]uint16{route.NoPrimary: noPrimary, route.ManagerOutdated: notSupported} {
-		s := startSidecar(t, a, proxy.Options{HoldTimeout: 10 * time.Millisecond})
-		c := open(t, s.address, app)
-		s.move(t, a, a)
-		s.SetRoute(route.Route{Phase: phase})
-		expectRefusal(t, s.address, app, want)
-		expectError(t, c.query("DO 1").err, want)
-		c.expectClosed(t)
-	}
+	s := startSidecar(t, a, proxy.Options{HoldTimeout: 10 * time.Millisecond})
+	c := open(t, s.address, app)
+	s.move(t, a, a)
+	s.SetRoute(route.Route{Phase: route.NoPrimary})
+	expectRefusal(t, s.address, app, noPrimary)
+	expectError(t, c.query("DO 1").err, noPrimary)
+	c.expectClosed(t)
 }
 
 func limitsConnections(t *testing.T, a, _ *server) {

@@ -8,7 +8,7 @@ flavor=mysql
 if [ -e "$CNMSQL_MYSQL_ROOT/usr/sbin/mariadbd" ]; then flavor=mariadb; fi
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-../../../../compat/extract.sh "$1" "$work/source"
+../../../../internal/released/extract.sh "$1" "$work/source"
 cp record_test.go "$work/source/instance/job"
 (cd "$work/source" && go test -trimpath -count=1 -vet=off ./instance/job -run '^TestRecordStore$' -record "$work/out")
 tar -C "$work/out" --sort=name --owner=0 --group=0 -c ledger.json store | gzip -9n >"${1:0:8}-$flavor.tar.gz"

@@ -52,12 +52,7 @@ func isUpgrading(r *api.RolloutStatus, instance string) bool {
 }
 
 // ReadDefinitions implements server.Definitions.
-func (s *Subsystem) ReadDefinitions(ctx context.Context) (rehearsal.Definitions, error) {
-	return s.ReadDefinitionsWithProgress(ctx, nil)
-}
-
-// ReadDefinitionsWithProgress lets the control API stream the progress of ReadDefinitions.
-func (s *Subsystem) ReadDefinitionsWithProgress(ctx context.Context, report func(rehearsal.Progress)) (rehearsal.Definitions, error) {
+func (s *Subsystem) ReadDefinitions(ctx context.Context, report func(rehearsal.Progress)) (rehearsal.Definitions, error) {
 	db := mysql.OpenPool(s.Server.SQL)
 	defer db.Close()
 	return dump.ReadDefinitions(ctx, db, s.Dialect, report)

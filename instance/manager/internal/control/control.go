@@ -52,7 +52,7 @@ func New(o Options) *Subsystem {
 		Peers: s.peerHosts, Lookup: resolver.Hedged(), Handshake: s.Certificates.Handshake,
 		HostsFile: o.HostsFile, StateFile: filepath.Join(o.Layout.State, resolver.StateFile), Log: o.Log.WithName("resolver"),
 	})
-	s.Peers = peers.NewDialing(s.Resolver.DialTLS, func(instance string) string {
+	s.Peers = peers.New(s.Resolver.DialTLS, func(instance string) string {
 		return net.JoinHostPort(api.InstanceHost(o.Namespace, instance), strconv.Itoa(api.PortControl))
 	})
 	return s

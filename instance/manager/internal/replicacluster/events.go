@@ -16,7 +16,7 @@ func (s *Subsystem) newEventHeir() *scheduler.Heir {
 		Current: s.Reports.Report, Keep: s.Server.SQL.KeepEvents, Log: s.Log.WithName("events"),
 		Read: func(ctx context.Context) (source.Events, error) { return readSourceEvents(ctx, s.SourceAccess) },
 		Inherit: func(ctx context.Context, running, dormant [][2]string) error {
-			return mysql.InheritAndHoldEvents(ctx, s.Server.SQL, running, dormant)
+			return mysql.InheritEvents(ctx, s.Server.SQL, running, dormant)
 		},
 		Unrecorded: func(ctx context.Context) (bool, error) { return mysql.EventsUnrecorded(ctx, s.Server.SQL) },
 		Promoted: func() bool {

@@ -127,6 +127,7 @@ instances:
       superReadOnly: false
     podUID: pod-1
     readAt: "0001-01-01T00:00:00Z"
+    preflight: {}
     role:
       errant: ""
       generation: 3

@@ -134,6 +134,7 @@ instances:
     podUID: pod-1
     readAt: "0001-01-01T00:00:00Z"
     role:
+      attempt: attempt-1
       errant: ""
       generation: 3
       intentAgeMillis: 0
@@ -190,6 +191,7 @@ instances:
     podUID: pod-2
     readAt: "0001-01-01T00:00:00Z"
     role:
+      attempt: attempt-1
       errant: ""
       generation: 3
       intentAgeMillis: 0
@@ -246,6 +248,7 @@ instances:
     podUID: pod-3
     readAt: "0001-01-01T00:00:00Z"
     role:
+      attempt: attempt-1
       errant: ""
       generation: 3
       intentAgeMillis: 0

@@ -41,7 +41,7 @@ func Check(p *plan.Plan, last *api.GTIDCheckpoint, since time.Time, lacks func(g
 		return fmt.Sprintf("session %d on %s is running a schema change or a large transaction; wait for it, or end it with KILL %[1]d",
 			w.Session, p.Status.CurrentPrimary), nil
 	}
-	if r := p.Primary().Report; r.Preflight == nil && r.Can(protocol.CapabilityPreflight) && writesCanFinish(p.View) {
+	if p.Primary().Report.Preflight == nil && writesCanFinish(p.View) {
 		return fmt.Sprintf("the check for long writes on %s failed or timed out; see SHOW PROCESSLIST, and reduce its load", p.Status.CurrentPrimary), last
 	}
 	if why = lacks(p.LastSeen()); why == "" {

@@ -60,7 +60,7 @@ func loadedWith(t *testing.T, flavor api.Flavor) *cluster {
 			Name: name, Ordinal: int32(n + 1), CertificateReady: true, Asked: true, Volumes: []snapshot.Volume{{Name: name, Ours: true}},
 			Pod: &snapshot.Pod{UID: "pod-" + name, Ready: true, Running: true, Role: api.RolePrimary, Routable: true, RoleGeneration: 1},
 			Report: &protocol.Report{
-				Instance: name, Server: protocol.Server{State: protocol.ServerRunning}, Role: protocol.Role{Generation: 1},
+				Instance: name, Server: protocol.Server{State: protocol.ServerRunning}, Role: protocol.Role{Generation: 1}, Preflight: &protocol.Preflight{},
 				MySQL: &protocol.MySQL{ServerUUID: id(n + 1), ReadOnly: n > 0, SuperReadOnly: n > 0},
 			},
 		}
@@ -144,6 +144,13 @@ func (c *cluster) decide() plan.Decision {
 		c.writes++
 	}
 	c.Cluster.Status = d.Status
+	if t := d.Status.PrimaryTransition; t != nil {
+		for _, i := range c.Instances {
+			if i.Report != nil {
+				i.Report.Role.Attempt = t.Attempt
+			}
+		}
+	}
 	for _, e := range d.Events {
 		c.events = append(c.events, e.Reason)
 	}

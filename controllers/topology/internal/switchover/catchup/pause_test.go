@@ -83,7 +83,7 @@ func TestSwitchoverWaitsForALongWriteButNotForASeriesOfThem(t *testing.T) {
 func TestAFailedCheckDoesNotMeanThatThereIsNoLongWrite(t *testing.T) {
 	forEachCause(t, func(g Gomega, c *cluster, _ api.TransitionCause) {
 		r := c.settle().Instances[0].Report
-		r.Capabilities = append(r.Capabilities, protocol.CapabilityPreflight)
+		r.Preflight = nil
 		g.Expect(c.decide().Status.PrimaryTransition).To(BeNil())
 		g.Expect(c.after(10 * time.Minute).Status.PrimaryTransition).To(BeNil())
 		r.Preflight = &protocol.Preflight{}

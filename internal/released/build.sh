@@ -1,9 +1,9 @@
 #!/bin/bash
-# build.sh [COMMIT]: builds a released commit (default: the last) once and prints its cache directory, which holds the
+# build.sh [COMMIT]: builds a commit (default: the last release) once and prints its cache directory, which holds the
 # programs operator and instance and the commit's config directory.
 set -euo pipefail
 cd "$(dirname "$0")"
-commit=${1:-$(tail -n 1 releases)}
+commit=${1:-$(cat commit)}
 dir=${CNMSQL_CACHE:-$HOME/.cache/cnmsql}/releases/$commit
 if [ ! -d "$dir" ]; then
   mkdir -p "${dir%/*}"

@@ -1,9 +1,7 @@
-package compat
+package released
 
 import (
-	"reflect"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -13,7 +11,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	_ "cnmsql.co/operator/controllers" // registers the operator's metrics
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/server"
 	"cnmsql.co/operator/plugin/cmd"
 )
@@ -72,26 +69,6 @@ func (s surface) addCommand(path string, c *cobra.Command) {
 	for _, sub := range c.Commands() {
 		for _, name := range append([]string{sub.Name()}, sub.Aliases...) {
 			s.addCommand(path+" "+name, sub)
-		}
-	}
-}
-
-// addControlMessages adds the JSON fields of an instance's report, which operators of other versions read.
-func (s surface) addControlMessages() {
-	s.addJSON("Report", reflect.TypeFor[protocol.Report](), nil)
-}
-
-func (s surface) addJSON(path string, t reflect.Type, parents []reflect.Type) {
-	for slices.Contains([]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Map}, t.Kind()) {
-		t = t.Elem()
-	}
-	if t.Kind() != reflect.Struct || slices.Contains(parents, t) {
-		return
-	}
-	for _, f := range reflect.VisibleFields(t) {
-		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" && name != "-" {
-			s.add("control-field %s.%s", path, name)
-			s.addJSON(path+"."+name, f.Type, append(parents, t))
 		}
 	}
 }

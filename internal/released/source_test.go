@@ -1,4 +1,4 @@
-package compat
+package released
 
 import (
 	"go/ast"
@@ -23,22 +23,16 @@ type source struct {
 	// constants are the string constants, by "package.Name".
 	constants map[string]string
 	// uses counts the occurrences of each identifier, declarations included.
-	uses   map[string]int
-	routes []route
+	uses map[string]int
 }
 
-type route struct {
-	pkg     string
-	pattern ast.Expr
-}
-
-// addSource adds reasons, labels and the like, the routes of the instance manager and the operator's flags. A constant
-// counts only if shipped code uses it: a declaration alone exposes nothing.
+// addSource adds reasons, labels and the like, and the operator's flags. A constant counts only
+// if shipped code uses it: a declaration alone exposes nothing.
 func (s surface) addSource(t *testing.T) {
 	t.Helper()
 	src := &source{constants: map[string]string{}, uses: map[string]int{}}
-	for _, dir := range []string{"api", "cmd", "controllers", "instance", "plugin", "webhooks"} {
-		must(t, filepath.WalkDir("../"+dir, func(path string, entry fs.DirEntry, err error) error {
+	for _, dir := range []string{"api", "cmd", "controllers", "instance", "internal", "plugin", "webhooks"} {
+		must(t, filepath.WalkDir(root+dir, func(path string, entry fs.DirEntry, err error) error {
 			switch {
 			case err != nil:
 				return err
@@ -57,9 +51,6 @@ func (s surface) addSource(t *testing.T) {
 				s.add("%s %s", kind, value)
 			}
 		}
-	}
-	for _, r := range src.routes {
-		s.add("route %s", src.text(r.pkg, r.pattern))
 	}
 }
 
@@ -84,31 +75,12 @@ func (src *source) read(path string, s surface) error {
 				src.constants[pkg+"."+n.Names[0].Name] = literal(n.Values[0])
 			}
 		case *ast.CallExpr:
-			switch name := methodName(n); {
-			case len(n.Args) < 2:
-			case strings.HasPrefix(path, "../instance/server/") && (name == "Handle" || name == "HandleFunc"):
-				src.routes = append(src.routes, route{pkg, n.Args[0]})
-			case strings.HasPrefix(path, "../cmd/operator/") && strings.HasSuffix(name, "Var"):
+			if len(n.Args) > 1 && strings.HasPrefix(path, root+"cmd/operator/") && strings.HasSuffix(methodName(n), "Var") {
 				s.add("operator-flag --%s", literal(n.Args[1]))
 			}
 		}
 	}
 	return nil
-}
-
-// text evaluates a concatenation of string literals and constants.
-func (src *source) text(pkg string, expr ast.Expr) string {
-	switch e := expr.(type) {
-	case *ast.BinaryExpr:
-		return src.text(pkg, e.X) + src.text(pkg, e.Y)
-	case *ast.Ident:
-		return src.constants[pkg+"."+e.Name]
-	case *ast.SelectorExpr:
-		if imported, ok := e.X.(*ast.Ident); ok {
-			return src.text(imported.Name, e.Sel)
-		}
-	}
-	return literal(expr)
 }
 
 func methodName(call *ast.CallExpr) string {

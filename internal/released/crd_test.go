@@ -1,4 +1,4 @@
-package compat
+package released
 
 import (
 	"os"
@@ -13,7 +13,7 @@ import (
 // addCRDs adds the names, fields and enum values of the CRDs that are installed.
 func (s surface) addCRDs(t *testing.T) {
 	t.Helper()
-	files, err := filepath.Glob("../config/crd/bases/*.yaml")
+	files, err := filepath.Glob(root + "config/crd/bases/*.yaml")
 	must(t, err)
 	for _, file := range files {
 		raw, err := os.ReadFile(file)
