@@ -21,18 +21,18 @@ import (
 	"sigs.k8s.io/yaml"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/accounts/credentials"
 	"cnmsql.co/operator/controllers/certificates"
-	"cnmsql.co/operator/controllers/credentials"
 	"cnmsql.co/operator/controllers/fencing"
-	"cnmsql.co/operator/controllers/internal/reconcile/observer"
-	"cnmsql.co/operator/controllers/internal/testing/fakeapi"
 	"cnmsql.co/operator/controllers/lease"
+	"cnmsql.co/operator/controllers/runtime/observer"
 	"cnmsql.co/operator/controllers/semisync"
 	"cnmsql.co/operator/controllers/services"
+	"cnmsql.co/operator/controllers/testing/fakeapi"
 	"cnmsql.co/operator/controllers/topology"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pki"
 	"cnmsql.co/operator/webhooks/validate"
 )
 
@@ -61,7 +61,7 @@ func reconcilers(s *fakeapi.Server) map[string]reconcile.Reconciler {
 	now := func() time.Time { return time.Unix(1_700_000_000, 0) }
 	return map[string]reconcile.Reconciler{
 		"topology": &topology.Reconciler{
-			Client: s, Live: s.Live, Secrets: s.Live, Instances: noInstances{}, Events: recorder, Decide: core.Decide, Now: now,
+			Client: s, Live: s.Live, Secrets: s.Live, Instances: noInstances{}, Events: recorder, Decide: decide.Run, Now: now,
 			NewAttempt: func() string { return "attempt" },
 		},
 		"certificates": &certificates.Reconciler{

@@ -27,8 +27,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
-	"cnmsql.co/operator/controllers/internal/testing/apitest"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/controllers/testing/apitest"
 	"cnmsql.co/operator/internal/testing/tier"
 )
 
@@ -78,10 +78,10 @@ func runOperator(t *testing.T, s *apitest.Server, ns string) *transcript {
 	g.Expect(err).NotTo(HaveOccurred())
 	options := controllers.Options{OperatorImage: "operator"}
 	g.Eventually(func() (err error) {
-		options.Rights, err = controllers.Rights(t.Context(), live, ns)
+		options.Rights, err = scope.RightsIn(t.Context(), live, ns)
 		return errors.Join(err, options.Rights.NoBackups)
 	}, time.Minute).Should(Succeed())
-	cache, err := controllers.CacheFor(options.Rights)
+	cache, err := scope.CacheFor(options.Rights)
 	g.Expect(err).NotTo(HaveOccurred())
 	mgr, err := ctrl.NewManager(cfg, ctrl.Options{
 		Scheme: s.Scheme, Cache: cache, Logger: log, Metrics: server.Options{BindAddress: "0"},
@@ -126,7 +126,7 @@ func TestADeletedNamespaceGetsNoObjectsAndNoErrors(t *testing.T) {
 	}
 	g.Expect(s.Client.Status().Update(t.Context(), established)).To(Succeed())
 	g.Expect(s.Client.Delete(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: ns}})).To(Succeed())
-	g.Eventually(func() bool { return namespaces.Terminating(t.Context(), s.Client, ns) }).Should(BeTrue())
+	g.Eventually(func() bool { return scope.NamespaceTerminating(t.Context(), s.Client, ns) }).Should(BeTrue())
 
 	seen := runOperator(t, s, ns)
 	for _, name := range []string{"topology", "services", "lease", "credentials", "archive", "scheduledbackup"} {

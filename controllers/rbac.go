@@ -5,16 +5,16 @@ package controllers
 //
 // Grant no verb without a call that needs it. The operator deletes a PVC in
 // these cases. A re-clone, requested or automatic, or a move to other volumes names its UID in the stored status
-// (controllers/topology, core.DeleteVolume). The PVC was never bound, and must request another volume
-// (core.DeleteUnbound). Or a recovery needs a volume from a snapshot, and the Cluster has never had a primary
-// (controllers/internal/backup/archive). It patches PVCs to expand, retain and adopt them (controllers/internal/volumes).
+// (controllers/topology, plan.DeleteVolume). The PVC was never bound, and must request another volume
+// (plan.DeleteUnbound). Or a recovery needs a volume from a snapshot, and the Cluster has never had a primary
+// (controllers/backup/archive). It patches PVCs to expand, retain and adopt them (controllers/volumes).
 //
-// The operator deletes the generated Secret of a dropped account (controllers/internal/accounts/declared), and no Lease or
+// The operator deletes the generated Secret of a dropped account (controllers/accounts/declared), and no Lease or
 // Issuer. It changes the owners of all three, for which the admission plugin
 // OwnerReferencesPermissionEnforcement requires delete. Only a reference to a Cluster may set blockOwnerDeletion.
 //
 // A kind that is read only through the caches needs list and watch. Direct reads from the API server need get.
-// controllers/internal/reconcile/apply reads with a dry-run patch, which needs only patch.
+// controllers/runtime/apply reads with a dry-run patch, which needs only patch.
 //
 // The operator can grant a Role only if it holds all of its rules. It has update on the Clusters' status only because
 // the instances' Role does (controllers/objects). That Role also has update on Leases, which the operator uses to
@@ -26,11 +26,11 @@ package controllers
 //
 // A patch of a Database, DatabaseUser or Restore sets its finalizer. Image catalogs are only read.
 //
-// The webhooks ask what an object's author may read (webhooks/internal/access), and fit a default CPU request to
+// The webhooks ask what an object's author may read (webhooks/v1alpha1), and fit a default CPU request to
 // the LimitRanges.
 //
 // ResourceQuotas and PersistentVolumes are read to check a Pod's replacement
-// (controllers/internal/reconcile/preflight).
+// (controllers/runtime/preflight).
 //
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=databases;databaseusers,verbs=list;patch;watch
 // +kubebuilder:rbac:groups=mysql.cnmsql.co,resources=databases/status;databaseusers/status,verbs=patch

@@ -14,40 +14,34 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/controllers/accounts/credentials"
+	"cnmsql.co/operator/controllers/accounts/declared"
+	"cnmsql.co/operator/controllers/accounts/passwords"
+	"cnmsql.co/operator/controllers/accounts/sourcesecrets"
+	"cnmsql.co/operator/controllers/backup"
+	"cnmsql.co/operator/controllers/backup/archive"
+	"cnmsql.co/operator/controllers/backup/restore"
+	"cnmsql.co/operator/controllers/backup/schedule"
 	"cnmsql.co/operator/controllers/certificates"
-	"cnmsql.co/operator/controllers/credentials"
 	"cnmsql.co/operator/controllers/fencing"
-	"cnmsql.co/operator/controllers/internal/accounts/declared"
-	"cnmsql.co/operator/controllers/internal/accounts/passwords"
-	"cnmsql.co/operator/controllers/internal/backup"
-	"cnmsql.co/operator/controllers/internal/backup/archive"
-	"cnmsql.co/operator/controllers/internal/backup/restore"
-	"cnmsql.co/operator/controllers/internal/backup/schedule"
-	"cnmsql.co/operator/controllers/internal/crashes"
-	"cnmsql.co/operator/controllers/internal/monitoring"
-	"cnmsql.co/operator/controllers/internal/reconcile/leader"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
-	"cnmsql.co/operator/controllers/internal/reconcile/observer"
-	"cnmsql.co/operator/controllers/internal/reconcile/queue"
-	"cnmsql.co/operator/controllers/internal/reconcile/register"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
-	"cnmsql.co/operator/controllers/internal/relabel"
-	"cnmsql.co/operator/controllers/internal/replicacluster/sourcesecrets"
-	"cnmsql.co/operator/controllers/internal/rollout/catalog"
-	"cnmsql.co/operator/controllers/internal/rollout/managers"
-	rollout "cnmsql.co/operator/controllers/internal/rollout/reconciler"
-	"cnmsql.co/operator/controllers/internal/rollout/settings"
-	"cnmsql.co/operator/controllers/internal/teardown"
-	"cnmsql.co/operator/controllers/internal/volumes"
+	"cnmsql.co/operator/controllers/housekeeping"
 	"cnmsql.co/operator/controllers/lease"
-	"cnmsql.co/operator/controllers/policies"
+	"cnmsql.co/operator/controllers/monitoring"
+	"cnmsql.co/operator/controllers/rollout/catalog"
+	"cnmsql.co/operator/controllers/rollout/managers"
+	rollout "cnmsql.co/operator/controllers/rollout/reconciler"
+	"cnmsql.co/operator/controllers/rollout/settings"
+	"cnmsql.co/operator/controllers/runtime/observer"
+	"cnmsql.co/operator/controllers/runtime/queue"
+	"cnmsql.co/operator/controllers/runtime/register"
+	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/controllers/semisync"
 	"cnmsql.co/operator/controllers/services"
 	"cnmsql.co/operator/controllers/topology"
+	"cnmsql.co/operator/controllers/volumes"
 )
 
 // Options configure all controllers.
@@ -84,15 +78,6 @@ func Scheme() (*runtime.Scheme, error) {
 	return scheme, nil
 }
 
-// CacheFor is Cache for the namespaces of these rights. Unlike Cache, it also works while optional CRDs are missing.
-func CacheFor(rights scope.Rights) (cache.Options, error) { return scope.CacheFor(rights) }
-
-// Rights returns the operator's permissions in these namespaces; none means all. It fails if the operator cannot work
-// in any of them. live must read from the API server, not from a cache.
-func Rights(ctx context.Context, live client.Reader, names ...string) (scope.Rights, error) {
-	return scope.RightsIn(ctx, live, names...)
-}
-
 // SetupWithManager registers all controllers.
 func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error {
 	failovers := &queue.SurgeTracker{}
@@ -113,7 +98,7 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 	}
 	n, background := o.MaxConcurrentReconciles, register.Background(mgr, failovers)
 	for _, setup := range []func() error{
-		func() error { return policies.SetupWithManager(mgr, o.Rights.Namespaces...) },
+		func() error { return housekeeping.SetupPolicies(mgr, o.Rights.Namespaces...) },
 		func() error {
 			return topology.SetupWithManager(mgr, topology.Options{
 				Instances: instances, Secrets: secrets, Nodes: o.Rights.Nodes, OperatorImage: o.OperatorImage, MaxConcurrentReconciles: n,
@@ -162,9 +147,9 @@ func SetupWithManager(ctx context.Context, mgr manager.Manager, o Options) error
 				Instances: instances, Changes: instances.Changes(), Secrets: secrets, Unavailable: o.Rights.NoAccounts, MaxConcurrentReconciles: n,
 			})
 		},
-		func() error { return relabel.SetupWithManager(mgr) },
-		func() error { return teardown.SetupWithManager(background) },
-		func() error { return crashes.SetupWithManager(mgr, instances) },
+		func() error { return housekeeping.SetupRelabeling(mgr) },
+		func() error { return housekeeping.SetupTeardown(background) },
+		func() error { return monitoring.SetupCrashEvents(mgr, instances) },
 		func() error { return setupManagers(ctx, background, o, instances) },
 		func() error { return setupBackups(ctx, mgr, o, instances, secrets) },
 	} {
@@ -191,16 +176,16 @@ func awaitRights(mgr manager.Manager, o Options) error {
 
 // guard returns mgr with a client that writes only as the leader, and creates nothing in a terminating namespace.
 func guard(mgr manager.Manager, o Options, failovers *queue.SurgeTracker) (manager.Manager, error) {
-	mgr, err := namespaces.Guard(mgr, failovers)
+	mgr, err := scope.NamespaceGuard(mgr, failovers)
 	if err != nil || o.LeaderLease.Name == "" {
 		return mgr, err
 	}
-	return leader.Elect(mgr, o.LeaderLease)
+	return register.ElectLeader(mgr, o.LeaderLease)
 }
 
 func newObserver(mgr manager.Manager) *observer.Observer {
 	o := observer.Options{Log: mgr.GetLogger().WithName("observer")}
-	gate := leader.GateOf(mgr)
+	gate := register.GateOf(mgr)
 	if gate == nil {
 		return observer.New(o)
 	}

@@ -25,7 +25,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers"
-	"cnmsql.co/operator/controllers/internal/testing/apitest"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/controllers/testing/apitest"
 )
 
 // runElected runs an operator with leader election. It counts its writes other than those of the election and events.
@@ -34,10 +35,10 @@ func runElected(t *testing.T, s *apitest.Server, lease types.NamespacedName) (wr
 	g := NewWithT(t)
 	options := controllers.Options{OperatorImage: "operator", LeaderLease: lease}
 	g.Eventually(func() (err error) {
-		options.Rights, err = controllers.Rights(t.Context(), s.Client, lease.Namespace)
+		options.Rights, err = scope.RightsIn(t.Context(), s.Client, lease.Namespace)
 		return errors.Join(err, options.Rights.NoBackups)
 	}, time.Minute).Should(Succeed())
-	cache, err := controllers.CacheFor(options.Rights)
+	cache, err := scope.CacheFor(options.Rights)
 	g.Expect(err).NotTo(HaveOccurred())
 	cfg, writes := rest.CopyConfig(s.Config), &atomic.Int32{}
 	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper {

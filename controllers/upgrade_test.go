@@ -20,8 +20,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
-	"cnmsql.co/operator/controllers/internal/testing/apitest"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/controllers/testing/apitest"
 	"cnmsql.co/operator/internal/testing/tier"
 )
 
@@ -37,7 +37,7 @@ func TestClustersAreManagedWithoutNewerCRDsOrPermissions(t *testing.T) {
 	missing := func(g Gomega) error {
 		live, err := client.New(s.Operator, client.Options{Scheme: s.Scheme})
 		g.Expect(err).NotTo(HaveOccurred())
-		rights, err = controllers.Rights(t.Context(), live, ns)
+		rights, err = scope.RightsIn(t.Context(), live, ns)
 		g.Expect(err).NotTo(HaveOccurred())
 		return rights.NoBackups
 	}
@@ -56,7 +56,7 @@ func TestClustersAreManagedWithoutNewerCRDsOrPermissions(t *testing.T) {
 		g.Expect([]error{rights.NoAccounts, rights.NoCatalogs, rights.NoClusterCatalogs}).To(HaveEach(MatchError(ContainSubstring("is not installed"))))
 	}).Should(Succeed())
 
-	cache, err := controllers.CacheFor(rights)
+	cache, err := scope.CacheFor(rights)
 	g.Expect(err).NotTo(HaveOccurred())
 	mgr, err := ctrl.NewManager(s.Operator, ctrl.Options{
 		Scheme: s.Scheme, Cache: cache, Metrics: server.Options{BindAddress: "0"}, Controller: config.Controller{SkipNameValidation: new(true)},

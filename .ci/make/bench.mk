@@ -31,28 +31,28 @@ bench-clients: build image bin/kubectl ## Measure five drivers and the proxy sid
 .PHONY: bench-backup bench-seed bench-same-data bench-warm-up bench-fleet bench
 bench-backup: ## Measure backup and restore (SIZE=2GiB LARGE= BENCH=FullBackup); needs zstd
 	@command -v zstd >/dev/null || { echo "install zstd, which the backup is compared with" >&2; exit 1; }
-	@$(if $(BENCH),,go build -o bin/bench-instance ./cmd/instance &&) go test -c -o bin/bench-backup ./instance/job
+	@$(if $(BENCH),,go build -o bin/bench-instance ./cmd/instance &&) go test -c -o bin/bench-backup ./instance/backup/job
 	@root=$$($(if $(older-mysql),e2e/lab/versions/rootfs.sh $(older-mysql),$(LAB) mysql-root)) && minio=$${CNMSQL_MINIO:-$$(e2e/s3/server.sh minio)} && \
 	CNMSQL_MYSQL_ROOT=$$root CNMSQL_MINIO=$$minio CNMSQL_BENCH_INSTANCE="$(CURDIR)"/bin/bench-instance CNMSQL_BENCH_SIZE=$(patsubst %B,%,$(or $(SIZE),2GiB)) \
 	  CNMSQL_BENCH_LARGE=$(patsubst %B,%,$(LARGE)) bin/bench-backup -test.run '^TestBenchmark$(BENCH)$$'
 
 bench-seed: ## Measure a seed by dump, and the import of a server (SIZE=2GiB)
-	@go test -c -o bin/bench-seed ./instance/internal/dump
+	@go test -c -o bin/bench-seed ./instance/dump
 	@root=$$($(if $(older-mysql),e2e/lab/versions/rootfs.sh $(older-mysql),$(LAB) mysql-root)) && \
 	CNMSQL_MYSQL_ROOT=$$root CNMSQL_BENCH_SIZE=$(patsubst %B,%,$(or $(SIZE),2GiB)) "$(CURDIR)"/bin/bench-seed -test.run '^TestBenchmark$$'
 
 bench-same-data: ## Measure kubectl cnmsql verify beside pt-table-checksum (SIZE=2GiB TABLES=10000 BENCH=Rows|Tables)
-	@go test -c -o bin/bench-verify ./instance/internal/verify/participant
+	@go test -c -o bin/bench-verify ./instance/manager/backup
 	@root=$$($(server-root)) && toolkit=$$($(LAB) percona-toolkit) && \
 	GOGC=100 CNMSQL_MYSQL_ROOT=$$root CNMSQL_PERCONA_TOOLKIT=$$toolkit CNMSQL_BENCH_SIZE=$(patsubst %B,%,$(or $(SIZE),2GiB)) \
 	  "$(CURDIR)"/bin/bench-verify -test.run '^$$' -test.bench '$(or $(BENCH),.)' -test.benchtime 1x -tables $(or $(TABLES),10000)
 
 bench-warm-up: ## Measure a cold and a warmed successor at 3,000 IOPS (BENCH="-hot-mib 512"); needs root
-	@go test -c -o bin/bench-warm-up ./instance/internal/warmup
+	@go test -c -o bin/bench-warm-up ./instance/server/warmup
 	@root=$$($(server-root)) && CNMSQL_MYSQL_ROOT=$$root bin/bench-warm-up -test.run '^$$' -test.bench Successor -test.benchtime 1x $(BENCH)
 
 bench-fleet: build bin/envtest ## Measure the operator with 300 Clusters (BENCH="-sizes 30,120")
-	@$(TELL) "compiling the benchmark" go build -o bin/bench-fleet ./instance/internal/testing/fleet/bench
+	@$(TELL) "compiling the benchmark" go build -o bin/bench-fleet ./instance/testing/fleet/bench
 	@GOGC=400 bin/bench-fleet -cert-manager "$$(go list -m -f '{{.Dir}}' github.com/cert-manager/cert-manager)/deploy/crds" $(BENCH)
 
 bench: ## Run the Go benchmarks

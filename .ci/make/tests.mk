@@ -26,7 +26,7 @@ CHECKS    ?= 20000
 # On other systems than Linux, only these packages build.
 portable := $(if $(filter Linux,$(host)),,./api/... ./config/... ./controllers/... ./plugin/... ./webhooks/...)
 packages        = $(patsubst cnmsql.co/operator/%,./%,$(shell go list -find $(or $(portable),./...)))
-with-api-server = $(shell grep -rl --include='*_test.go' 'controllers/internal/testing/apitest"' ./controllers | xargs -n1 dirname | sort -u)
+with-api-server = $(shell grep -rl --include='*_test.go' 'controllers/testing/apitest"' ./controllers | xargs -n1 dirname | sort -u)
 # The packages that start a goroutine or synchronize.
 concurrent      = $(shell grep -rlE --include='*.go' --exclude='*_test.go' '^\s+go [a-z]|\.Go\b|"sync(/atomic)?"' \
   ./cmd ./controllers ./instance ./internal ./plugin ./webhooks --exclude-dir=sim | xargs -n1 dirname | sort -u)
@@ -36,14 +36,14 @@ concurrent      = $(shell grep -rlE --include='*.go' --exclude='*_test.go' '^\s+
 real    = $(shell grep -rlE --include='*_test.go' 'mysqltest\.(Start|New|Root|Extended)\b|CNMSQL_MYSQL_ROOT|storetest\.MinIO|rapid\.Check' ./instance | xargs -n1 dirname | sort -u)
 longest = $(addprefix ./instance/,manager provision mycnf mysql)
 # The packages of FEATURE. Backups and groups have packages of their own; the other features share the rest.
-backups = ./instance/internal/backup/% ./instance/internal/replicacluster/archivefeed ./instance/internal/binlog ./instance/job ./instance/query ./instance/volumestore
-groups  = ./instance/internal/group/% ./instance/member
+backups = ./instance/backup/% ./instance/replicacluster/archivefeed ./internal/mysql/binlog ./instance/backup/job ./instance/backup/job ./instance/backup/job
+groups  = ./instance/replication/group/% ./instance/role/member
 ordered = $(longest) $(filter-out $(longest),$(real))
 of-backup = $(filter-out $(groups),$(filter $(backups) ./instance/manager ./instance/provision,$(ordered)))
-of-group  = $(filter $(groups) ./instance/manager ./instance/provision ./instance/mycnf,$(ordered))
+of-group  = $(filter $(groups) ./instance/manager ./instance/provision ./internal/mysql/mycnf,$(ordered))
 # PART divides the same packages among the steps of test-all, without overlap.
 PART :=
-part-core   = ./instance/manager ./instance/provision ./instance/mycnf
+part-core   = ./instance/manager ./instance/provision ./internal/mysql/mycnf
 part-backup = $(filter $(backups),$(ordered))
 part-group  = $(filter $(groups),$(ordered))
 part-other  = $(filter-out $(part-core) $(backups) $(groups),$(ordered))
@@ -55,7 +55,7 @@ server-root = $(if $(mariadb),$(LAB) mariadb-root $(MARIADB_VERSION),$(if $(olde
 # Root filesystems of the older series that the upgrade test starts from, one a line.
 older-roots = $(if $(mariadb),$(if $(filter 11.8,$(MARIADB_VERSION)),$(LAB) mariadb-root 10.11),$(if $(older-mysql),,for v in 8.0 8.4; do e2e/lab/versions/rootfs.sh $$v; done))
 # SeaweedFS and the emulators of Azure and GCS are installed only if the extended tests of the stores run.
-emulators = $(and $(CNMSQL_TEST_ALL),$(filter ./instance/internal/backup/store,$(chosen)))
+emulators = $(and $(CNMSQL_TEST_ALL),$(filter ./instance/backup/store,$(chosen)))
 
 ##@ The layers of make test
 .PHONY: test-unit test-alerts test-sim test-envtest test-mysql test-modules test-compile test-server s3-server promtool
@@ -151,17 +151,17 @@ test-mariadb: ## Run test-mysql on MariaDB 11.8 and 10.11
 
 test-mysql57: ## Check, copy, follow and import a MySQL 5.7 source
 	@root=$$(e2e/lab/versions/rootfs.sh 8.0); source=$$(e2e/lab/versions/rootfs.sh 5.7); \
-	CNMSQL_MYSQL_ROOT=$$root CNMSQL_MYSQL57_ROOT=$$source $(GO_TEST) -count 1 -run MySQL57 ./instance/internal/replicacluster/follower && \
+	CNMSQL_MYSQL_ROOT=$$root CNMSQL_MYSQL57_ROOT=$$source $(GO_TEST) -count 1 -run MySQL57 ./instance/replicacluster && \
 	CNMSQL_TEST_ALL=1 CNMSQL_MYSQL_ROOT=$$root CNMSQL_SOURCE_ROOT=$$source $(GO_TEST) -count 1 -run TestServerImport ./instance/manager
 
 test-same-data: ## Copy generated databases and compare them (SEED= CASES= FLAVOR=)
 	@root=$$($(server-root)); source=$$($(if $(SOURCE_VERSION),$(if $(mariadb),$(LAB) mariadb-root,e2e/lab/versions/rootfs.sh) $(SOURCE_VERSION))); \
-	CNMSQL_MYSQL_ROOT=$$root go test -count 1 -timeout 0 -v -run TestGeneratedCasesAreEqualOrRefused ./instance/internal/testing/samedata \
+	CNMSQL_MYSQL_ROOT=$$root go test -count 1 -timeout 0 -v -run TestGeneratedCasesAreEqualOrRefused ./instance/testing/samedata \
 	  -seed $(SEED) -cases $(CASES) -shrink $(SHRINK) -source-root "$$source"
 
 test-proxy: ## Compare random sessions with and without the proxy (SEED= SESSIONS= FLAVOR=)
 	@root=$$($(server-root)); \
-	CNMSQL_MYSQL_ROOT=$$root go test -count 1 -timeout 0 -v -exec 'env TMPDIR=/dev/shm' -run TestSessions/seeded ./instance/internal/testing/samesession \
+	CNMSQL_MYSQL_ROOT=$$root go test -count 1 -timeout 0 -v -exec 'env TMPDIR=/dev/shm' -run TestSessions/seeded ./instance/testing/samesession \
 	  -seed $(SEED) -sessions $(SESSIONS) -session $(SESSION)
 
 test-scaffold: ## Add a kind with kubebuilder in a copy, and run its operator
@@ -184,7 +184,7 @@ bin/sim:
 	@go build -ldflags '-s -w' -o $@ ./controllers/topology/sim/walk
 
 sim-recovery: ## Simulate random backups and recoveries (SEED= HISTORIES= FAILOVERS=true)
-	@go test -count 1 -timeout 0 -v -run TestRandomHistoriesRecover ./instance/internal/backup/recoverymodel -seed $(SEED) -histories $(HISTORIES) -failovers=$(or $(FAILOVERS),false)
+	@go test -count 1 -timeout 0 -v -run TestRandomHistoriesRecover ./instance/backup/recoverymodel -seed $(SEED) -histories $(HISTORIES) -failovers=$(or $(FAILOVERS),false)
 
 fuzz: ## Run the fuzz and property tests longer (FUZZTIME= CHECKS=)
 	@status=0; .ci/fuzz $(FUZZTIME) || status=1; \

@@ -56,7 +56,7 @@ func (c *Cluster) ArchivingAwaitsRestart() bool {
 }
 
 // archivingValues are the server options that archiving depends on, each with the values that it accepts. A test in
-// webhooks/validate compares them with the rules of instance/mycnf.
+// webhooks/validate compares them with the rules of internal/mysql/mycnf.
 var archivingValues = map[string][]string{
 	"sync_binlog":                    {"1"},
 	"innodb_flush_log_at_trx_commit": {"1"},

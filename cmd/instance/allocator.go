@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // releasingMemory gives the server the allocator's variables for a memory limit, except those that the user has set.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 func TestOnlyAServerUnderATightLimitReleasesMemoryAtOnce(t *testing.T) {

@@ -14,11 +14,10 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"cnmsql.co/operator/cmd/internal/program"
-	"cnmsql.co/operator/instance/job"
+	"cnmsql.co/operator/instance/backup/archiver"
+	"cnmsql.co/operator/instance/backup/job"
 	"cnmsql.co/operator/instance/manager"
-	"cnmsql.co/operator/instance/query"
-	"cnmsql.co/operator/instance/volumestore"
-	"cnmsql.co/operator/internal/pod/errantlog"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // task is a subcommand that runs until it is done or its context ends.
@@ -28,7 +27,7 @@ type task func(context.Context, logr.Logger) error
 func backupTask(args []string, out io.Writer) task {
 	switch strings.Join(args, " ") {
 	case "archive":
-		return manager.RunArchiver
+		return archiver.RunProcess
 	case "archive --read":
 		return manager.RunArchiveReader
 	case "job":
@@ -43,15 +42,15 @@ func backupTask(args []string, out io.Writer) task {
 			return job.Run(ctx, job.Options{Mysqld: server, Log: log, Memory: memory, ScratchGrows: os.Getenv("CNMSQL_SCRATCH_GROWS") != ""})
 		}
 	case "query":
-		return func(ctx context.Context, _ logr.Logger) error { return query.Run(ctx, os.Stdin, out) }
-	case errantlog.Command:
+		return func(ctx context.Context, _ logr.Logger) error { return job.RunQuery(ctx, os.Stdin, out) }
+	case protocol.ErrantLogCommand:
 		return func(ctx context.Context, _ logr.Logger) error {
 			return manager.RunErrantExport(ctx, containerPaths(), os.Stdin, out)
 		}
 	case "store":
-		return func(ctx context.Context, log logr.Logger) error { return volumestore.Run(ctx, false, log) }
+		return func(ctx context.Context, log logr.Logger) error { return job.ServeVolume(ctx, false, log) }
 	case "store --read-only":
-		return func(ctx context.Context, log logr.Logger) error { return volumestore.Run(ctx, true, log) }
+		return func(ctx context.Context, log logr.Logger) error { return job.ServeVolume(ctx, true, log) }
 	}
 	return nil
 }

@@ -11,11 +11,11 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/cmd/internal/program"
-	"cnmsql.co/operator/instance/flavor"
 	"cnmsql.co/operator/instance/manager"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/pod/hostsfile"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // containerPaths are where the Pod mounts things.

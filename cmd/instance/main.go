@@ -27,10 +27,10 @@ import (
 
 	"cnmsql.co/operator/cmd/internal/program"
 	"cnmsql.co/operator/instance/manager"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/instance/sidecar"
-	"cnmsql.co/operator/instance/watchdog"
+	"cnmsql.co/operator/instance/manager/sidecar"
+	"cnmsql.co/operator/instance/replication/watchdog"
 	"cnmsql.co/operator/internal/pod/hostsfile"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/rehearsal"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"cnmsql.co/operator/instance/manager"
-	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/server/mysqld"
 	"cnmsql.co/operator/internal/testing/tier"
 )
 

@@ -24,12 +24,12 @@ const maxLocked = 8 << 20
 
 // essential are prefixes of function names, most important first: the watchdog, then the lease and the probes.
 var essential = [][]string{
-	{"runtime", "internal/", "syscall.", "sync", "time.", "os.", "strconv.", "strings.", "golang.org/x/sys/", "cnmsql.co/operator/instance/watchdog."},
+	{"runtime", "internal/", "syscall.", "sync", "time.", "os.", "strconv.", "strings.", "golang.org/x/sys/", "cnmsql.co/operator/instance/replication/watchdog."},
 	{
 		"context.", "bytes.", "bufio.", "io.", "fmt.", "reflect.", "net.", "net/", "crypto/tls.", "crypto/internal/fips140/aes", "encoding/json",
 		"golang.org/x/net/", "sigs.k8s.io/json", "k8s.io/client-go/rest.", "k8s.io/client-go/transport.", "k8s.io/apimachinery/pkg/runtime",
-		"cnmsql.co/operator/instance/lease.", "cnmsql.co/operator/instance/server.", "cnmsql.co/operator/instance/internal/async/holder.",
-		"cnmsql.co/operator/instance/internal/control/",
+		"cnmsql.co/operator/instance/role/lease.", "cnmsql.co/operator/instance/control.", "cnmsql.co/operator/instance/replication/holder.",
+		"cnmsql.co/operator/instance/control/",
 	},
 }
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/instance/trial"
+	"cnmsql.co/operator/instance/provision/trial"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/rehearsal"
 )
 

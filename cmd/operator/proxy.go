@@ -20,7 +20,6 @@ import (
 
 	"cnmsql.co/operator/cmd/internal/program"
 	"cnmsql.co/operator/internal/proxy"
-	"cnmsql.co/operator/internal/proxy/login"
 	"cnmsql.co/operator/internal/proxy/watch"
 )
 
@@ -54,9 +53,9 @@ func parseProxy(args []string) (c proxyConfig, err error) {
 	flags.StringVar(&c.watch.Namespace, "namespace", "", "the Cluster's namespace")
 	flags.StringVar(&c.watch.TrustDir, "trust-dir", "", "where the Secret <cluster>-trust is mounted")
 	flags.Func("secret-dir", "`[USER=]DIR` where the Secret of an account whose sessions move is mounted; repeatable", func(value string) error {
-		secret := login.Secret{Dir: value}
+		secret := proxy.LoginSecret{Dir: value}
 		if at := strings.LastIndex(value, "="); at >= 0 {
-			secret = login.Secret{User: value[:at], Dir: value[at+1:]}
+			secret = proxy.LoginSecret{User: value[:at], Dir: value[at+1:]}
 		}
 		c.proxy.Secrets = append(c.proxy.Secrets, secret)
 		return nil

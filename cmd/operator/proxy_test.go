@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"cnmsql.co/operator/internal/proxy/login"
+	"cnmsql.co/operator/internal/proxy"
 )
 
 const requiredProxyFlags = "--cluster demo --namespace shop --trust-dir /trust "
 
 func TestTheProxyTakesSecretsWithAndWithoutAUser(t *testing.T) {
 	c, err := parseProxy(strings.Fields(requiredProxyFlags + "--listen [::1]:3307 --secret-dir /a --secret-dir x=y=/b"))
-	if want := []login.Secret{{Dir: "/a"}, {User: "x=y", Dir: "/b"}}; err != nil || !slices.Equal(c.proxy.Secrets, want) {
+	if want := []proxy.LoginSecret{{Dir: "/a"}, {User: "x=y", Dir: "/b"}}; err != nil || !slices.Equal(c.proxy.Secrets, want) {
 		t.Errorf("got %+v, %v", c.proxy.Secrets, err)
 	}
 }

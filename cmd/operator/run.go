@@ -19,7 +19,8 @@ import (
 	"cnmsql.co/operator/cmd"
 	"cnmsql.co/operator/cmd/internal/program"
 	"cnmsql.co/operator/controllers"
-	webhooks "cnmsql.co/operator/webhooks/v1alpha1"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/webhooks/v1alpha1"
 )
 
 // leaderElectionID is the name of the Lease for the operators' leader election.
@@ -73,7 +74,7 @@ func run(ctx context.Context, c config) error {
 	if c.operatorImage, err = followPod(ctx, live, c); err != nil {
 		return err
 	}
-	rights, err := controllers.Rights(ctx, live, c.namespaces...)
+	rights, err := scope.RightsIn(ctx, live, c.namespaces...)
 	if err != nil {
 		return err
 	}
@@ -83,7 +84,7 @@ func run(ctx context.Context, c config) error {
 	if !rights.Nodes {
 		log.Info("the operator may not read nodes, so cordoning a node does not start a switchover")
 	}
-	watched, err := controllers.CacheFor(rights)
+	watched, err := scope.CacheFor(rights)
 	if err != nil {
 		return err
 	}
@@ -137,8 +138,8 @@ func setup(ctx context.Context, mgr manager.Manager, c config, o controllers.Opt
 		return err
 	}
 	if c.webhookCertDir != "" {
-		webhooks.SetupWithManager(mgr)
-		webhooks.SetupProxyInjection(mgr, o.OperatorImage)
+		v1alpha1.SetupWithManager(mgr)
+		v1alpha1.SetupProxyInjection(mgr, o.OperatorImage)
 		// Keep the operator out of the webhook Service until it can serve requests.
 		if err := mgr.AddReadyzCheck("webhook", mgr.GetWebhookServer().StartedChecker()); err != nil {
 			return fmt.Errorf("adding /readyz: %w", err)

@@ -9,7 +9,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 
-	"cnmsql.co/operator/instance/pki"
+	"cnmsql.co/operator/internal/protocol/pki"
 )
 
 // newWebhookServer returns a server that answers only clients with a certificate from a CA in the file clientCA, or any

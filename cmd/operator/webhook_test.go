@@ -11,7 +11,7 @@ import (
 	. "github.com/onsi/gomega"
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 
-	"cnmsql.co/operator/instance/pki/pkitest"
+	"cnmsql.co/operator/internal/protocol/pki/pkitest"
 )
 
 func TestWithAClientCATheWebhooksAnswerOnlyItsClients(t *testing.T) {

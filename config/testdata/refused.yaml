@@ -1,5 +1,5 @@
 # A valid Cluster, and changes to it that must each be refused, with the field and the remedy in the message.
-# The unit tests check the schema and the webhook against it, and controllers/internal/testing/admission an API server.
+# The unit tests check the schema and the webhook against it, and controllers/testing/admission an API server.
 works:
   apiVersion: mysql.cnmsql.co/v1alpha1
   kind: Cluster

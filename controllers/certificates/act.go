@@ -15,11 +15,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/accounts/generated"
-	"cnmsql.co/operator/controllers/internal/reconcile/apply"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
-	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/controllers/runtime/apply"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/controllers/runtime/status"
 )
 
 // act applies the cert-manager resources and reports their current state.
@@ -30,7 +29,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster) (ctrl.Result, erro
 		return ctrl.Result{}, err
 	}
 	result := apply.All(ctx, r.Client, Manager, c, objects.Issuers(c))
-	if ca != nil && generated.ForAnotherCluster(c, ca) {
+	if ca != nil && apply.GeneratedForAnotherCluster(c, ca) {
 		// cert-manager would add the CA's key to that account's Secret. No account's has the name of another certificate.
 		result.Foreign = append(result.Foreign, &apply.ForeignError{Kind: "Secret", Name: ca.Name})
 	}

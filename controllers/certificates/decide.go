@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/apply"
+	"cnmsql.co/operator/controllers/runtime/apply"
 )
 
 // issued reports whether cert-manager has issued a certificate as last requested; if not, it returns cert-manager's

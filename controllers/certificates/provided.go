@@ -12,7 +12,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/pki"
+	"cnmsql.co/operator/internal/protocol/pki"
 	"cnmsql.co/operator/internal/text/savedtext"
 )
 

@@ -16,9 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/register"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/controllers/runtime/register"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Manager is the field manager of everything that this package writes.

@@ -18,8 +18,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/testing/fakeapi"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/controllers/testing/fakeapi"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 type bench struct {

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pki"
+	"cnmsql.co/operator/internal/protocol/pki"
 )
 
 // behind returns the instances that do not use the current content of their Secrets yet, each with a fingerprint of

@@ -14,9 +14,9 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/instance/pki/pkitest"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pki"
+	"cnmsql.co/operator/internal/protocol/pki/pkitest"
 )
 
 // issuer simulates cert-manager: it signs each request with its issuer's current CA.

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/status"
+	"cnmsql.co/operator/controllers/runtime/status"
 )
 
 func (r *Reconciler) act(ctx context.Context, c *api.Cluster, requestingPods []corev1.Pod, d decision) error {

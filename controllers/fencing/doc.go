@@ -7,7 +7,7 @@
 //   - A name that is not an instance of the Cluster fences nothing. It is reported in the condition FencingReady and in
 //     an event.
 //
-// The effects of a fence are implemented elsewhere: routing, elections and Pods in controllers/topology/core, and
+// The effects of a fence are implemented elsewhere: routing, elections and Pods in controllers/topology/decide, and
 // stopping the server in instance/role.
 //
 // It owns status.fencedInstances and the condition FencingReady.

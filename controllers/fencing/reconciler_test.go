@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/event"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/testing/fakeapi"
+	"cnmsql.co/operator/controllers/testing/fakeapi"
 )
 
 var key = client.ObjectKey{Namespace: "shop", Name: "c1"}

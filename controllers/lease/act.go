@@ -15,10 +15,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/apply"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
-	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/controllers/runtime/apply"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/controllers/runtime/status"
 )
 
 // act creates the identities and the Lease, and deletes the identities of removed instances, each independently. Then

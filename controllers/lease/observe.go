@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/runtime/scope"
 )
 
 // observe reads the Lease; nil when there is none.

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/register"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/runtime/register"
+	"cnmsql.co/operator/controllers/runtime/scope"
 )
 
 // Manager is the field manager of everything that this package writes.

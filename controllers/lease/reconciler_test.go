@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/event"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/testing/fakeapi"
+	"cnmsql.co/operator/controllers/testing/fakeapi"
 )
 
 var start = time.Unix(1700000000, 0).UTC()
@@ -325,7 +325,7 @@ func TestInstanceRoleHasLeastPrivilege(t *testing.T) {
 	b := newBench(t, aCluster())
 	b.reconcile(t)
 	role := get(t, b, "c1-2-instance", &rbacv1.Role{})
-	// Each verb matches a call in instance/internal/control/kube/client.go. No other verb is granted.
+	// Each verb matches a call in instance/control/kube/client.go. No other verb is granted.
 	want := []rbacv1.PolicyRule{
 		{APIGroups: []string{"mysql.cnmsql.co"}, Resources: []string{"clusters"}, ResourceNames: []string{"c1"}, Verbs: []string{"get", "watch"}},
 		{APIGroups: []string{"mysql.cnmsql.co"}, Resources: []string{"clusters/status"}, ResourceNames: []string{"c1"}, Verbs: []string{"patch", "update"}},

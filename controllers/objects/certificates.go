@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pki"
+	"cnmsql.co/operator/internal/protocol/pki"
 )
 
 // How long certificates are valid, and how long before expiry they are renewed.

@@ -1,5 +1,6 @@
 // Package objects builds every Kubernetes object that the operator creates for a Cluster, except the contents of
 // Secrets.
+// It also finds the finalizers that hold back a deletion.
 //
 // The package is pure: the same Cluster gives the same object, byte for byte. Every builder takes a Cluster on which
 // Default was called, and never panics on a spec that admission would have rejected.

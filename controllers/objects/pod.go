@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Options are the builders' inputs other than the Cluster.
@@ -23,18 +23,10 @@ type Options struct {
 }
 
 // Names of the containers of a Pod.
-const (
-	ContainerMySQL     = podlayout.ContainerMySQL
-	ContainerBootstrap = podlayout.ContainerBootstrap
-)
+const ()
 
 // Paths in the server's container.
 const (
-	PathController     = podlayout.PathController
-	PathData           = podlayout.PathData
-	PathBinlog         = podlayout.PathBinlog
-	PathRun            = podlayout.PathRun
-	PathTmp            = podlayout.PathTmp
 	PathServerTLS      = podlayout.PathSecrets + "/server-tls"
 	PathMySQLTLS       = podlayout.PathSecrets + "/mysql-tls"
 	PathReplicationTLS = podlayout.PathSecrets + "/replication-tls"
@@ -64,7 +56,7 @@ func Pod(c *api.Cluster, instance string, o Options) *corev1.Pod {
 	pod.Annotations[api.AnnotationImage] = c.Spec.ImageName
 	pod.Annotations[api.AnnotationRoleGeneration] = "0"
 	if len(spec.Containers)+len(spec.InitContainers) > 2 {
-		pod.Annotations[annotationDefaultContainer] = ContainerMySQL
+		pod.Annotations[annotationDefaultContainer] = podlayout.ContainerMySQL
 	}
 	if order := api.ParseRestart(c.Annotations[api.AnnotationRestart]).Value; order != "" {
 		pod.Annotations[api.AnnotationRestart] = order
@@ -146,14 +138,14 @@ func dnsConfig() *corev1.PodDNSConfig {
 // Pod's quality of service and passes the same LimitRanges. A resize cannot lower the Pod's requests below them.
 func InstallContainer(c *api.Cluster, o Options) corev1.Container {
 	return corev1.Container{
-		Name:                     ContainerBootstrap,
+		Name:                     podlayout.ContainerBootstrap,
 		Image:                    o.OperatorImage,
 		ImagePullPolicy:          corev1.PullIfNotPresent,
-		Command:                  []string{"/instance", "install", PathController + "/instance"},
+		Command:                  []string{"/instance", "install", podlayout.PathController + "/instance"},
 		Resources:                resources(c),
 		SecurityContext:          SecurityContext(c),
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
-		VolumeMounts:             []corev1.VolumeMount{{Name: podlayout.VolumeController, MountPath: PathController}},
+		VolumeMounts:             []corev1.VolumeMount{{Name: podlayout.VolumeController, MountPath: podlayout.PathController}},
 	}
 }
 
@@ -171,7 +163,7 @@ func resources(c *api.Cluster) corev1.ResourceRequirements {
 
 // managerCommand returns the container's command. It is no part of the revision, so removing an import restarts nothing.
 func managerCommand(c *api.Cluster) []string {
-	command := []string{PathController + "/instance", "run"}
+	command := []string{podlayout.PathController + "/instance", "run"}
 	if c.Spec.Import() != nil {
 		return append(command, protocol.FlagImport)
 	}
@@ -180,7 +172,7 @@ func managerCommand(c *api.Cluster) []string {
 
 func serverContainer(c *api.Cluster, instance string) corev1.Container {
 	return corev1.Container{
-		Name:                     ContainerMySQL,
+		Name:                     podlayout.ContainerMySQL,
 		Image:                    c.Spec.ImageName,
 		ImagePullPolicy:          c.Spec.ImagePullPolicy,
 		Command:                  managerCommand(c),
@@ -196,7 +188,7 @@ func serverContainer(c *api.Cluster, instance string) corev1.Container {
 			port("metrics", api.PortMetrics),
 		},
 		// The hook keeps the kubelet from sending SIGTERM before the manager handles signals.
-		Lifecycle:      &corev1.Lifecycle{PostStart: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: []string{PathController + "/instance", "listening"}}}},
+		Lifecycle:      &corev1.Lifecycle{PostStart: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: []string{podlayout.PathController + "/instance", "listening"}}}},
 		StartupProbe:   probe("/startupz", 1, 1, c.Spec.MaxStartDelay),
 		LivenessProbe:  probe("/livez", 5, 3, 3),
 		ReadinessProbe: probe("/readyz", 1, 3, 2),
@@ -235,7 +227,7 @@ func env(c *api.Cluster, instance string) []corev1.EnvVar {
 	}
 	if _, limited := c.Spec.Resources.Limits[corev1.ResourceMemory]; limited {
 		vars = append(vars, corev1.EnvVar{Name: "CNMSQL_MEMORY_LIMIT", ValueFrom: &corev1.EnvVarSource{
-			ResourceFieldRef: &corev1.ResourceFieldSelector{ContainerName: ContainerMySQL, Resource: "limits.memory"},
+			ResourceFieldRef: &corev1.ResourceFieldSelector{ContainerName: podlayout.ContainerMySQL, Resource: "limits.memory"},
 		}})
 	}
 	if c.UsesGroup() {
@@ -269,7 +261,7 @@ func PodReady(pod *corev1.Pod) bool {
 // ServerImage is the image of a Pod's server.
 func ServerImage(pod *corev1.Pod) string {
 	for i := range pod.Spec.Containers {
-		if pod.Spec.Containers[i].Name == ContainerMySQL {
+		if pod.Spec.Containers[i].Name == podlayout.ContainerMySQL {
 			return pod.Spec.Containers[i].Image
 		}
 	}

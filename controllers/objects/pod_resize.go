@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 // Shape is the value of api.AnnotationShape. It has a hash of the Pod's inputs without CPU and memory, then the names of
@@ -64,7 +65,7 @@ func Size(c *api.Cluster) corev1.ResourceRequirements {
 // another operator image stays outdated.
 func ResizedTemplateHash(c *api.Cluster, pod *corev1.Pod, o Options) string {
 	for i := range pod.Spec.InitContainers {
-		if install := &pod.Spec.InitContainers[i]; install.Name == ContainerBootstrap && !mayMirror(install.Image, o.OperatorImage) {
+		if install := &pod.Spec.InitContainers[i]; install.Name == podlayout.ContainerBootstrap && !mayMirror(install.Image, o.OperatorImage) {
 			o.OperatorImage = install.Image
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/pod/hostsfile"
 	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func volumes(c *api.Cluster, instance string) []corev1.Volume {
@@ -29,14 +29,14 @@ func volumes(c *api.Cluster, instance string) []corev1.Volume {
 }
 
 func mounts(c *api.Cluster) []corev1.VolumeMount {
-	list := []corev1.VolumeMount{{Name: podlayout.VolumeData, MountPath: PathData}}
+	list := []corev1.VolumeMount{{Name: podlayout.VolumeData, MountPath: podlayout.PathData}}
 	if c.Spec.BinlogStorage != nil {
-		list = append(list, corev1.VolumeMount{Name: podlayout.VolumeBinlog, MountPath: PathBinlog})
+		list = append(list, corev1.VolumeMount{Name: podlayout.VolumeBinlog, MountPath: podlayout.PathBinlog})
 	}
 	return append(list,
-		corev1.VolumeMount{Name: podlayout.VolumeController, MountPath: PathController, ReadOnly: true},
-		corev1.VolumeMount{Name: podlayout.VolumeRun, MountPath: PathRun},
-		corev1.VolumeMount{Name: podlayout.VolumeTmp, MountPath: PathTmp},
+		corev1.VolumeMount{Name: podlayout.VolumeController, MountPath: podlayout.PathController, ReadOnly: true},
+		corev1.VolumeMount{Name: podlayout.VolumeRun, MountPath: podlayout.PathRun},
+		corev1.VolumeMount{Name: podlayout.VolumeTmp, MountPath: podlayout.PathTmp},
 		corev1.VolumeMount{Name: podlayout.VolumeServerTLS, MountPath: PathServerTLS, ReadOnly: true},
 		corev1.VolumeMount{Name: podlayout.VolumeMySQLTLS, MountPath: PathMySQLTLS, ReadOnly: true},
 		corev1.VolumeMount{Name: podlayout.VolumeReplicationTLS, MountPath: PathReplicationTLS, ReadOnly: true},

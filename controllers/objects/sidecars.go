@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/internal/pod/podlayout"
@@ -15,14 +14,10 @@ import (
 // annotationDefaultContainer selects the container of kubectl logs and kubectl exec.
 const annotationDefaultContainer = "kubectl.kubernetes.io/default-container"
 
-// CheckExtras returns what is wrong with spec.sidecars, spec.volumes and spec.volumeMounts: conflicts with the
-// operator's parts of the Pod, and common mistakes. The API server checks the rest when it gets the Pod.
-func CheckExtras(c *api.Cluster) field.ErrorList { return podlayout.CheckExtras(c) }
-
 // addExtras adds the user's sidecars, volumes and mounts to a Pod whose first container is the server's. If an invalid
 // spec was stored, the Pod gets none of them, so that the instance still starts.
 func addExtras(pod *corev1.PodSpec, c *api.Cluster) {
-	if len(CheckExtras(c)) > 0 {
+	if len(podlayout.CheckExtras(c)) > 0 {
 		return
 	}
 	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, c.Spec.VolumeMounts...)

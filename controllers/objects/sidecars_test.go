@@ -9,6 +9,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 func withSpec(t *testing.T, text string) *api.Cluster {
@@ -103,7 +104,7 @@ func TestExtrasThatConflictWithTheOperatorAreRejected(t *testing.T) {
 	plain := objects.TemplateHash(minimal(), "c1-1", options)
 	for text, want := range cases {
 		c := withSpec(t, text)
-		if errs := objects.CheckExtras(c); len(errs) != 1 || errs[0].Field != want {
+		if errs := podlayout.CheckExtras(c); len(errs) != 1 || errs[0].Field != want {
 			t.Errorf("%s: %v, want one error at %s", strings.TrimPrefix(text, volume), errs, want)
 		}
 		if objects.TemplateHash(c, "c1-1", options) != plain {

@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // StoreServer is a server through which a Cluster's instances reach a volume store.

@@ -8,9 +8,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/internal/pod/podlayout"
 	"cnmsql.co/operator/internal/pod/serverconfig"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // This file builds the Pod in which the operator or the plugin tries a server image.
@@ -57,13 +57,13 @@ func TrialPod(c *api.Cluster, o Options, resources corev1.ResourceRequirements) 
 			NodeSelector: s.Affinity.NodeSelector, Tolerations: s.Affinity.Tolerations,
 			InitContainers: []corev1.Container{install},
 			Containers: []corev1.Container{{
-				Name: ContainerMySQL, Image: c.WantedImage(), ImagePullPolicy: s.ImagePullPolicy,
-				Command: []string{PathController + "/instance", "trial"}, Env: FlavorEnv(c),
+				Name: podlayout.ContainerMySQL, Image: c.WantedImage(), ImagePullPolicy: s.ImagePullPolicy,
+				Command: []string{podlayout.PathController + "/instance", "trial"}, Env: FlavorEnv(c),
 				Resources: resources, SecurityContext: SecurityContext(c),
 				TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 				VolumeMounts: []corev1.VolumeMount{
-					{Name: install.VolumeMounts[0].Name, MountPath: PathController, ReadOnly: true},
-					{Name: "tmp", MountPath: PathTmp},
+					{Name: install.VolumeMounts[0].Name, MountPath: podlayout.PathController, ReadOnly: true},
+					{Name: "tmp", MountPath: podlayout.PathTmp},
 					{Name: "request", MountPath: path.Dir(protocol.TrialFile), ReadOnly: true},
 				},
 			}},

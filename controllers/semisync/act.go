@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/status"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/controllers/runtime/status"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // SetTimeout is the timeout of one request to a primary.

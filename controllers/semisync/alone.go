@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // A primary that goes on alone has the acknowledgement count 0, which changes like any other count. The status shows it

@@ -3,8 +3,8 @@ package semisync
 import (
 	"slices"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // A replica on an unreachable node cannot be excluded: it may reconnect and acknowledge at any time. But if commits wait

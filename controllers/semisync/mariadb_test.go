@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestMariaDBWaitsForOneAcknowledgementWhateverIsConfigured(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // announce writes a higher count to the status as a floor for primaries, and reports whether the primary is certain to

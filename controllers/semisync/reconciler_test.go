@@ -16,9 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
-	"cnmsql.co/operator/controllers/internal/testing/fakeapi"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/controllers/testing/fakeapi"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // managers fakes the observer's view of the instance managers. calls records each request, with the number of status

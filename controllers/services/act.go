@@ -12,10 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/pin"
-	"cnmsql.co/operator/controllers/internal/reconcile/apply"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
-	"cnmsql.co/operator/controllers/internal/reconcile/status"
+	"cnmsql.co/operator/controllers/runtime/apply"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/controllers/runtime/status"
 )
 
 // act applies the Services, and deletes those of removed instances and those no longer in the spec. It writes the
@@ -58,7 +57,7 @@ func (r *Reconciler) act(ctx context.Context, c *api.Cluster, services []*corev1
 		return ctrl.Result{}, err
 	}
 	if len(pinned) > 0 {
-		return ctrl.Result{RequeueAfter: pin.Linger}, nil
+		return ctrl.Result{RequeueAfter: apply.PinLinger}, nil
 	}
 	if len(result.Foreign) > 0 {
 		return ctrl.Result{RequeueAfter: scope.RecheckForeign}, nil

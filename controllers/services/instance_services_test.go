@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/testing/apitest"
 	"cnmsql.co/operator/controllers/services"
+	"cnmsql.co/operator/controllers/testing/apitest"
 )
 
 // Only a real API server allocates cluster IPs and refuses to change them.

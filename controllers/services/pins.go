@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/pin"
+	"cnmsql.co/operator/controllers/runtime/apply"
 )
 
 // spare is a pin that is no longer needed, and when that was first seen.
@@ -25,12 +25,12 @@ func (r *Reconciler) releasePins(ctx context.Context, c *api.Cluster) (pinned []
 	key := client.ObjectKeyFromObject(c)
 	before, _ := r.spares.Get(key)
 	spares := map[string]spare{}
-	for _, want := range pin.Services(c) {
+	for _, want := range apply.PinServices(c) {
 		live, pod := &corev1.Service{}, &corev1.Pod{}
 		if err := r.Client.Get(ctx, client.ObjectKeyFromObject(want), live); client.IgnoreNotFound(err) != nil {
 			return nil, fmt.Errorf("reading Service %s: %w", want.Name, err)
 		}
-		instance := pin.Instance(live)
+		instance := apply.PinnedInstance(live)
 		if instance == "" || !metav1.IsControlledBy(live, c) {
 			continue
 		}
@@ -39,13 +39,13 @@ func (r *Reconciler) releasePins(ctx context.Context, c *api.Cluster) (pinned []
 			return nil, fmt.Errorf("reading Pod %s: %w", instance, err)
 		}
 		switch seen := before[want.Name]; {
-		case pin.Needed(&c.Status, instance, pod.Labels[api.LabelRole]):
+		case apply.PinNeeded(&c.Status, instance, pod.Labels[api.LabelRole]):
 		case seen.instance != instance:
 			spares[want.Name] = spare{instance, time.Now()}
-		case time.Since(seen.since) < pin.Linger:
+		case time.Since(seen.since) < apply.PinLinger:
 			spares[want.Name] = seen
 		default:
-			if err := pin.Select(ctx, r.Client, Manager, live, want.Spec.Selector); err != nil {
+			if err := apply.SelectPinned(ctx, r.Client, Manager, live, want.Spec.Selector); err != nil {
 				return nil, err
 			}
 		}

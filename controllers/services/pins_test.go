@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/pin"
+	"cnmsql.co/operator/controllers/runtime/apply"
 )
 
 func TestAPinLastsUntilTheLabelsRouteToThePrimary(t *testing.T) {
@@ -33,12 +33,12 @@ func TestAPinLastsUntilTheLabelsRouteToThePrimary(t *testing.T) {
 				g.Expect(b.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: "c1"}, c)).To(Succeed())
 				c.Status.CurrentPrimary = tc.primary
 				g.Expect(b.Status().Update(t.Context(), c)).To(Succeed())
-				g.Expect(pin.Set(t.Context(), b, "test", c, "c1-2")).To(Succeed())
+				g.Expect(apply.SetPin(t.Context(), b, "test", c, "c1-2")).To(Succeed())
 				g.Expect(b.service(t, "c1-ro").Spec.Selector).NotTo(HaveKey(api.LabelInstance))
 				for range 2 {
 					b.reconcile(t)
 					g.Expect(b.service(t, "c1-rw").Spec.Selector).To(Equal(byName))
-					time.Sleep(pin.Linger / 2)
+					time.Sleep(apply.PinLinger / 2)
 				}
 				b.reconcile(t)
 				want := byName

@@ -17,8 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/testing/fakeapi"
 	"cnmsql.co/operator/controllers/services"
+	"cnmsql.co/operator/controllers/testing/fakeapi"
 )
 
 var key = client.ObjectKey{Namespace: "shop", Name: "c1"}

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/pin"
+	"cnmsql.co/operator/controllers/runtime/apply"
 )
 
 // avoidStale makes each read Service skip the stale replicas, if it also has a current instance. A Service of
@@ -60,8 +60,8 @@ func (r *Reconciler) labelCurrent(ctx context.Context, c *api.Cluster) (pods []c
 			return nil, 0, fmt.Errorf("labeling Pod %s: %w", pod.Name, err)
 		}
 	}
-	if at, ok := r.labelled.Get(key); ok && time.Since(at) < pin.Linger {
-		return nil, pin.Linger - time.Since(at), nil
+	if at, ok := r.labelled.Get(key); ok && time.Since(at) < apply.PinLinger {
+		return nil, apply.PinLinger - time.Since(at), nil
 	}
 	return list.Items, 0, nil
 }

@@ -18,16 +18,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/apply"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/runtime/apply"
+	"cnmsql.co/operator/controllers/topology/execute"
 	"cnmsql.co/operator/controllers/topology/facts"
-	"cnmsql.co/operator/controllers/topology/internal/execute"
-	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // doAll runs actions concurrently, and returns an error or nil for each.
-func (r *Reconciler) doAll(ctx context.Context, read *api.Cluster, actions []core.Action) []error {
+func (r *Reconciler) doAll(ctx context.Context, read *api.Cluster, actions []plan.Action) []error {
 	c := read.DeepCopy()
 	c.Default()
 	errs := make([]error, len(actions))
@@ -51,39 +50,39 @@ func (r *Reconciler) doAll(ctx context.Context, read *api.Cluster, actions []cor
 	return errs
 }
 
-func (r *Reconciler) do(ctx context.Context, c *api.Cluster, a core.Action) error {
+func (r *Reconciler) do(ctx context.Context, c *api.Cluster, a plan.Action) error {
 	switch a.Kind {
-	case core.CreateVolumes:
+	case plan.CreateVolumes:
 		for _, claim := range objects.PVCs(c, a.Instance) {
 			if err := r.create(ctx, c, claim); err != nil && !errors.Is(err, execute.ErrAlreadyDone) {
 				return err
 			}
 		}
 		return nil
-	case core.CreatePod:
+	case plan.CreatePod:
 		return r.createPod(ctx, c, a)
-	case core.DeletePod:
+	case plan.DeletePod:
 		return r.deletePod(ctx, c, a)
-	case core.LabelPod:
+	case plan.LabelPod:
 		return r.labelPod(ctx, c, a)
 	case plan.PinServices:
 		r.pinServices(ctx, c, a)
 		return nil
-	case core.FreeLease:
+	case plan.FreeLease:
 		return r.freeLease(ctx, c, a)
-	case core.RecordFailover:
+	case plan.RecordFailover:
 		return r.recordFailover(ctx, c, a)
-	case core.DeleteVolume:
+	case plan.DeleteVolume:
 		return r.deleteVolume(ctx, c, a)
-	case core.DeleteUnbound:
+	case plan.DeleteUnbound:
 		return r.deleteUnbound(ctx, c, a)
-	case core.ClearAcceptLoss:
+	case plan.ClearAcceptLoss:
 		return r.replaceAnnotation(ctx, c, api.AnnotationAcceptLoss, a)
-	case core.ClearGroupRecover:
+	case plan.ClearGroupRecover:
 		return r.replaceAnnotation(ctx, c, api.AnnotationGroupRecover, a)
-	case core.ClearForcePromotion:
+	case plan.ClearForcePromotion:
 		return r.replaceAnnotation(ctx, c, api.AnnotationForcePromotion, a)
-	case core.RewriteReinit:
+	case plan.RewriteReinit:
 		return r.replaceAnnotation(ctx, c, api.AnnotationReinit, a)
 	}
 	return fmt.Errorf("unknown action %q", a.Kind)
@@ -115,7 +114,7 @@ func (r *Reconciler) create(ctx context.Context, c *api.Cluster, o client.Object
 }
 
 // deletePod deletes the Pod with the action's UID. Another Pod of the same name is left alone.
-func (r *Reconciler) deletePod(ctx context.Context, c *api.Cluster, a core.Action) error {
+func (r *Reconciler) deletePod(ctx context.Context, c *api.Cluster, a plan.Action) error {
 	if !a.Discards {
 		if err := r.checkKeepsNoClaim(ctx, c, a.Instance); err != nil {
 			return err
@@ -133,7 +132,7 @@ func (r *Reconciler) deletePod(ctx context.Context, c *api.Cluster, a core.Actio
 // freeLease releases the primary Lease for a manager that has exited, unless another manager has acquired it since. It
 // bypasses the cache: nothing else happens until the Lease is released, and a cache with a stalled watch would return
 // the same old version every time.
-func (r *Reconciler) freeLease(ctx context.Context, c *api.Cluster, a core.Action) error {
+func (r *Reconciler) freeLease(ctx context.Context, c *api.Cluster, a plan.Action) error {
 	lease := &coordinationv1.Lease{}
 	err := r.Live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: c.LeaseName()}, lease)
 	if apierrors.IsNotFound(err) {
@@ -156,7 +155,7 @@ func (r *Reconciler) freeLease(ctx context.Context, c *api.Cluster, a core.Actio
 }
 
 // deleteVolume deletes the PVC with the action's UID. Another PVC of the same name is left alone.
-func (r *Reconciler) deleteVolume(ctx context.Context, c *api.Cluster, a core.Action) error {
+func (r *Reconciler) deleteVolume(ctx context.Context, c *api.Cluster, a plan.Action) error {
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: a.Volume}}
 	uid := types.UID(a.VolumeUID)
 	return client.IgnoreNotFound(r.Client.Delete(ctx, claim, client.Preconditions{UID: &uid}))
@@ -164,7 +163,7 @@ func (r *Reconciler) deleteVolume(ctx context.Context, c *api.Cluster, a core.Ac
 
 // deleteUnbound deletes the PVC with the action's UID if it never had a volume. It bypasses the cache and deletes only
 // the version that it read, so a PVC that is bound meanwhile stays.
-func (r *Reconciler) deleteUnbound(ctx context.Context, c *api.Cluster, a core.Action) error {
+func (r *Reconciler) deleteUnbound(ctx context.Context, c *api.Cluster, a plan.Action) error {
 	claim := &corev1.PersistentVolumeClaim{}
 	err := r.Live.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: a.Volume}, claim)
 	if apierrors.IsNotFound(err) || err == nil && (string(claim.UID) != a.VolumeUID || !objects.BelongsTo(claim, c) || !facts.NeverBound(claim)) {
@@ -177,7 +176,7 @@ func (r *Reconciler) deleteUnbound(ctx context.Context, c *api.Cluster, a core.A
 }
 
 // labelPod sets the role labels of the Pod with the action's UID.
-func (r *Reconciler) labelPod(ctx context.Context, c *api.Cluster, a core.Action) error {
+func (r *Reconciler) labelPod(ctx context.Context, c *api.Cluster, a plan.Action) error {
 	pod := &corev1.Pod{}
 	err := r.Client.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: a.Instance}, pod)
 	if apierrors.IsNotFound(err) || err == nil && (string(pod.UID) != a.PodUID || objects.RoleGeneration(pod) != a.Seen) {
@@ -212,7 +211,7 @@ func (r *Reconciler) changed(ctx context.Context, pod *corev1.Pod) bool {
 
 // recordFailover writes the second copy of the last failover's record. It uses a single patch, which fails on another
 // Cluster of the same name.
-func (r *Reconciler) recordFailover(ctx context.Context, c *api.Cluster, a core.Action) error {
+func (r *Reconciler) recordFailover(ctx context.Context, c *api.Cluster, a plan.Action) error {
 	text, err := json.Marshal(map[string]any{"metadata": map[string]any{"uid": c.UID, "annotations": a.Record.Annotations()}})
 	if err != nil {
 		return fmt.Errorf("writing the annotations: %w", err)
@@ -224,7 +223,7 @@ func (r *Reconciler) recordFailover(ctx context.Context, c *api.Cluster, a core.
 
 // replaceAnnotation rewrites or removes a request annotation that has been handled. A value that was written meanwhile
 // stays.
-func (r *Reconciler) replaceAnnotation(ctx context.Context, c *api.Cluster, key string, a core.Action) error {
+func (r *Reconciler) replaceAnnotation(ctx context.Context, c *api.Cluster, key string, a plan.Action) error {
 	annotation := path("annotations", key)
 	change := operation{Op: "remove", Path: annotation}
 	if a.Next != "" {
@@ -245,7 +244,7 @@ func (r *Reconciler) replaceAnnotation(ctx context.Context, c *api.Cluster, key 
 // labels returns a patch of only the role labels, so other concurrent changes of the Pod do not conflict with it. The
 // patch fails on another Pod, and on this Pod once another request has written its role. That is needed because a
 // request may arrive long after its sender timed out.
-func labels(pod *corev1.Pod, a core.Action) (client.Patch, error) {
+func labels(pod *corev1.Pod, a plan.Action) (client.Patch, error) {
 	generation := path("annotations", api.AnnotationRoleGeneration)
 	patch := []operation{{"test", "/metadata/uid", a.PodUID}}
 	if a.Seen < 0 {
@@ -293,7 +292,7 @@ func path(kind, key string) string {
 
 // onlyPrimary checks that the primary label may be added. No other Pod may have it, or still get it from an in-flight
 // request of an earlier generation. It bypasses the cache, which may not show a recent label change yet.
-func (r *Reconciler) onlyPrimary(ctx context.Context, c *api.Cluster, a core.Action) error {
+func (r *Reconciler) onlyPrimary(ctx context.Context, c *api.Cluster, a plan.Action) error {
 	pods := &corev1.PodList{}
 	err := r.Live.List(ctx, pods, client.InNamespace(c.Namespace), client.MatchingLabels{api.LabelCluster: c.Name})
 	if err != nil {

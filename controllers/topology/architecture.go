@@ -10,13 +10,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/cpuarch"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/runtime/preflight"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // createPod creates an instance's Pod. One that must clone requires the Cluster's CPU architecture; others prefer it.
-func (r *Reconciler) createPod(ctx context.Context, c *api.Cluster, a core.Action) error {
+func (r *Reconciler) createPod(ctx context.Context, c *api.Cluster, a plan.Action) error {
 	instance := a.Instance
 	pod, claim := objects.Pod(c, instance, r.Objects), &corev1.PersistentVolumeClaim{}
 	if err := r.Client.Get(ctx, client.ObjectKeyFromObject(pod), claim); client.IgnoreNotFound(err) != nil {
@@ -39,10 +39,10 @@ func (r *Reconciler) createPod(ctx context.Context, c *api.Cluster, a core.Actio
 }
 
 // architecture is that of the primary or, without its report, of another instance.
-func (r *Reconciler) architecture(c *api.Cluster) cpuarch.Name {
+func (r *Reconciler) architecture(c *api.Cluster) preflight.Architecture {
 	for _, name := range append([]string{c.Status.CurrentPrimary}, c.Status.InstanceNames...) {
 		sight := r.Instances.Look(client.ObjectKeyFromObject(c), name)
-		if n := cpuarch.ToClone(c, cmp.Or(sight.Report, sight.Last)); n != "" {
+		if n := preflight.ArchitectureToClone(c, cmp.Or(sight.Report, sight.Last)); n != "" {
 			return n
 		}
 	}

@@ -7,8 +7,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/controllers/topology/plan"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestNewPodsFollowThePrimarysArchitecture(t *testing.T) {
@@ -34,7 +34,7 @@ func TestNewPodsFollowThePrimarysArchitecture(t *testing.T) {
 		claim.Spec.VolumeName = tc.volume
 		b := newBench(t, claim)
 		b.instances.reports = map[string]*protocol.Report{"c1-1": {Executable: &protocol.Executable{Architecture: "arm64"}}}
-		if err := b.r.do(t.Context(), c, core.Action{Kind: core.CreatePod, Instance: "c1-2"}); err != nil {
+		if err := b.r.do(t.Context(), c, plan.Action{Kind: plan.CreatePod, Instance: "c1-2"}); err != nil {
 			t.Fatal(err)
 		}
 		pod := b.pod("c1-2")

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/apply"
 	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/controllers/runtime/apply"
 )
 
 // budget reconciles the PodDisruptionBudget of the existing instances. It runs last, so that a problem with the budget

@@ -9,7 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // unlisted is a cache that has no Pods or PVCs yet.
@@ -25,7 +26,7 @@ func (u unlisted) List(ctx context.Context, list client.ObjectList, opts ...clie
 
 func TestObjectsNotYetCachedCauseNoWarning(t *testing.T) {
 	b := newBench(t, aCluster(), aLease(""))
-	b.say = core.Decide
+	b.say = decide.Run
 	b.r.Client = unlisted{b.Server}
 	b.must()
 	b.must()
@@ -33,7 +34,7 @@ func TestObjectsNotYetCachedCauseNoWarning(t *testing.T) {
 	b.Taken()
 	for range 3 {
 		b.clock = b.clock.Add(refusalShown)
-		if wait := b.must().RequeueAfter; wait <= core.Soon {
+		if wait := b.must().RequeueAfter; wait <= plan.Soon {
 			t.Errorf("requeued after %s", wait)
 		}
 		// The same objects are requested again, and the status does not change.

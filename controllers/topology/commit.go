@@ -11,13 +11,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/status"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/controllers/topology/internal/execute"
+	"cnmsql.co/operator/controllers/runtime/status"
+	"cnmsql.co/operator/controllers/topology/execute"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // carryOut commits a decision and runs its actions, in the order that package execute defines.
-func (r *Reconciler) carryOut(ctx context.Context, read *api.Cluster, d core.Decision) error {
+func (r *Reconciler) carryOut(ctx context.Context, read *api.Cluster, d plan.Decision) error {
 	var result execute.Result
 	execute.Run(r.requests(ctx, read, d), read, &d, func(end execute.Result) { result = end })
 	if result.FirstOnly && len(d.First) > 0 {
@@ -43,7 +43,7 @@ func (r *Reconciler) carryOut(ctx context.Context, read *api.Cluster, d core.Dec
 
 // requests connects package execute to the API server. Each request blocks, so execute.Run returns only when the pass
 // has ended.
-func (r *Reconciler) requests(ctx context.Context, read *api.Cluster, d core.Decision) execute.Requests {
+func (r *Reconciler) requests(ctx context.Context, read *api.Cluster, d plan.Decision) execute.Requests {
 	return execute.Requests{
 		Get: func(then func(*api.Cluster, error)) { then(r.live(ctx, read)) },
 		Commit: func(then func(bool, error)) {
@@ -56,12 +56,12 @@ func (r *Reconciler) requests(ctx context.Context, read *api.Cluster, d core.Dec
 			}
 			then(written, err)
 		},
-		Do: func(actions []core.Action, then func([]error)) { then(r.doAll(ctx, read, actions)) },
+		Do: func(actions []plan.Action, then func([]error)) { then(r.doAll(ctx, read, actions)) },
 	}
 }
 
 // commit writes the decided status if it has changed. A conflict is returned as a conflict error.
-func (r *Reconciler) commit(ctx context.Context, read *api.Cluster, d core.Decision) (written bool, err error) {
+func (r *Reconciler) commit(ctx context.Context, read *api.Cluster, d plan.Decision) (written bool, err error) {
 	next := read.DeepCopy()
 	d.Status.DeepCopyInto(&next.Status)
 	written, err = status.Patch(ctx, r.Client, Manager, read, next)
@@ -85,7 +85,7 @@ func (r *Reconciler) live(ctx context.Context, read *api.Cluster) (*api.Cluster,
 
 // log logs a decision that changes the status or has actions. A periodic update of only the recorded GTID sets and lags
 // is logged at debug level.
-func (r *Reconciler) log(ctx context.Context, read *api.Cluster, d core.Decision) {
+func (r *Reconciler) log(ctx context.Context, read *api.Cluster, d plan.Decision) {
 	level := 0
 	if len(d.First)+len(d.Actions) == 0 && onlyRecords(&read.Status, &d.Status) {
 		level = 1

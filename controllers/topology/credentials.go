@@ -10,9 +10,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/pki"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/internal/protocol/pki"
 )
 
 // versioned is a Cluster's client certificate as last read. Keeping it means that the Secret is read only when it

@@ -5,7 +5,8 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -19,14 +20,14 @@ func TestAPVCThatIsDeletedDuringTheDecisionKeepsItsPodExceptInAReclone(t *testin
 		if b.Client.Update(t.Context(), c) != nil || b.Client.Update(t.Context(), pod) != nil || b.Client.Update(t.Context(), claim) != nil {
 			t.Fatal("cannot schedule the Pod")
 		}
-		b.say = func(s snapshot.Snapshot) core.Decision {
+		b.say = func(s snapshot.Snapshot) plan.Decision {
 			if err := b.Client.Delete(t.Context(), claim); err != nil {
 				t.Fatal(err)
 			}
 			if reclone {
-				return core.Decide(s)
+				return decide.Run(s)
 			}
-			return core.Decision{Status: *s.Cluster.Status.DeepCopy(), Actions: []core.Action{{Kind: core.DeletePod, Instance: "c1-2", PodUID: "pod-c1-2"}}}
+			return plan.Decision{Status: *s.Cluster.Status.DeepCopy(), Actions: []plan.Action{{Kind: plan.DeletePod, Instance: "c1-2", PodUID: "pod-c1-2"}}}
 		}
 		_, err := b.reconcile()
 		if writes := b.Taken(); slices.Contains(writes, "delete *v1.Pod c1-2") != reclone {

@@ -1,9 +1,9 @@
 // Package topology creates and maintains a Cluster's instances and decides which of them is the primary. The rules are
-// in package core. This package observes, commits the decision and acts.
+// in package decide. This package observes, commits the decision and acts.
 //
 // One pass:
 //
-//	observe → core.Decide → (query every instance → observe → core.Decide) → early actions
+//	observe → decide.Run → (query every instance → observe → decide.Run) → early actions
 //	  → commit the status → act → events
 //
 // Package internal/execute defines the order after the decision, and the simulators run it too.

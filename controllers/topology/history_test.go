@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // failingClient is a client whose status writes fail.
@@ -43,8 +43,8 @@ func (b *bench) annotations() map[string]string {
 	return c.Annotations
 }
 
-func recording() core.Action {
-	return core.Action{Kind: core.RecordFailover, Instance: "c1", Record: &core.FailoverRecord{At: start, Target: "c1-2", Generation: 4}}
+func recording() plan.Action {
+	return plan.Action{Kind: plan.RecordFailover, Instance: "c1", Record: &plan.FailoverRecord{At: start, Target: "c1-2", Generation: 4}}
 }
 
 func TestTheLastFailoverIsWrittenIntoTheAnnotationsInOnePatch(t *testing.T) {
@@ -60,7 +60,7 @@ func TestTheLastFailoverIsWrittenIntoTheAnnotationsInOnePatch(t *testing.T) {
 	if got := b.annotations(); !cmp.Equal(got, want) {
 		t.Error(cmp.Diff(want, got))
 	}
-	b.does("", core.Action{Kind: core.RecordFailover, Instance: "c1"})
+	b.does("", plan.Action{Kind: plan.RecordFailover, Instance: "c1"})
 	b.must()
 	if got := b.annotations(); len(got) != 1 {
 		t.Errorf("not removed: %v", got)
@@ -69,7 +69,7 @@ func TestTheLastFailoverIsWrittenIntoTheAnnotationsInOnePatch(t *testing.T) {
 
 func TestFailoverIsAnnotatedWhenStatusWriteFails(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
-	b.does("new", core.Action{Kind: core.DeletePod, Instance: "c1-1", PodUID: "pod-c1-1"}, recording())
+	b.does("new", plan.Action{Kind: plan.DeletePod, Instance: "c1-1", PodUID: "pod-c1-1"}, recording())
 	b.r.Client = failingClient{b.Server, errors.New("a webhook is down")}
 	if _, err := b.reconcile(); err == nil {
 		t.Error("the failure is not returned")
@@ -92,7 +92,7 @@ func TestAcceptLossIsRemovedOnlyIfUnchanged(t *testing.T) {
 		c := aCluster()
 		c.Annotations = map[string]string{api.AnnotationAcceptLoss: tc.there, "mine": "stays"}
 		b := newBench(t, c)
-		b.does("", core.Action{Kind: core.ClearAcceptLoss, Instance: "c1", Value: tc.answered})
+		b.does("", plan.Action{Kind: plan.ClearAcceptLoss, Instance: "c1", Value: tc.answered})
 		if _, err := b.reconcile(); (err != nil) && !tc.stays {
 			t.Error(err)
 		}

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 
-	"cnmsql.co/operator/controllers/internal/reconcile/memo"
+	"cnmsql.co/operator/controllers/runtime/memo"
 	"cnmsql.co/operator/controllers/topology/facts"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )

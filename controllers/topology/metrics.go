@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // The metrics of this package, by Cluster. docs/reference/metrics.md lists them.
@@ -66,7 +66,7 @@ var unplanned = []api.TransitionCause{api.CauseFailed, api.CauseUnreachable}
 
 // measure updates the metrics from a decision. committed is true if the status was written, so that a promotion is
 // counted once.
-func measure(c *api.Cluster, d core.Decision, committed bool) {
+func measure(c *api.Cluster, d plan.Decision, committed bool) {
 	labels := prometheus.Labels{"namespace": c.Namespace, "cluster": c.Name}
 	ready := 0.0
 	if meta.IsStatusConditionTrue(d.Status.Conditions, api.ConditionReady) {

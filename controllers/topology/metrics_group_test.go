@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 func TestMetricsShowTheGroup(t *testing.T) {
@@ -31,13 +31,13 @@ func TestMetricsShowTheGroup(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", when, diff)
 		}
 	}
-	measure(c, core.Decision{}, true)
+	measure(c, plan.Decision{}, true)
 	expect("without a group", 0, map[string]float64{})
 
 	g := &api.GroupReplicationStatus{Bootstrapped: true, HasQuorum: true, Members: []api.GroupMember{
 		{State: api.MemberOnline}, {State: api.MemberOnline}, {State: api.MemberRecovering},
 	}}
-	d := core.Decision{Status: api.ClusterStatus{GroupReplication: g}}
+	d := plan.Decision{Status: api.ClusterStatus{GroupReplication: g}}
 	measure(c, d, true)
 	expect("with quorum", 8, map[string]float64{"has_quorum": 1, "bootstrapped": 1, "view_size": 3, "members ONLINE": 2, "members RECOVERING": 1})
 

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/internal/ruletest"
+	"cnmsql.co/operator/controllers/topology/ruletest"
 )
 
 func TestMetricsShowWhetherTheSourceIsFollowed(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // shown returns a Cluster's samples. A key is the metric's name and the value of its extra label, if any. A histogram's
@@ -47,8 +47,8 @@ func TestMetricsShowWhatWasDecided(t *testing.T) {
 	c.Name = "measured"
 	c.Status.SemiSync = &api.SemiSyncStatus{Lapse: &api.SemiSyncLapse{}}
 	c.Status.Certificates = &api.CertificatesStatus{Expirations: map[string]string{"a": "2026-03-01T00:00:00Z", "b": "2026-02-01T00:00:00Z"}}
-	d := core.Decision{
-		Promoted: &core.Promotion{Cause: api.CauseFailed, Took: 2 * time.Second}, Brake: 90 * time.Second,
+	d := plan.Decision{
+		Promoted: &plan.Promotion{Cause: api.CauseFailed, Took: 2 * time.Second}, Brake: 90 * time.Second,
 		Status: api.ClusterStatus{
 			Divergence: []api.Divergence{{Instance: "measured-2", Count: 7}}, ReadyInstances: 2, CurrentPrimaryGeneration: 4,
 			LastFailoverTimestamp: &metav1.Time{Time: time.Unix(1_700_000_000, 0)},
@@ -73,13 +73,13 @@ func TestMetricsShowWhatWasDecided(t *testing.T) {
 			t.Errorf("%s is %v, want %v", sample, got[sample], want)
 		}
 	}
-	asleep := core.Decision{}
+	asleep := plan.Decision{}
 	meta.SetStatusCondition(&asleep.Status.Conditions, metav1.Condition{Type: api.ConditionHibernated, Status: metav1.ConditionTrue, Reason: api.ReasonHibernated})
 	if measure(c, asleep, true); shown(t, "measured")["cnmsql_cluster_instances"] != 0 {
 		t.Error("a hibernated Cluster has desired instances")
 	}
 	c.Status.Certificates = nil
-	measure(c, core.Decision{}, true)
+	measure(c, plan.Decision{}, true)
 	for sample, value := range shown(t, "measured") {
 		name, _, _ := strings.Cut(sample, " ")
 		switch name {

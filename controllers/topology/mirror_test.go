@@ -11,16 +11,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/event"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/testing/apitest"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/controllers/topology/internal/execute"
+	"cnmsql.co/operator/controllers/testing/apitest"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/execute"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // groupDecision is the decision about a Cluster whose two instances report this view, or none if primary is empty.
-func groupDecision(t *testing.T, read *api.Cluster, view protocol.ViewID, primary string) core.Decision {
+func groupDecision(t *testing.T, read *api.Cluster, view protocol.ViewID, primary string) plan.Decision {
 	t.Helper()
 	s := snapshot.Snapshot{Now: start, NewAttempt: "attempt", Cluster: read.DeepCopy(), Fresh: true}
 	s.Cluster.Default()
@@ -42,9 +43,9 @@ func groupDecision(t *testing.T, read *api.Cluster, view protocol.ViewID, primar
 			},
 		})
 	}
-	d := core.Decide(s)
+	d := decide.Run(s)
 	// The API server has no Pods.
-	d.First, d.Actions = nil, slices.DeleteFunc(d.Actions, func(a core.Action) bool { return a.Kind != core.ClearGroupRecover })
+	d.First, d.Actions = nil, slices.DeleteFunc(d.Actions, func(a plan.Action) bool { return a.Kind != plan.ClearGroupRecover })
 	return d
 }
 

@@ -16,9 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // mortal is an operator that crashes at one of its writes. That write and all later ones of the pass are lost.
@@ -114,7 +114,7 @@ func ofTwo(t *testing.T) *bench {
 	one, two := aPod("c1-1"), aPod("c1-2")
 	one.Labels[api.LabelRole], two.Labels[api.LabelRole] = api.RolePrimary, api.RoleReplica
 	b := newBench(t, c, one, two, aClaim("c1-1", "claim-1"), aClaim("c1-2", "claim-2"), aLease("c1-1/pod-c1-1"))
-	b.say = core.Decide
+	b.say = decide.Run
 	b.instances.reports = map[string]*protocol.Report{}
 	b.serve("c1-1", 1)
 	b.instances.answers = b.instances.reports

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 func TestASuccessorKeepsItsPredecessorsZone(t *testing.T) {
@@ -36,7 +36,7 @@ func TestASuccessorKeepsItsPredecessorsZone(t *testing.T) {
 		}
 		b := newBench(t, all...)
 		b.r.Nodes = b.Live
-		if err := b.r.do(t.Context(), c, core.Action{Kind: core.CreatePod, Instance: "c1-9", Replaces: "c1-1"}); err != nil {
+		if err := b.r.do(t.Context(), c, plan.Action{Kind: plan.CreatePod, Instance: "c1-9", Replaces: "c1-1"}); err != nil {
 			t.Fatal(err)
 		}
 		var rules []string

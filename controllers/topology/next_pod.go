@@ -9,10 +9,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"cnmsql.co/operator/controllers/internal/reconcile/preflight"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/runtime/preflight"
 	"cnmsql.co/operator/controllers/topology/facts"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // nextPodHolds is how long the result of a check is reused. A request may wait for minutes, with frequent passes.
@@ -139,9 +139,9 @@ func (r *Reconciler) checkReplacement(ctx context.Context, f *facts.Facts, name 
 
 // refusalText adds the remedy to an answer of the API server.
 func refusalText(r *preflight.Refusal, now time.Time) string {
-	a := core.Action{Kind: core.CreateVolumes}
+	a := plan.Action{Kind: plan.CreateVolumes}
 	if _, pod := r.Object.(*corev1.Pod); pod {
-		a.Kind = core.CreatePod
+		a.Kind = plan.CreatePod
 	}
 	if f, ok := refused(a, r.Denied, now); ok {
 		return f.text

@@ -15,11 +15,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/observer"
+	"cnmsql.co/operator/controllers/runtime/observer"
+	"cnmsql.co/operator/controllers/topology/execute"
 	"cnmsql.co/operator/controllers/topology/facts"
-	"cnmsql.co/operator/controllers/topology/internal/execute"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // answers are the reports from querying all instances, after a live read of the Lease.

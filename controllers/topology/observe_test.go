@@ -18,9 +18,9 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 func claims(c *api.Cluster, instance string) []client.Object {
@@ -251,7 +251,7 @@ func TestPendingPodIsRecheckedAtItsDeadline(t *testing.T) {
 	pending.CreationTimestamp, pending.Status = metav1.NewTime(start), corev1.PodStatus{Phase: corev1.PodPending}
 	b := newBench(t, aCluster(), aLease(""), pending)
 	b.clock = start.Add(time.Minute - 3*time.Second)
-	b.say = core.Decide
+	b.say = decide.Run
 	if result := b.must(); result.RequeueAfter != 3*time.Second {
 		t.Errorf("requeued after %s", result.RequeueAfter)
 	}

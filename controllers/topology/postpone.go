@@ -4,9 +4,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/controllers/topology/internal/plan"
-	"cnmsql.co/operator/controllers/topology/internal/transition"
+	"cnmsql.co/operator/controllers/topology/plan"
+	"cnmsql.co/operator/controllers/topology/transition"
 )
 
 // postponedPromotion is a promotion as it was first seen, so that the wait does not count as failover time.
@@ -17,7 +16,7 @@ type postponedPromotion struct {
 
 // postpone ends a pass before its commit if that would only delay the failovers of other Clusters. This is as safe as
 // a commit that meets a conflict. Every change still causes a pass, so a new fault is handled at once.
-func (r *Reconciler) postpone(read *api.Cluster, d *core.Decision) transition.Urgency {
+func (r *Reconciler) postpone(read *api.Cluster, d *plan.Decision) transition.Urgency {
 	u := transition.UrgencyOf(read, d)
 	if !read.UsesLease() {
 		return u // a group elects by itself, and its members act on the status

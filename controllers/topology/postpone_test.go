@@ -13,10 +13,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/queue"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/controllers/topology/internal/plan"
-	"cnmsql.co/operator/controllers/topology/internal/primary"
+	"cnmsql.co/operator/controllers/runtime/queue"
+	"cnmsql.co/operator/controllers/topology/plan"
+	"cnmsql.co/operator/controllers/topology/transition"
 )
 
 // inSurge returns a reconciler that has started many failovers, and its queue.
@@ -27,7 +26,7 @@ func inSurge(t *testing.T) (*Reconciler, workqueue.TypedInterface[reconcile.Requ
 	t.Cleanup(pending.ShutDown)
 	NewWithT(t).Expect(r.failovers.Start(t.Context(), pending)).To(Succeed())
 	for n := range queue.Threshold {
-		c, d := aCluster(), &core.Decision{}
+		c, d := aCluster(), &plan.Decision{}
 		c.Name, d.Status.PrimaryTransition = strconv.Itoa(n), &api.PrimaryTransition{Kind: api.TransitionFailover, Generation: 1}
 		r.postpone(c, d)
 	}
@@ -35,10 +34,10 @@ func inSurge(t *testing.T) (*Reconciler, workqueue.TypedInterface[reconcile.Requ
 }
 
 // finishedFailover returns a Cluster whose target has recorded its promotion, and the decision that completes it.
-func finishedFailover(took time.Duration) (*api.Cluster, *core.Decision) {
+func finishedFailover(took time.Duration) (*api.Cluster, *plan.Decision) {
 	c := aCluster()
 	c.Status.CurrentPrimary, c.Status.CurrentPrimaryGeneration = "c1-2", 2
-	d := &core.Decision{Code: primary.CodeHealthy, Status: c.Status, Promoted: &plan.Promotion{Took: took}, Actions: []core.Action{{Kind: core.RecordFailover}}}
+	d := &plan.Decision{Code: transition.CodeHealthy, Status: c.Status, Promoted: &plan.Promotion{Took: took}, Actions: []plan.Action{{Kind: plan.RecordFailover}}}
 	c.Status.PrimaryTransition = &api.PrimaryTransition{Kind: api.TransitionFailover, Attempt: "a", To: "c1-2", Generation: 2}
 	return c, d
 }
@@ -73,7 +72,7 @@ func TestASurgePostponesTheProgressOfAPromotionButNoElection(t *testing.T) {
 			{"c1-3", api.ReasonFailingOver, false},
 			{"c1-2", api.ReasonWitnessesAwaited, false},
 		} {
-			c, d := aCluster(), &core.Decision{}
+			c, d := aCluster(), &plan.Decision{}
 			c.Status.PrimaryTransition = &api.PrimaryTransition{Kind: api.TransitionFailover, To: "c1-2", Generation: 1}
 			d.Status.PrimaryTransition = &api.PrimaryTransition{Kind: api.TransitionFailover, To: tc.to, Generation: 1}
 			d.Status.Conditions = []metav1.Condition{{Type: api.ConditionReady, Reason: tc.reason}}
@@ -87,12 +86,12 @@ func TestASurgePostponesTheProgressOfAPromotionButNoElection(t *testing.T) {
 func TestASurgePostponesNothingThatAClusterNeeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, _ := inSurge(t)
-		for name, change := range map[string]func(*core.Decision){
-			"a periodic record":  func(d *core.Decision) { d.Promoted = nil },
-			"another failure":    func(d *core.Decision) { d.Code = "PrimaryFailed" },
-			"another transition": func(d *core.Decision) { d.Status.PrimaryTransition = &api.PrimaryTransition{Generation: 3} },
-			"a diverged replica": func(d *core.Decision) { d.Status.DivergedInstances = []string{"c1-3"} },
-			"a new Pod":          func(d *core.Decision) { d.Actions = []core.Action{{Kind: core.CreatePod}} },
+		for name, change := range map[string]func(*plan.Decision){
+			"a periodic record":  func(d *plan.Decision) { d.Promoted = nil },
+			"another failure":    func(d *plan.Decision) { d.Code = "PrimaryFailed" },
+			"another transition": func(d *plan.Decision) { d.Status.PrimaryTransition = &api.PrimaryTransition{Generation: 3} },
+			"a diverged replica": func(d *plan.Decision) { d.Status.DivergedInstances = []string{"c1-3"} },
+			"a new Pod":          func(d *plan.Decision) { d.Actions = []plan.Action{{Kind: plan.CreatePod}} },
 		} {
 			c, d := finishedFailover(0)
 			change(d)

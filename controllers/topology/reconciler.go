@@ -14,17 +14,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/memo"
-	"cnmsql.co/operator/controllers/internal/reconcile/observer"
-	"cnmsql.co/operator/controllers/internal/reconcile/queue"
-	"cnmsql.co/operator/controllers/internal/reconcile/status"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/controllers/topology/internal/execute"
-	"cnmsql.co/operator/controllers/topology/internal/transition"
+	"cnmsql.co/operator/controllers/runtime/memo"
+	"cnmsql.co/operator/controllers/runtime/observer"
+	"cnmsql.co/operator/controllers/runtime/queue"
+	"cnmsql.co/operator/controllers/runtime/status"
+	"cnmsql.co/operator/controllers/topology/execute"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/controllers/topology/transition"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pki"
 )
 
 // Manager is the field manager of everything that this package writes.
@@ -50,8 +50,8 @@ type Reconciler struct {
 	Instances Instances
 	Events    events.EventRecorder
 	Objects   objects.Options
-	// Decide is core.Decide.
-	Decide func(snapshot.Snapshot) core.Decision
+	// Decide is decide.Run.
+	Decide func(snapshot.Snapshot) plan.Decision
 	// Now is a clock with a monotonic reading. NewAttempt returns a unique ID.
 	Now        func() time.Time
 	NewAttempt func() string
@@ -110,10 +110,10 @@ func (r *Reconciler) read(ctx context.Context, cluster types.NamespacedName) (*a
 }
 
 // decide observes and decides. If the rules need fresh reports, it queries every instance and does both again.
-func (r *Reconciler) decide(ctx context.Context, read *api.Cluster) (core.Decision, error) {
+func (r *Reconciler) decide(ctx context.Context, read *api.Cluster) (plan.Decision, error) {
 	seen, err := r.observe(ctx, read, nil)
 	if err != nil {
-		return core.Decision{}, err
+		return plan.Decision{}, err
 	}
 	d := r.Decide(seen)
 	if !d.Refresh {
@@ -121,26 +121,26 @@ func (r *Reconciler) decide(ctx context.Context, read *api.Cluster) (core.Decisi
 	}
 	answers, err := r.refresh(ctx, read)
 	if err != nil {
-		return core.Decision{}, err
+		return plan.Decision{}, err
 	}
 	if seen, err = r.observe(ctx, read, answers); err != nil {
-		return core.Decision{}, err
+		return plan.Decision{}, err
 	}
 	if d = r.Decide(seen); d.Refresh {
-		return core.Decision{}, fmt.Errorf("the Lease changed while the instances were queried, or the queries took too long: %w", execute.ErrStale)
+		return plan.Decision{}, fmt.Errorf("the Lease changed while the instances were queried, or the queries took too long: %w", execute.ErrStale)
 	}
 	return d, nil
 }
 
 // result schedules the next pass. A refusal is not returned as an error. The status shows it, and the request is
 // retried at growing intervals that delay nothing else.
-func (r *Reconciler) result(ctx context.Context, read *api.Cluster, d core.Decision, err error) (ctrl.Result, error) {
+func (r *Reconciler) result(ctx context.Context, read *api.Cluster, d plan.Decision, err error) (ctrl.Result, error) {
 	switch {
 	case err == nil:
 		return ctrl.Result{RequeueAfter: sooner(d.Recheck, r.refusals.again(client.ObjectKeyFromObject(read), r.Now()))}, nil
 	case execute.Stale(err):
 		ctrl.LoggerFrom(ctx).V(1).Info("retrying", "why", err.Error())
-		return ctrl.Result{RequeueAfter: core.Soon}, nil
+		return ctrl.Result{RequeueAfter: plan.Soon}, nil
 	}
 	return ctrl.Result{}, err
 }
@@ -153,7 +153,7 @@ func sooner(a, b time.Duration) time.Duration {
 	return a
 }
 
-func (r *Reconciler) emit(c *api.Cluster, list []core.Event) {
+func (r *Reconciler) emit(c *api.Cluster, list []plan.Event) {
 	for _, e := range list {
 		kind := corev1.EventTypeNormal
 		if e.Warning {

@@ -21,14 +21,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/observer"
-	"cnmsql.co/operator/controllers/internal/testing/fakeapi"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/runtime/observer"
+	"cnmsql.co/operator/controllers/testing/fakeapi"
+	"cnmsql.co/operator/controllers/topology/decide"
 	"cnmsql.co/operator/controllers/topology/facts"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pki"
 )
 
 var (
@@ -75,7 +77,7 @@ type bench struct {
 	clock     time.Time
 	// seen lists the snapshots that were decided on. say returns the decision.
 	seen []snapshot.Snapshot
-	say  func(snapshot.Snapshot) core.Decision
+	say  func(snapshot.Snapshot) plan.Decision
 }
 
 func aCluster() *api.Cluster {
@@ -98,7 +100,7 @@ func aPod(name string) *corev1.Pod {
 	pod.Status.Phase = corev1.PodRunning
 	pod.Status.PodIP = "10.0.0.1"
 	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
-	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: objects.ContainerMySQL, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: podlayout.ContainerMySQL, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}
 	return pod
 }
 
@@ -110,10 +112,10 @@ func newBench(t *testing.T, existing ...client.Object) *bench {
 		existing = append(existing, aSecret(name))
 	}
 	b := &bench{Server: fakeapi.New(t, existing...), t: t, instances: &instances{}, events: events.NewFakeRecorder(50), clock: start}
-	b.say = func(s snapshot.Snapshot) core.Decision { return core.Decision{Status: s.Cluster.Status} }
+	b.say = func(s snapshot.Snapshot) plan.Decision { return plan.Decision{Status: s.Cluster.Status} }
 	b.r = &Reconciler{
 		Client: b.Server, Live: b.Live, Secrets: b.Live, Instances: b.instances, Events: b.events,
-		Decide:     func(s snapshot.Snapshot) core.Decision { b.seen = append(b.seen, s); return b.say(s) },
+		Decide:     func(s snapshot.Snapshot) plan.Decision { b.seen = append(b.seen, s); return b.say(s) },
 		Now:        func() time.Time { return b.clock },
 		NewAttempt: func() string { return "attempt" },
 	}
@@ -121,9 +123,9 @@ func newBench(t *testing.T, existing ...client.Object) *bench {
 }
 
 // does scripts a decision: the current status with a new phase reason (unchanged if empty), and these actions.
-func (b *bench) does(reason string, actions ...core.Action) {
-	b.say = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decision{Rule: "scripted", Actions: actions, Recheck: 7 * time.Second, Events: []core.Event{{Reason: "Told", Message: "it"}}}
+func (b *bench) does(reason string, actions ...plan.Action) {
+	b.say = func(s snapshot.Snapshot) plan.Decision {
+		d := plan.Decision{Rule: "scripted", Actions: actions, Recheck: 7 * time.Second, Events: []plan.Event{{Reason: "Told", Message: "it"}}}
 		s.Cluster.Status.DeepCopyInto(&d.Status)
 		if reason != "" {
 			d.Status.PhaseReason = reason
@@ -177,7 +179,7 @@ func (b *bench) wrote(want ...string) {
 
 func TestRulesCreateClusterAndThenIdle(t *testing.T) {
 	b := newBench(t, aCluster(), aLease(""))
-	b.say = core.Decide
+	b.say = decide.Run
 	b.must()
 	b.wrote("patch status *v1alpha1.Cluster c1", "create *v1.PersistentVolumeClaim c1-1")
 	b.must()
@@ -194,7 +196,7 @@ func TestRulesCreateClusterAndThenIdle(t *testing.T) {
 
 func TestStatusIsCommittedBeforeAnythingIsDone(t *testing.T) {
 	b := newBench(t, aCluster())
-	b.does("new", core.Action{Kind: core.CreateVolumes, Instance: "c1-1"}, core.Action{Kind: core.CreatePod, Instance: "c1-1"})
+	b.does("new", plan.Action{Kind: plan.CreateVolumes, Instance: "c1-1"}, plan.Action{Kind: plan.CreatePod, Instance: "c1-1"})
 	if result := b.must(); result.RequeueAfter != 7*time.Second {
 		t.Errorf("result %+v", result)
 	}
@@ -206,14 +208,14 @@ func TestStatusIsCommittedBeforeAnythingIsDone(t *testing.T) {
 
 func TestConflictMeansThatNothingIsDone(t *testing.T) {
 	b := newBench(t, aCluster())
-	b.does("new", core.Action{Kind: core.CreatePod, Instance: "c1-1"})
+	b.does("new", plan.Action{Kind: plan.CreatePod, Instance: "c1-1"})
 	decide := b.say
-	b.say = func(s snapshot.Snapshot) core.Decision {
+	b.say = func(s snapshot.Snapshot) plan.Decision {
 		b.touchCluster()
 		return decide(s)
 	}
 	result := b.must()
-	if result.RequeueAfter != core.Soon {
+	if result.RequeueAfter != plan.Soon {
 		t.Errorf("result %+v", result)
 	}
 	b.wrote("patch status *v1alpha1.Cluster c1")
@@ -238,10 +240,10 @@ func (b *bench) touchCluster() {
 
 func TestOutdatedClusterCausesNoAction(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
-	b.does("", core.Action{Kind: core.DeletePod, Instance: "c1-1", PodUID: "pod-c1-1"})
+	b.does("", plan.Action{Kind: plan.DeletePod, Instance: "c1-1", PodUID: "pod-c1-1"})
 	decide := b.say
-	b.say = func(s snapshot.Snapshot) core.Decision { b.touchCluster(); return decide(s) }
-	if result := b.must(); result.RequeueAfter != core.Soon {
+	b.say = func(s snapshot.Snapshot) plan.Decision { b.touchCluster(); return decide(s) }
+	if result := b.must(); result.RequeueAfter != plan.Soon {
 		t.Errorf("result %+v", result)
 	}
 	b.wrote()
@@ -283,8 +285,8 @@ func TestDecisionSeesOwnWriteDespiteLaggingCache(t *testing.T) {
 func TestActionsOfOneInstanceStopAtFirstFailure(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
 	b.Fail("c1-1", errors.New("the network is down"))
-	label := core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RoleReplica, Routable: true}
-	b.does("new", label, core.Action{Kind: core.DeletePod, Instance: "c1-1", PodUID: "pod-c1-1"})
+	label := plan.Action{Kind: plan.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RoleReplica, Routable: true}
+	b.does("new", label, plan.Action{Kind: plan.DeletePod, Instance: "c1-1", PodUID: "pod-c1-1"})
 	_, err := b.reconcile()
 	if err == nil || !strings.Contains(err.Error(), "label Pod c1-1") {
 		t.Errorf("error %v", err)
@@ -308,9 +310,9 @@ func TestFailureOfOneInstanceDoesNotBlockOthers(t *testing.T) {
 			b := newBench(t, aCluster(), aPod("c1-1"))
 			b.Fail("c1-2", failure)
 			b.does("",
-				core.Action{Kind: core.CreateVolumes, Instance: "c1-2"},
-				core.Action{Kind: core.CreatePod, Instance: "c1-2", Done: &core.Event{Reason: "Done", Message: "c1-2"}},
-				core.Action{Kind: core.CreatePod, Instance: "c1-3", Done: &core.Event{Reason: "Done", Message: "c1-3"}})
+				plan.Action{Kind: plan.CreateVolumes, Instance: "c1-2"},
+				plan.Action{Kind: plan.CreatePod, Instance: "c1-2", Done: &plan.Event{Reason: "Done", Message: "c1-2"}},
+				plan.Action{Kind: plan.CreatePod, Instance: "c1-3", Done: &plan.Event{Reason: "Done", Message: "c1-3"}})
 			if _, err := b.reconcile(); name == "failed" && (err == nil || !strings.Contains(err.Error(), "create volumes c1-2: the network is down")) {
 				t.Errorf("error %v", err)
 			}
@@ -323,9 +325,9 @@ func TestFailureOfOneInstanceDoesNotBlockOthers(t *testing.T) {
 }
 
 func TestPrimaryLabelWaitsAfterFailedLabelChange(t *testing.T) {
-	take := core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1"}
-	give := core.Action{Kind: core.LabelPod, Instance: "c1-2", PodUID: "pod-c1-2", Role: api.RolePrimary, Routable: true}
-	create := core.Action{Kind: core.CreatePod, Instance: "c1-3"}
+	take := plan.Action{Kind: plan.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1"}
+	give := plan.Action{Kind: plan.LabelPod, Instance: "c1-2", PodUID: "pod-c1-2", Role: api.RolePrimary, Routable: true}
+	create := plan.Action{Kind: plan.CreatePod, Instance: "c1-3"}
 	for name, failure := range map[string]error{"refused": forbidden("a policy"), "failed": errors.New("the network is down")} {
 		for _, first := range []bool{false, true} {
 			// No Pod has the primary label, so only the order of the actions protects.
@@ -334,9 +336,9 @@ func TestPrimaryLabelWaitsAfterFailedLabelChange(t *testing.T) {
 			b.does("", take, give, create)
 			if first {
 				decide := b.say
-				b.say = func(s snapshot.Snapshot) core.Decision {
+				b.say = func(s snapshot.Snapshot) plan.Decision {
 					d := decide(s)
-					d.First, d.Actions = []core.Action{take}, []core.Action{give, create}
+					d.First, d.Actions = []plan.Action{take}, []plan.Action{give, create}
 					return d
 				}
 			}
@@ -349,16 +351,16 @@ func TestPrimaryLabelWaitsAfterFailedLabelChange(t *testing.T) {
 }
 
 func TestActionsSkipPodWithAnotherUID(t *testing.T) {
-	for _, kind := range []core.ActionKind{core.DeletePod, core.LabelPod} {
+	for _, kind := range []plan.ActionKind{plan.DeletePod, plan.LabelPod} {
 		b := newBench(t, aCluster(), aPod("c1-1"))
-		b.does("", core.Action{Kind: kind, Instance: "c1-1", PodUID: "pod-before", Role: api.RolePrimary})
-		if result := b.must(); result.RequeueAfter != core.Soon {
+		b.does("", plan.Action{Kind: kind, Instance: "c1-1", PodUID: "pod-before", Role: api.RolePrimary})
+		if result := b.must(); result.RequeueAfter != plan.Soon {
 			t.Errorf("%s: result %+v", kind, result)
 		}
 		if pod := b.pod("c1-1"); pod.DeletionTimestamp != nil || pod.Labels[api.LabelRole] != "" {
 			t.Errorf("%s: the other Pod was touched: %+v", kind, pod.ObjectMeta)
 		}
-		b.does("", core.Action{Kind: kind, Instance: "c1-9", PodUID: "pod-before", Role: api.RoleReplica})
+		b.does("", plan.Action{Kind: kind, Instance: "c1-9", PodUID: "pod-before", Role: api.RoleReplica})
 		if _, err := b.reconcile(); err != nil {
 			t.Errorf("%s of a Pod that is gone: %v", kind, err)
 		}
@@ -376,14 +378,14 @@ func TestLeaseIsReleasedOnlyForTheNamedManager(t *testing.T) {
 		}
 		return facts.LeaseOf(l).Holder
 	}
-	for _, a := range []core.Action{{PodUID: "pod-c1-1", Boot: "boot-1"}, {PodUID: "another", Boot: "boot-2"}, {PodUID: "pod-c1-1"}} {
-		a.Kind, a.Instance = core.FreeLease, "c1-1"
+	for _, a := range []plan.Action{{PodUID: "pod-c1-1", Boot: "boot-1"}, {PodUID: "another", Boot: "boot-2"}, {PodUID: "pod-c1-1"}} {
+		a.Kind, a.Instance = plan.FreeLease, "c1-1"
 		b.does("", a)
 		if b.must(); holder() != "c1-1/pod-c1-1" {
 			t.Errorf("%+v freed the lease of boot-2", a)
 		}
 	}
-	b.does("", core.Action{Kind: core.FreeLease, Instance: "c1-1", PodUID: "pod-c1-1", Boot: "boot-2"})
+	b.does("", plan.Action{Kind: plan.FreeLease, Instance: "c1-1", PodUID: "pod-c1-1", Boot: "boot-2"})
 	if b.must(); holder() != "" {
 		t.Errorf("still held by %q", holder())
 	}
@@ -391,12 +393,12 @@ func TestLeaseIsReleasedOnlyForTheNamedManager(t *testing.T) {
 
 func TestLabelsAreSetAndRemoved(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
-	b.does("", core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true})
+	b.does("", plan.Action{Kind: plan.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true})
 	b.must()
 	if got := b.pod("c1-1").Labels; got[api.LabelRole] != api.RolePrimary || got[api.LabelRoutable] != "true" || got[api.LabelCluster] != "c1" {
 		t.Errorf("labels %v", got)
 	}
-	b.does("", core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1"})
+	b.does("", plan.Action{Kind: plan.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1"})
 	b.must()
 	if got := b.pod("c1-1").Labels; got[api.LabelRoutable] != "false" {
 		t.Errorf("labels %v", got)
@@ -410,14 +412,14 @@ func TestLateLabelPatchIsRejected(t *testing.T) {
 		pod := aPod("c1-1")
 		pod.Annotations = before
 		b := newBench(t, aCluster(), pod, aPod("c1-2"))
-		give := core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true, Generation: 1, Seen: objects.RoleGeneration(pod)}
+		give := plan.Action{Kind: plan.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true, Generation: 1, Seen: objects.RoleGeneration(pod)}
 		late, err := labels(b.pod("c1-1"), give)
 		if err != nil {
 			t.Fatal(err)
 		}
 		// Meanwhile c1-2 has become the primary.
-		bar := core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RoleReplica, Routable: true, Generation: 2, Seen: give.Seen}
-		b.does("", bar, core.Action{Kind: core.LabelPod, Instance: "c1-2", PodUID: "pod-c1-2", Role: api.RolePrimary, Routable: true, Generation: 2})
+		bar := plan.Action{Kind: plan.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RoleReplica, Routable: true, Generation: 2, Seen: give.Seen}
+		b.does("", bar, plan.Action{Kind: plan.LabelPod, Instance: "c1-2", PodUID: "pod-c1-2", Role: api.RolePrimary, Routable: true, Generation: 2})
 		b.must()
 		if err := b.r.Client.Patch(t.Context(), b.pod("c1-1"), late); err == nil {
 			t.Errorf("a late patch%s was carried out", name)
@@ -436,18 +438,18 @@ func TestPrimaryLabelPrecedesStatusWrite(t *testing.T) {
 	b := newBench(t, aCluster(), aPod("c1-1"))
 	b.does("new")
 	decide := b.say
-	b.say = func(s snapshot.Snapshot) core.Decision {
+	b.say = func(s snapshot.Snapshot) plan.Decision {
 		d := decide(s)
-		d.First = []core.Action{{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true}}
+		d.First = []plan.Action{{Kind: plan.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true}}
 		return d
 	}
 	b.must()
 	b.wrote("patch *v1.Pod c1-1", "patch status *v1alpha1.Cluster c1")
 	// A failure to add the label does not prevent the status write.
-	b.say = func(s snapshot.Snapshot) core.Decision {
+	b.say = func(s snapshot.Snapshot) plan.Decision {
 		d := decide(s)
 		d.Status.PhaseReason = "newer"
-		d.First = []core.Action{{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true}}
+		d.First = []plan.Action{{Kind: plan.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true}}
 		return d
 	}
 	b.takeEvents()
@@ -462,11 +464,11 @@ func TestPrimaryLabelPrecedesStatusWrite(t *testing.T) {
 	b.Fail("c1-1", nil)
 	// An outdated copy of the Cluster does not add the label.
 	scripted := b.say
-	b.say = func(s snapshot.Snapshot) core.Decision { b.touchCluster(); return scripted(s) }
+	b.say = func(s snapshot.Snapshot) plan.Decision { b.touchCluster(); return scripted(s) }
 	b.must()
 	b.wrote()
 	// Another reconciler's concurrent status write does not block the label, but the status must be decided again.
-	b.say = func(s snapshot.Snapshot) core.Decision {
+	b.say = func(s snapshot.Snapshot) plan.Decision {
 		live := &api.Cluster{}
 		if err := b.Live.Get(b.t.Context(), shop, live); err != nil {
 			b.t.Fatal(err)
@@ -480,7 +482,7 @@ func TestPrimaryLabelPrecedesStatusWrite(t *testing.T) {
 		d.Status.PhaseReason = "newest"
 		return d
 	}
-	if result := b.must(); result.RequeueAfter != core.Soon {
+	if result := b.must(); result.RequeueAfter != plan.Soon {
 		t.Errorf("result %+v", result)
 	}
 	b.wrote("patch *v1.Pod c1-1", "patch status *v1alpha1.Cluster c1")
@@ -490,8 +492,8 @@ func TestPrimaryLabelWaitsWhileAnotherPodHasIt(t *testing.T) {
 	other := aPod("c1-2")
 	other.Labels[api.LabelRole] = api.RolePrimary
 	b := newBench(t, aCluster(), aPod("c1-1"), other)
-	b.does("", core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true})
-	if result := b.must(); result.RequeueAfter != core.Soon {
+	b.does("", plan.Action{Kind: plan.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true})
+	if result := b.must(); result.RequeueAfter != plan.Soon {
 		t.Errorf("result %+v", result)
 	}
 	b.wrote()
@@ -501,13 +503,13 @@ func TestPrimaryLabelWaitsForPodsOfEarlierGeneration(t *testing.T) {
 	foreign := aPod("c1-9") // a foreign Pod with the Cluster's label
 	foreign.OwnerReferences, foreign.Annotations = nil, nil
 	b := newBench(t, aCluster(), aPod("c1-1"), aPod("c1-2"), foreign)
-	b.does("", core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true, Generation: 2})
-	if result := b.must(); result.RequeueAfter != core.Soon {
+	b.does("", plan.Action{Kind: plan.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true, Generation: 2})
+	if result := b.must(); result.RequeueAfter != plan.Soon {
 		t.Errorf("result %+v", result)
 	}
 	b.wrote()
-	b.does("", core.Action{Kind: core.LabelPod, Instance: "c1-2", PodUID: "pod-c1-2", Generation: 2},
-		core.Action{Kind: core.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true, Generation: 2})
+	b.does("", plan.Action{Kind: plan.LabelPod, Instance: "c1-2", PodUID: "pod-c1-2", Generation: 2},
+		plan.Action{Kind: plan.LabelPod, Instance: "c1-1", PodUID: "pod-c1-1", Role: api.RolePrimary, Routable: true, Generation: 2})
 	b.must()
 	b.wrote("patch *v1.Pod c1-2", "patch *v1.Pod c1-1")
 }
@@ -515,10 +517,10 @@ func TestPrimaryLabelWaitsForPodsOfEarlierGeneration(t *testing.T) {
 func TestExistingObjectIsAcceptedOnlyIfOwned(t *testing.T) {
 	foreign := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-2"}}
 	b := newBench(t, aCluster(), aPod("c1-1"), foreign)
-	b.does("", core.Action{Kind: core.CreatePod, Instance: "c1-1"})
+	b.does("", plan.Action{Kind: plan.CreatePod, Instance: "c1-1"})
 	b.must()
 	b.wrote("create *v1.Pod c1-1")
-	b.does("", core.Action{Kind: core.CreateVolumes, Instance: "c1-2"})
+	b.does("", plan.Action{Kind: plan.CreateVolumes, Instance: "c1-2"})
 	b.must()
 	b.clock = b.clock.Add(refusalShown)
 	b.must()
@@ -535,7 +537,7 @@ func TestExistingObjectIsAcceptedOnlyIfOwned(t *testing.T) {
 
 func TestFailedReadEndsThePass(t *testing.T) {
 	b := newBench(t, aCluster())
-	b.does("new", core.Action{Kind: core.CreatePod, Instance: "c1-1"})
+	b.does("new", plan.Action{Kind: plan.CreatePod, Instance: "c1-1"})
 	b.r.Secrets = broken{}
 	if _, err := b.reconcile(); err == nil || len(b.seen) > 0 {
 		t.Errorf("error %v, decided %d times", err, len(b.seen))
@@ -570,8 +572,8 @@ func TestInstancesAreQueriedOncePerPass(t *testing.T) {
 	b := newBench(t, c, aPod("c1-1"), aPod("c1-2"), aLease("c1-1/x"))
 	b.instances.reports = map[string]*protocol.Report{"c1-1": said("c1-1"), "c1-2": said("c1-2")}
 	b.instances.answers = map[string]*protocol.Report{"c1-2": said("c1-2")}
-	b.say = func(s snapshot.Snapshot) core.Decision {
-		return core.Decision{Refresh: !s.Fresh, Status: s.Cluster.Status}
+	b.say = func(s snapshot.Snapshot) plan.Decision {
+		return plan.Decision{Refresh: !s.Fresh, Status: s.Cluster.Status}
 	}
 	b.must()
 	if b.instances.refreshed != 1 || len(b.seen) != 2 || b.seen[0].Fresh || !b.seen[1].Fresh {
@@ -581,7 +583,7 @@ func TestInstancesAreQueriedOncePerPass(t *testing.T) {
 		t.Errorf("only the unreachable instance must lose its server facts: %+v", s.Instances)
 	}
 	b.instances.onRefresh = func() { b.clock = b.clock.Add(snapshot.AnswersHold) }
-	if result := b.must(); result.RequeueAfter != core.Soon || b.last().Fresh {
+	if result := b.must(); result.RequeueAfter != plan.Soon || b.last().Fresh {
 		t.Errorf("the operator stalled: result %+v, fresh %t", result, b.last().Fresh)
 	}
 	b.instances.onRefresh = func() {
@@ -596,7 +598,7 @@ func TestInstancesAreQueriedOncePerPass(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if result := b.must(); result.RequeueAfter != core.Soon || b.last().Fresh {
+	if result := b.must(); result.RequeueAfter != plan.Soon || b.last().Fresh {
 		t.Errorf("the lease was taken meanwhile: result %+v, fresh %t", result, b.last().Fresh)
 	}
 }

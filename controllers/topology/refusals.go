@@ -11,12 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/apply"
-	"cnmsql.co/operator/controllers/internal/reconcile/memo"
-	"cnmsql.co/operator/controllers/internal/reconcile/namespaces"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/runtime/apply"
+	"cnmsql.co/operator/controllers/runtime/memo"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // refusalShown is how long a refusal must last before the status shows it. Shorter ones resolve themselves: a new
@@ -90,11 +88,11 @@ func (r *refusals) again(cluster types.NamespacedName, now time.Time) (wait time
 func (r *refusals) forget(cluster types.NamespacedName) { r.of.Delete(cluster) }
 
 // refused converts an error to a refusal. It returns false for other errors, such as an unreachable API server.
-func refused(a core.Action, err error, now time.Time) (refusal, bool) {
+func refused(a plan.Action, err error, now time.Time) (refusal, bool) {
 	if taken, ok := errors.AsType[*apply.ForeignError](err); ok {
 		return refusal{text: taken.Error(), reason: api.ReasonForeignObject, since: now, last: now}, true
 	}
-	if namespaces.Refused(err) {
+	if scope.NamespaceRefused(err) {
 		return refusal{text: "the namespace is being deleted", reason: api.ReasonApplyFailed, since: now, last: now}, true
 	}
 	var status apierrors.APIStatus
@@ -114,23 +112,23 @@ func refused(a core.Action, err error, now time.Time) (refusal, bool) {
 }
 
 // request describes an action's request for the user.
-func request(a core.Action) string {
+func request(a plan.Action) string {
 	switch a.Kind {
 	case plan.PinServices:
 		return "route writes to " + a.Instance
-	case core.CreateVolumes:
+	case plan.CreateVolumes:
 		return "create its PVCs"
-	case core.CreatePod:
+	case plan.CreatePod:
 		return "create its Pod"
-	case core.DeletePod:
+	case plan.DeletePod:
 		return "delete its Pod"
-	case core.LabelPod:
+	case plan.LabelPod:
 		return "label its Pod"
-	case core.FreeLease:
+	case plan.FreeLease:
 		return "release its primary Lease"
-	case core.DeleteVolume, core.DeleteUnbound:
+	case plan.DeleteVolume, plan.DeleteUnbound:
 		return "delete its PVC " + a.Volume
-	case core.RecordFailover, core.ClearAcceptLoss, core.ClearGroupRecover, core.ClearForcePromotion, core.RewriteReinit:
+	case plan.RecordFailover, plan.ClearAcceptLoss, plan.ClearGroupRecover, plan.ClearForcePromotion, plan.RewriteReinit:
 		return "annotate the Cluster"
 	}
 	return string(a.Kind)
@@ -166,8 +164,8 @@ var remedies = []struct{ says, do string }{
 	{"metadata.", "correct spec.inheritedMetadata"},
 }
 
-func whatToDo(a core.Action, text string) string {
-	if a.Kind == core.CreateVolumes && strings.Contains(text, "is invalid") {
+func whatToDo(a plan.Action, text string) string {
+	if a.Kind == plan.CreateVolumes && strings.Contains(text, "is invalid") {
 		return "correct spec.storage or spec.binlogStorage"
 	}
 	for _, r := range remedies {

@@ -14,8 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -40,7 +41,7 @@ func (b *bench) ready() metav1.Condition {
 func refusing(t *testing.T, why error) *bench {
 	t.Helper()
 	b := newBench(t, aCluster(), aLease(""))
-	b.say = core.Decide
+	b.say = decide.Run
 	b.Fail("c1-1", why)
 	b.must()
 	b.takeEvents()
@@ -114,8 +115,8 @@ func TestRefusalBacksOffWithoutDelayingRules(t *testing.T) {
 	if wait != scope.LongestRetry || tries > 15 {
 		t.Errorf("%d tries in a minute, the last two %s apart", tries, wait)
 	}
-	b.say = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	b.say = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		d.Recheck = time.Second
 		return d
 	}
@@ -127,7 +128,7 @@ func TestRefusalBacksOffWithoutDelayingRules(t *testing.T) {
 func TestForeignObjectSetsConditionAndEmitsEvent(t *testing.T) {
 	foreign := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "c1-1"}}
 	b := newBench(t, aCluster(), aLease(""), foreign)
-	b.say = core.Decide
+	b.say = decide.Run
 	for range 5 {
 		b.must()
 		b.clock = b.clock.Add(refusalShown)
@@ -165,19 +166,19 @@ func TestRefusalsNameWhatToCorrect(t *testing.T) {
 		"correct spec.inheritedMetadata":                   invalid(field.NewPath("metadata", "labels")),
 		`failed calling webhook "policy.example": timeout`: apierrors.NewInternalError(errors.New(`failed calling webhook "policy.example": timeout`)),
 	} {
-		if got, ok := refused(core.Action{Kind: core.CreatePod, Instance: "c1-1"}, err, start); !ok || !strings.Contains(got.text, want) {
+		if got, ok := refused(plan.Action{Kind: plan.CreatePod, Instance: "c1-1"}, err, start); !ok || !strings.Contains(got.text, want) {
 			t.Errorf("%q does not say %q", got.text, want)
 		}
 	}
 	claim := invalid(spec.Child("resources", "requests"))
-	if got, _ := refused(core.Action{Kind: core.CreateVolumes, Instance: "c1-1"}, claim, start); !strings.Contains(got.text, "correct spec.storage") {
+	if got, _ := refused(plan.Action{Kind: plan.CreateVolumes, Instance: "c1-1"}, claim, start); !strings.Contains(got.text, "correct spec.storage") {
 		t.Errorf("%q does not name the storage", got.text)
 	}
 	for name, err := range map[string]error{
 		"too many requests": apierrors.NewTooManyRequests("later", 1), "overloaded": apierrors.NewServiceUnavailable("down"),
 		"timeout": apierrors.NewServerTimeout(schema.GroupResource{Resource: "pods"}, "create", 1), "network": errors.New("connection refused"),
 	} {
-		if _, ok := refused(core.Action{Kind: core.CreatePod}, err, start); ok {
+		if _, ok := refused(plan.Action{Kind: plan.CreatePod}, err, start); ok {
 			t.Errorf("%s counts as a refusal", name)
 		}
 	}
@@ -186,7 +187,7 @@ func TestRefusalsNameWhatToCorrect(t *testing.T) {
 func TestEventsFitIntoTheAPI(t *testing.T) {
 	const longestNote = 1024
 	b := newBench(t, aCluster())
-	b.r.emit(aCluster(), []core.Event{{Reason: "Long", Message: strings.Repeat("ä", longestNote)}})
+	b.r.emit(aCluster(), []plan.Event{{Reason: "Long", Message: strings.Repeat("ä", longestNote)}})
 	got := strings.TrimPrefix(b.takeEvents()[0], "Normal Long ")
 	if len(got) > longestNote || len(got) < longestNote-4 || !strings.HasSuffix(got, "ä…") {
 		t.Errorf("%d bytes", len(got))

@@ -14,9 +14,10 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // aClaim returns an instance's PVC, with a UID.
@@ -34,7 +35,7 @@ func replicated(t *testing.T) *bench {
 	c.Status.CurrentPrimary, c.Status.TargetPrimary, c.Status.CurrentPrimaryGeneration = "c1-1", "c1-1", 1
 	c.Status.InstanceNames, c.Status.LatestGeneratedNode = []string{"c1-1", "c1-2"}, 2
 	b := newBench(t, c, aPod("c1-1"), aPod("c1-2"), aClaim("c1-1", "claim-1"), aClaim("c1-2", "claim-2"), aLease("c1-1/pod-c1-1"))
-	b.say = core.Decide
+	b.say = decide.Run
 	said := func(name string, m *protocol.MySQL) *protocol.Report {
 		return &protocol.Report{Instance: name, PodUID: "pod-" + name, Server: protocol.Server{State: protocol.ServerRunning}, Role: protocol.Role{Generation: 1}, MySQL: m}
 	}
@@ -139,24 +140,24 @@ func TestOnlyPVCsListedInStatusAreDeleted(t *testing.T) {
 	named := remembered("claim-2")
 	for name, tc := range map[string]struct {
 		remembered []api.ReinitStatus
-		action     core.Action
+		action     plan.Action
 		first      bool
 		deleted    bool
 	}{
-		"no request":                {nil, core.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "claim-2"}, false, false},
-		"another claim":             {named, core.Action{Instance: "c1-1", Volume: "c1-1", VolumeUID: "claim-1"}, false, false},
-		"another of that name":      {named, core.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "claim-1"}, false, false},
-		"for another instance":      {named, core.Action{Instance: "c1-1", Volume: "c1-2", VolumeUID: "claim-2"}, false, false},
-		"without a UID":             {remembered(""), core.Action{Instance: "c1-2", Volume: "c1-2"}, false, false},
-		"before it is written":      {named, core.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "claim-2"}, true, false},
-		"the one that is named":     {named, core.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "claim-2"}, false, true},
-		"named, and replaced since": {remembered("before"), core.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "before"}, false, false},
+		"no request":                {nil, plan.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "claim-2"}, false, false},
+		"another claim":             {named, plan.Action{Instance: "c1-1", Volume: "c1-1", VolumeUID: "claim-1"}, false, false},
+		"another of that name":      {named, plan.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "claim-1"}, false, false},
+		"for another instance":      {named, plan.Action{Instance: "c1-1", Volume: "c1-2", VolumeUID: "claim-2"}, false, false},
+		"without a UID":             {remembered(""), plan.Action{Instance: "c1-2", Volume: "c1-2"}, false, false},
+		"before it is written":      {named, plan.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "claim-2"}, true, false},
+		"the one that is named":     {named, plan.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "claim-2"}, false, true},
+		"named, and replaced since": {remembered("before"), plan.Action{Instance: "c1-2", Volume: "c1-2", VolumeUID: "before"}, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := replicated(t)
-			tc.action.Kind = core.DeleteVolume
-			b.say = func(s snapshot.Snapshot) core.Decision {
-				d := core.Decision{Status: *s.Cluster.Status.DeepCopy(), Actions: []core.Action{tc.action}}
+			tc.action.Kind = plan.DeleteVolume
+			b.say = func(s snapshot.Snapshot) plan.Decision {
+				d := plan.Decision{Status: *s.Cluster.Status.DeepCopy(), Actions: []plan.Action{tc.action}}
 				if d.Status.Reinit = tc.remembered; tc.first {
 					d.First, d.Actions = d.Actions, nil
 				}
@@ -195,8 +196,8 @@ func TestOnlyNeverBoundPVCIsRecreated(t *testing.T) {
 			claim.Status.Phase = corev1.ClaimPending
 			tc.change(claim)
 			b := newBench(t, aCluster(), claim)
-			b.say = func(s snapshot.Snapshot) core.Decision {
-				d := core.Decision{Status: *s.Cluster.Status.DeepCopy(), Actions: []core.Action{{Kind: core.DeleteUnbound, Instance: "c1-1", Volume: "c1-1", VolumeUID: "claim-1"}}}
+			b.say = func(s snapshot.Snapshot) plan.Decision {
+				d := plan.Decision{Status: *s.Cluster.Status.DeepCopy(), Actions: []plan.Action{{Kind: plan.DeleteUnbound, Instance: "c1-1", Volume: "c1-1", VolumeUID: "claim-1"}}}
 				if tc.first {
 					d.First, d.Actions = d.Actions, nil
 				}
@@ -223,7 +224,7 @@ func TestPendingPVCIsRecreatedAfterClassChange(t *testing.T) {
 	claim := objects.PVCs(c, "c1-1")[0]
 	claim.UID, claim.Status.Phase = "claim-1", corev1.ClaimPending
 	b := newBench(t, c, claim, aLease(""))
-	b.say = core.Decide
+	b.say = decide.Run
 	b.must() // creates the Pod
 	b.Taken()
 	b.must()
@@ -262,7 +263,7 @@ func TestReinitAnnotationIsRewrittenOnlyIfUnchanged(t *testing.T) {
 			c.Annotations[api.AnnotationReinit] = tc.there
 		}
 		b := newBench(t, c)
-		b.does("", core.Action{Kind: core.RewriteReinit, Instance: "c1", Value: tc.read, Next: tc.next})
+		b.does("", plan.Action{Kind: plan.RewriteReinit, Instance: "c1", Value: tc.read, Next: tc.next})
 		if _, err := b.reconcile(); err != nil && tc.there == tc.read {
 			t.Errorf("%+v: %v", tc, err)
 		}
@@ -278,9 +279,9 @@ func TestMissingPermissionIsReported(t *testing.T) {
 	why := forbidden(`User "operator" cannot delete resource "persistentvolumeclaims" in API group ""`)
 	b.must()
 	b.Taken()
-	b.does("", core.Action{Kind: core.DeleteVolume, Instance: "c1-1", Volume: "c1-1", VolumeUID: "claim-1"})
+	b.does("", plan.Action{Kind: plan.DeleteVolume, Instance: "c1-1", Volume: "c1-1", VolumeUID: "claim-1"})
 	decide := b.say
-	b.say = func(s snapshot.Snapshot) core.Decision {
+	b.say = func(s snapshot.Snapshot) plan.Decision {
 		d := decide(s)
 		d.Status.Reinit = []api.ReinitStatus{{Instance: "c1-1", Claims: []api.DiscardedClaim{{Name: "c1-1", UID: "claim-1"}}}}
 		return d

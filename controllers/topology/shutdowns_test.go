@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/internal/ruletest"
+	"cnmsql.co/operator/controllers/topology/ruletest"
 )
 
 func TestAShutdownIsRememberedWithoutThePod(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/observer"
+	"cnmsql.co/operator/controllers/runtime/observer"
 )
 
 func TestStandbyFollowsInstancesAndWritesNothing(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"cnmsql.co/operator/controllers/internal/reconcile/observer"
+	"cnmsql.co/operator/controllers/runtime/observer"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 

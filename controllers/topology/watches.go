@@ -22,12 +22,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/observer"
-	"cnmsql.co/operator/controllers/internal/reconcile/queue"
-	"cnmsql.co/operator/controllers/internal/reconcile/register"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/runtime/observer"
+	"cnmsql.co/operator/controllers/runtime/queue"
+	"cnmsql.co/operator/controllers/runtime/register"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/controllers/topology/decide"
 	"cnmsql.co/operator/controllers/topology/facts"
 )
 
@@ -54,7 +54,7 @@ func SetupWithManager(mgr ctrl.Manager, o Options) error {
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Secrets: o.Secrets,
 		Instances: o.Instances, Events: mgr.GetEventRecorder(Manager),
 		Objects: objects.Options{OperatorImage: o.OperatorImage},
-		Decide:  core.Decide, Now: time.Now, NewAttempt: newAttempt, failovers: o.Failovers,
+		Decide:  decide.Run, Now: time.Now, NewAttempt: newAttempt, failovers: o.Failovers,
 	}
 	b := register.Controller(mgr, "topology", o.MaxConcurrentReconciles).QueriesInstances(r.urgent)
 	if o.Failovers != nil {

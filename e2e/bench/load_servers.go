@@ -17,7 +17,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/bench/internal/report"
 	"cnmsql.co/operator/e2e/framework"
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 // What both sides have in common. The tables fit the buffer pool.

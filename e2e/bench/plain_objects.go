@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"cnmsql.co/operator/e2e/framework"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // kind describes a set of plain servers.

@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"cnmsql.co/operator/e2e/framework"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // Statements of the script.

@@ -17,7 +17,7 @@ import (
 	"cnmsql.co/operator/e2e/bench/internal/report"
 	"cnmsql.co/operator/e2e/framework"
 	"cnmsql.co/operator/e2e/internal/steal"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // startupBaseline is the commit that the target refers to.

@@ -10,8 +10,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/chaos/judge"
 	"cnmsql.co/operator/e2e/framework"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // storedWithin is how long a replica may take until it has everything.

@@ -13,7 +13,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
-	"cnmsql.co/operator/internal/sql/sqlconn"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
 )
 
 // The load of -xa.

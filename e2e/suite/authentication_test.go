@@ -13,7 +13,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestAnUnauthenticatedManifestIsRefused(t *testing.T) {

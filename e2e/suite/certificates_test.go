@@ -22,8 +22,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
 	"cnmsql.co/operator/e2e/lab/dial"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/instance/pki/pkitest"
+	"cnmsql.co/operator/internal/protocol/pki"
+	"cnmsql.co/operator/internal/protocol/pki/pkitest"
 )
 
 // serial returns a certificate's serial number.

@@ -9,7 +9,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // newGroup is a small Cluster in the mode groupReplication. It skips the test on other flavors than MySQL.

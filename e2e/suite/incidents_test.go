@@ -11,8 +11,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
 	"cnmsql.co/operator/e2e/internal/labtest"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/activity"
+	"cnmsql.co/operator/internal/mysql/activity"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/plugin/view"
 )
 

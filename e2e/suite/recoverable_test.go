@@ -12,7 +12,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/e2e/framework"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Each mistake is reported and healed by an automatic backup. A recovery then has every row.

@@ -8,8 +8,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"cnmsql.co/operator/e2e/framework"
-	"cnmsql.co/operator/internal/sql/errno"
-	"cnmsql.co/operator/internal/sql/sqlconn"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
 )
 
 func TestServicesRouteByRole(t *testing.T) {

@@ -15,14 +15,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/backup/archiver"
-	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
-	"cnmsql.co/operator/instance/internal/backup/branch"
-	"cnmsql.co/operator/instance/internal/backup/format"
-	"cnmsql.co/operator/instance/internal/backup/repository"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/archiver"
+	"cnmsql.co/operator/instance/backup/format"
+	"cnmsql.co/operator/instance/backup/repository"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/testing/tier"
 )
 
@@ -30,7 +28,7 @@ import (
 const beArchiver = "CNMSQL_TEST_ARCHIVER"
 
 func archiverMain() int {
-	if err := RunArchiver(context.Background(), funcr.NewJSON(func(line string) { fmt.Println(line) }, funcr.Options{})); err != nil {
+	if err := archiver.RunProcess(context.Background(), funcr.NewJSON(func(line string) { fmt.Println(line) }, funcr.Options{})); err != nil {
 		fmt.Println(err)
 		return 1
 	}
@@ -98,7 +96,7 @@ func (c *cluster) expectRecovery(r *repository.Repository, want gtid.Set) {
 	catalog, err := r.Catalog(c.t.Context())
 	c.must(err)
 	plan, err := r.Plan(c.t.Context(), catalog, "", protocol.Target{Kind: protocol.TargetLatest})
-	if err != nil || !branch.Plain(plan.End).Equal(want) {
+	if err != nil || !format.PlainPosition(plan.End).Equal(want) {
 		c.t.Fatalf("a recovery ends at %s (%v), want %s", plan.End, err, want)
 	}
 }
@@ -155,7 +153,7 @@ func TestArchivingTogglesWithoutRestartAndFlushesAtShutdown(t *testing.T) {
 	c.setArchiving(api.ContinuousArchiving{Enabled: new(true), TargetRPOSeconds: 3600, BinlogExpireSeconds: new(int32(1))})
 	m.awaitRetention("0 16777216")
 	m.await("purging", time.Minute, func(r protocol.Report) bool {
-		usage, err := supervisor.VolumeUsage(m.paths().Layout().Binlog)
+		usage, err := archiver.VolumeUsage(m.paths().Layout().Binlog)
 		c.must(err)
 		c.must(m.backup.Purger.Purge(t.Context(), m.watcher.Cluster(), usage))
 		return r.MySQL != nil && executed.Count()-r.MySQL.Purged.Count() == 1
@@ -223,7 +221,7 @@ func TestNewPrimaryArchivesFormerPrimarysLogs(t *testing.T) {
 		c.must(second.backup.Purger.Purge(t.Context(), second.watcher.Cluster(), archiver.Usage{Used: 1 << 40}))
 		return r.MySQL != nil && r.MySQL.Purged.Contains(unarchived)
 	})
-	if !branch.Numbers(report.Archive.PurgedUncovered).Equal(branch.Numbers(unarchived).Minus(branch.Numbers(executed))) {
+	if !format.LineNumbers(report.Archive.PurgedUncovered).Equal(format.LineNumbers(unarchived).Minus(format.LineNumbers(executed))) {
 		t.Errorf("purged %s, reported %s", unarchived, report.Archive.PurgedUncovered)
 	}
 	c.archiveTo()

@@ -7,24 +7,24 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/google/uuid"
 
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/control/kube"
-	"cnmsql.co/operator/instance/internal/control/report"
-	"cnmsql.co/operator/instance/manager/internal/accounts"
-	"cnmsql.co/operator/instance/manager/internal/backup"
-	"cnmsql.co/operator/instance/manager/internal/configuration"
-	"cnmsql.co/operator/instance/manager/internal/control"
-	"cnmsql.co/operator/instance/manager/internal/credentials"
-	"cnmsql.co/operator/instance/manager/internal/dbserver"
-	"cnmsql.co/operator/instance/manager/internal/monitoring"
-	"cnmsql.co/operator/instance/manager/internal/provisioning"
-	"cnmsql.co/operator/instance/manager/internal/proxies"
-	"cnmsql.co/operator/instance/manager/internal/replicacluster"
-	"cnmsql.co/operator/instance/manager/internal/replication"
-	"cnmsql.co/operator/instance/manager/internal/selfupgrade"
-	"cnmsql.co/operator/instance/manager/internal/subsystem"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/watchdog"
+	"cnmsql.co/operator/instance/control/kube"
+	"cnmsql.co/operator/instance/control/report"
+	"cnmsql.co/operator/instance/manager/accounts"
+	"cnmsql.co/operator/instance/manager/backup"
+	"cnmsql.co/operator/instance/manager/configuration"
+	"cnmsql.co/operator/instance/manager/controlapi"
+	"cnmsql.co/operator/instance/manager/credentials"
+	"cnmsql.co/operator/instance/manager/dbserver"
+	"cnmsql.co/operator/instance/manager/inplace"
+	"cnmsql.co/operator/instance/manager/monitoring"
+	"cnmsql.co/operator/instance/manager/provisioning"
+	"cnmsql.co/operator/instance/manager/proxies"
+	"cnmsql.co/operator/instance/manager/replicacluster"
+	"cnmsql.co/operator/instance/manager/replication"
+	"cnmsql.co/operator/instance/manager/subsystem"
+	"cnmsql.co/operator/instance/replication/watchdog"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/internal/clock"
 )
 
 // manager is the assembled subsystems. None of them sees it.
@@ -35,7 +35,7 @@ type manager struct {
 
 	watcher        *kube.Watcher
 	dbServer       *dbserver.Subsystem
-	control        *control.Subsystem
+	control        *controlapi.Subsystem
 	configuration  *configuration.Subsystem
 	accounts       *accounts.Subsystem
 	replicaCluster *replicacluster.Subsystem
@@ -44,7 +44,7 @@ type manager struct {
 	replication    *replication.Subsystem
 	monitoring     *monitoring.Subsystem
 	provisioning   *provisioning.Subsystem
-	selfUpgrade    *selfupgrade.Subsystem
+	selfUpgrade    *inplace.Subsystem
 	reporter       *report.Reporter
 
 	subsystems subsystem.List
@@ -68,7 +68,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	logins := credentials.New(env)
 
 	m.dbServer = dbserver.New(dbserver.Options{Env: env, Credentials: logins, Callbacks: &back.server})
-	m.control = control.New(control.Options{Env: env, ReloadTLS: m.dbServer.ReloadTLS, Address: c.Listen, HostsFile: c.HostsFile})
+	m.control = controlapi.New(controlapi.Options{Env: env, ReloadTLS: m.dbServer.ReloadTLS, Address: c.Listen, HostsFile: c.HostsFile})
 	m.configuration = configuration.New(configuration.Options{
 		Env: env, Server: m.dbServer, Peers: m.control.Peers, MemoryLimit: c.MemoryLimit, Mysqld: c.Mysqld,
 	})
@@ -107,7 +107,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 		m.proxies.Hooks(),
 		m.monitoring.Hooks(),
 	}
-	m.selfUpgrade = selfupgrade.New(selfupgrade.Options{
+	m.selfUpgrade = inplace.New(inplace.Options{
 		Env: env, Program: c.InPlace.program(), Inherited: c.inherited, Subsystems: m.subsystems, Reporter: &back.reports,
 		BeforeExec: m.replication.BeforeExec, Paused: m.backup.Pauser.Active, Readiness: m.replication.Probes().Readiness,
 	})

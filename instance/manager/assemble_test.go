@@ -8,9 +8,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/control/report"
-	"cnmsql.co/operator/instance/internal/testing/apitest"
-	"cnmsql.co/operator/instance/server"
+	"cnmsql.co/operator/instance/control"
+	"cnmsql.co/operator/instance/control/report"
+	"cnmsql.co/operator/instance/testing/apitest"
 )
 
 // A source of the report or a route that no subsystem sets would be left out silently.
@@ -25,7 +25,7 @@ func TestTheSubsystemsProvideTheWholeReportAndControlAPI(t *testing.T) {
 		"Group", "Executable", // only in a group, and with Config.InPlace
 	))
 
-	var routes server.Control
+	var routes control.Control
 	m.subsystems.Routes(&routes)
 	g.Expect(unsetFields(routes)).To(gomega.ConsistOf(
 		"Cluster", "Reporter", "Done", // the manager's own

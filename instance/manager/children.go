@@ -5,14 +5,10 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"cnmsql.co/operator/instance/internal/backup/archiver/supervisor"
-	"cnmsql.co/operator/instance/internal/replicacluster/archivefeed"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/watchdog"
+	"cnmsql.co/operator/instance/replicacluster/archivefeed"
+	"cnmsql.co/operator/instance/replication/watchdog"
+	"cnmsql.co/operator/instance/server/mysqld"
 )
-
-// RunArchiver is the process that Config.Archiver starts. It returns when ctx ends or after its final upload.
-func RunArchiver(ctx context.Context, log logr.Logger) error { return supervisor.RunArchiver(ctx, log) }
 
 // RunArchiveReader is the process that Config.ArchiveReader starts. It returns when the manager no longer needs it.
 func RunArchiveReader(ctx context.Context, _ logr.Logger) error { return archivefeed.RunReader(ctx) }

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/config"
-	"cnmsql.co/operator/instance/manager/internal/subsystem"
-	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/config"
+	"cnmsql.co/operator/instance/manager/subsystem"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 // Config is all the input that the manager takes from its caller.

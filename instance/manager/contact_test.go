@@ -7,9 +7,9 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/liveness/primaryprobe"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/replication/liveness"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestReplicaReportsContactWithThePrimary(t *testing.T) {
@@ -36,7 +36,7 @@ func TestReplicaReportsContactWithThePrimary(t *testing.T) {
 	o := two.replication.Async.ContactOptions()
 	addresses, err := o.Resolve(t.Context(), "c-1")
 	c.must(err)
-	for _, endpoint := range []primaryprobe.Endpoint{o.Manager, o.Server} {
+	for _, endpoint := range []liveness.Endpoint{o.Manager, o.Server} {
 		conn, err := endpoint.Dial(t.Context(), "c-1", addresses[0])
 		c.must(err)
 		session, err := endpoint.Open(t.Context(), "c-1", conn)

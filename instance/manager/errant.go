@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"io"
 
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/config"
-	"cnmsql.co/operator/instance/internal/divergence/errant"
+	"cnmsql.co/operator/instance/config"
+	"cnmsql.co/operator/instance/replication/errant"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // RunErrantExport is "instance errant": it reads a GTID set, and writes those transactions from the binary logs.

@@ -1,12 +1,12 @@
 package manager
 
 import (
-	"cnmsql.co/operator/instance/internal/async/holder"
-	"cnmsql.co/operator/instance/internal/control/kube"
-	"cnmsql.co/operator/instance/internal/control/report"
-	"cnmsql.co/operator/instance/manager/internal/configuration"
-	"cnmsql.co/operator/instance/manager/internal/dbserver"
-	"cnmsql.co/operator/instance/manager/internal/subsystem"
+	"cnmsql.co/operator/instance/control/kube"
+	"cnmsql.co/operator/instance/control/report"
+	"cnmsql.co/operator/instance/manager/configuration"
+	"cnmsql.co/operator/instance/manager/dbserver"
+	"cnmsql.co/operator/instance/manager/subsystem"
+	"cnmsql.co/operator/instance/replication/holder"
 )
 
 // feedback carries every call from a subsystem to one that is built after it. The manager is a control loop, so no

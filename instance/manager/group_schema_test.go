@@ -5,9 +5,9 @@ import (
 	. "github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/errno"
+	"cnmsql.co/operator/instance/server/mysql"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // migratesItsSchema follows the manual's section on primary keys, and loads the time zones.

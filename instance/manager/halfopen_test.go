@@ -12,9 +12,9 @@ import (
 	"github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // lossyWriter drops everything once lost is set.
@@ -56,7 +56,7 @@ func (m *member) halfOpenProxy(lost *atomic.Bool) (port uint16) {
 	return listener.Addr().(*net.TCPAddr).AddrPort().Port()
 }
 
-// The only replica reconnects, but the primary never learns that the old connection is closed. See ackrequest.Waker.
+// The only replica reconnects, but the primary never learns that the old connection is closed. See liveness.Waker.
 func TestReplicaReconnectsPastAHalfOpenConnection(t *testing.T) {
 	mysqltest.Extended(t)
 	mysqltest.OnlyMariaDB(t, "ACK receiver that polls without a timeout")
@@ -104,7 +104,7 @@ func (c *cluster) reconnectPastHalfOpenConnections() {
 			}).WithTimeout(30*time.Second).Should(gomega.BeTrue(), "the replica has applied the commit")
 		}
 	}
-	follow := func(source mysql.Source) {
+	follow := func(source flavor.Source) {
 		t.Helper()
 		m, err := two.server.Read(t.Context())
 		c.must(err)

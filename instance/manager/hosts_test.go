@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/watchdog"
+	"cnmsql.co/operator/instance/replication/watchdog"
+	"cnmsql.co/operator/instance/testing/mysqltest"
 )
 
 // beWatchdog makes this program the watchdog of a manager.

@@ -20,10 +20,10 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/internal/testing/samedata/judge"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/sqlconn"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/instance/testing/samedata/judge"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 const (

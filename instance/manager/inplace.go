@@ -5,9 +5,9 @@ import (
 	"io"
 	"os"
 
-	"cnmsql.co/operator/instance/internal/config"
-	"cnmsql.co/operator/instance/manager/internal/selfupgrade"
-	"cnmsql.co/operator/instance/manager/internal/subsystem"
+	"cnmsql.co/operator/instance/config"
+	"cnmsql.co/operator/instance/manager/inplace"
+	"cnmsql.co/operator/instance/manager/subsystem"
 )
 
 // The commands with which a manager runs the binary that replaces it.
@@ -41,19 +41,19 @@ func SelfTest(format string, out io.Writer) error {
 }
 
 // TakingOver reports whether an uploaded manager has been started and has made no decision yet.
-func TakingOver(p Paths) bool { return selfupgrade.Dir(config.Paths(p)).TakingOver() }
+func TakingOver(p Paths) bool { return inplace.Dir(config.Paths(p)).TakingOver() }
 
-func (p *InPlace) program() *selfupgrade.Program {
+func (p *InPlace) program() *inplace.Program {
 	if p == nil {
 		return nil
 	}
-	return &selfupgrade.Program{Manage: CommandManage, SelfTest: CommandSelfTest, SelfTestPassed: selfTestPassed, Keep: p.Keep}
+	return &inplace.Program{Manage: CommandManage, SelfTest: CommandSelfTest, SelfTestPassed: selfTestPassed, Keep: p.Keep}
 }
 
 // inherit reads what the manager before the exec has passed on, if there was one.
 func (c *Config) inherit() (err error) {
 	if c.InPlace != nil && len(c.InPlace.Args) > 0 {
-		c.inherited, err = selfupgrade.Inherit(c.InPlace.Args[0])
+		c.inherited, err = inplace.Inherit(c.InPlace.Args[0])
 	}
 	return err
 }

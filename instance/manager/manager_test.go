@@ -20,13 +20,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/control/kube"
-	"cnmsql.co/operator/instance/internal/testing/apitest"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/pki/pkitest"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/control/kube"
+	"cnmsql.co/operator/instance/server/mysql"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/testing/apitest"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pki/pkitest"
 	"cnmsql.co/operator/internal/testing/tier"
 )
 

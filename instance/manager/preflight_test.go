@@ -5,8 +5,8 @@ import (
 
 	"github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/server"
+	"cnmsql.co/operator/instance/control"
+	"cnmsql.co/operator/instance/testing/mysqltest"
 )
 
 func TestASourceSeesTheProgressOfItsStandby(t *testing.T) {
@@ -22,8 +22,8 @@ func TestASourceSeesTheProgressOfItsStandby(t *testing.T) {
 	g.Expect(b.routes().Preflight.Read(t.Context())).To(gomega.BeNil())
 }
 
-func (m *member) routes() *server.Control {
-	c := &server.Control{}
+func (m *member) routes() *control.Control {
+	c := &control.Control{}
 	m.subsystems.Routes(c)
 	return c
 }

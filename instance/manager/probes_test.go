@@ -19,11 +19,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/control/kube"
-	"cnmsql.co/operator/instance/internal/testing/apitest"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/control/kube"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/testing/apitest"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // managerOf returns the manager of c-2 for the Cluster in this API server. It has no certificates and no server, and is

@@ -14,15 +14,15 @@ import (
 	. "github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/proxy/route"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 	"cnmsql.co/operator/internal/proxy/watch"
-	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
 // watchRoute runs a proxy's watcher. The function waits for a route; instance is empty for NoPrimary.
-func (c *cluster) watchRoute() func(phase route.Phase, instance string) route.Route {
+func (c *cluster) watchRoute() func(phase rolestream.RoutePhase, instance string) rolestream.Route {
 	trust := filepath.Join(c.dir, "proxy")
 	c.write(trust, api.TrustControl, string(c.authority.Certificate))
 	lookup := func(_ context.Context, host string) ([]netip.Addr, error) {
@@ -31,17 +31,17 @@ func (c *cluster) watchRoute() func(phase route.Phase, instance string) route.Ro
 		}
 		return nil, &net.DNSError{IsNotFound: true}
 	}
-	var current atomic.Pointer[route.Route]
-	current.Store(&route.Route{})
+	var current atomic.Pointer[rolestream.Route]
+	current.Store(&rolestream.Route{})
 	go func() {
 		o := watch.Options{Cluster: "c", Namespace: c.namespace(), TrustDir: trust, Lookup: lookup}
-		if err := watch.Run(c.t.Context(), o, func(r route.Route) { current.Store(&r) }); err != nil {
+		if err := watch.Run(c.t.Context(), o, func(r rolestream.Route) { current.Store(&r) }); err != nil {
 			c.t.Error(err)
 		}
 	}()
-	return func(phase route.Phase, instance string) (r route.Route) {
+	return func(phase rolestream.RoutePhase, instance string) (r rolestream.Route) {
 		c.t.Helper()
-		NewWithT(c.t).Eventually(func() route.Route { r = *current.Load(); return r }, time.Minute, time.Millisecond).
+		NewWithT(c.t).Eventually(func() rolestream.Route { r = *current.Load(); return r }, time.Minute, time.Millisecond).
 			Should(And(HaveField("Phase", phase), HaveField("Server.Host", HavePrefix(instance))))
 		return r
 	}
@@ -55,29 +55,29 @@ func TestAProxyFollowsThePrimary(t *testing.T) {
 	c.must(err)
 	first, await := c.bootstrap(), c.watchRoute()
 	c.must(taken.Close())
-	await(route.Serving, "c-1")
+	await(rolestream.RouteServing, "c-1")
 
 	first.supervisor.Kill()
-	await(route.NoPrimary, "")
-	await(route.Serving, "c-1")
+	await(rolestream.RouteNoPrimary, "")
+	await(rolestream.RouteServing, "c-1")
 
 	db := sqlconn.Open(sqlconn.Config{Network: "unix", Address: first.paths().Socket(), User: "root", Password: "root-secret"})
 	defer db.Close()
-	marker := route.MarkerPrefix + strings.Repeat("a", 32)
+	marker := rolestream.MarkerPrefix + strings.Repeat("a", 32)
 	g.Expect(db.ExecContext(t.Context(), "SET @"+marker+" = 1")).Error().NotTo(HaveOccurred())
 	c.transition(api.TransitionSwitchover, "c-1", "c-2")
-	if drain := await(route.Draining, "c-1").Drain; mysqltest.IsMySQL(t) {
+	if drain := await(rolestream.RouteDraining, "c-1").Drain; mysqltest.IsMySQL(t) {
 		g.Expect(drain.HasUserVariables(t.Context(), marker)).To(BeFalse())
 		g.Expect(db.ExecContext(t.Context(), "SELECT 1 INTO @x")).Error().NotTo(HaveOccurred())
 		g.Expect(drain.HasUserVariables(t.Context(), marker)).To(BeTrue())
 	}
-	await(route.NoPrimary, "") // although the proxy is never done
+	await(rolestream.RouteNoPrimary, "") // although the proxy is never done
 	c.api.Change(func(o *api.Cluster) { o.Status.PrimaryTransition = nil })
-	await(route.Serving, "c-1")
+	await(rolestream.RouteServing, "c-1")
 
 	first.signals <- os.Interrupt
-	await(route.Draining, "c-1").Drain.Done()
-	await(route.NoPrimary, "")
+	await(rolestream.RouteDraining, "c-1").Drain.Done()
+	await(rolestream.RouteNoPrimary, "")
 	first.stop()
 }
 
@@ -88,10 +88,10 @@ func TestAProxyFollowsAGroupsHandover(t *testing.T) {
 	g := newTestGroup(t)
 	await := g.watchRoute()
 	g.first()
-	await(route.Serving, "c-1")
+	await(rolestream.RouteServing, "c-1")
 	g.add(2)
 	g.awaitWhole()
 	g.transition(api.TransitionSwitchover, "c-1", "c-2")
-	await(route.Draining, "c-1").Drain.Done()
-	await(route.Serving, "c-2") // the status still names c-1
+	await(rolestream.RouteDraining, "c-1").Drain.Done()
+	await(rolestream.RouteServing, "c-2") // the status still names c-1
 }

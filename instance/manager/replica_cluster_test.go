@@ -15,12 +15,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/replicacluster/follower"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/instance/server"
+	"cnmsql.co/operator/instance/control"
+	"cnmsql.co/operator/instance/replicacluster"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 const (
@@ -155,7 +155,7 @@ func (m *member) awaitProblem(reason protocol.SourceReason) protocol.Report {
 		return r.Following != nil && slices.ContainsFunc(r.Following.Problems, func(p protocol.SourceProblem) bool { return p.Reason == reason })
 	})
 	m.c.t.Logf("after %s: %+v", time.Since(began).Round(time.Millisecond), r.Following.Problems)
-	if why := server.Ready(r, m.Instance, 0, time.Now()); why != "" || r.MySQL.Writable() {
+	if why := control.Ready(r, m.Instance, 0, time.Now()); why != "" || r.MySQL.Writable() {
 		m.c.t.Errorf("%s with %s: not ready because %q, server %+v", m.Instance, reason, why, r.MySQL)
 	}
 	if text, err := json.Marshal(r); err != nil || strings.Contains(string(text), sourcePassword) {
@@ -220,7 +220,7 @@ func switchOver(from, to *member) {
 
 func (m *member) hasSourceChannel() bool {
 	m.c.t.Helper()
-	c, err := follower.NewConnection(follower.ConnectionOptions{Server: m.server, Access: m.replicaCluster.SourceAccess, Clock: clock.Boot{}}).Observe(m.c.t.Context())
+	c, err := replicacluster.NewConnection(replicacluster.ConnectionOptions{Server: m.server, Access: m.replicaCluster.SourceAccess, Clock: clock.Boot{}}).Observe(m.c.t.Context())
 	m.c.must(err)
 	return c != nil
 }
@@ -237,8 +237,8 @@ func TestTwoClustersSwapRoles(t *testing.T) {
 	if b2.hasSourceChannel() {
 		t.Error("the clone has the source channel")
 	}
-	b2.await("ready with a known lag", replicaWait, func(r protocol.Report) bool { return server.Ready(r, "c-1", time.Minute, time.Now()) == "" })
-	if r := b1.reporter.Report(); server.Ready(r, "c-1", 0, time.Now()) != "" || r.MySQL.Writable() || a1.reporter.Report().MySQL.SemiSync.Clients != 0 {
+	b2.await("ready with a known lag", replicaWait, func(r protocol.Report) bool { return control.Ready(r, "c-1", time.Minute, time.Now()) == "" })
+	if r := b1.reporter.Report(); control.Ready(r, "c-1", 0, time.Now()) != "" || r.MySQL.Writable() || a1.reporter.Report().MySQL.SemiSync.Clients != 0 {
 		t.Errorf("the primary of the replica cluster: %+v, %+v", r.Role, r.MySQL)
 	}
 

@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/replicacluster/follower"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/pki/pkitest"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/replicacluster"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pki/pkitest"
 )
 
 // crash kills mysqld and waits for the next one.
@@ -171,7 +171,9 @@ func TestSourceLossOutlastsASwitchover(t *testing.T) {
 	})
 	rows := b2.rows()
 	a1.asRoot(mysqltest.Flavor(t).ResetBinaryLogs)
-	b1.await("aware of the loss", replicaWait, func(protocol.Report) bool { return b.api.Lease().Annotations[follower.AnnotationSourceLoss] != "" })
+	b1.await("aware of the loss", replicaWait, func(protocol.Report) bool {
+		return b.api.Lease().Annotations[replicacluster.AnnotationSourceLoss] != ""
+	})
 	for reused := false; !reused; {
 		reused = a1.write().Contains(held)
 	}

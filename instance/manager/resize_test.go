@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestTheBufferPoolFollowsAResize(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	. "github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func delayed(r protocol.Report) bool { return r.Server.StartDelay != "" }

@@ -11,12 +11,12 @@ import (
 	"k8s.io/client-go/rest"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/control/kube"
-	"cnmsql.co/operator/instance/internal/volume"
-	"cnmsql.co/operator/instance/manager/internal/selfupgrade"
-	"cnmsql.co/operator/instance/manager/internal/subsystem"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/server"
+	"cnmsql.co/operator/instance/control"
+	"cnmsql.co/operator/instance/control/kube"
+	"cnmsql.co/operator/instance/manager/inplace"
+	"cnmsql.co/operator/instance/manager/subsystem"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/storage/volume"
 )
 
 // Run runs the instance manager until it gets a signal and the server has exited. kubernetes is the configuration for
@@ -60,7 +60,7 @@ func Run(c Config, kubernetes *rest.Config, signals <-chan os.Signal, log logr.L
 	}()
 	reaper.Run()
 	if err == nil {
-		selfupgrade.Dir(c.paths()).Settled()
+		inplace.Dir(c.paths()).Settled()
 	}
 	message.addError(err)
 	return err
@@ -145,8 +145,8 @@ func (m *manager) provision(ctx context.Context) {
 	m.provisioning.Provision(ctx)
 }
 
-func (m *manager) controlAPI(ctx context.Context) *server.Listener {
-	c := &server.Control{Cluster: m.Cluster, Reporter: m.reporter, Done: ctx.Done()}
+func (m *manager) controlAPI(ctx context.Context) *control.Listener {
+	c := &control.Control{Cluster: m.Cluster, Reporter: m.reporter, Done: ctx.Done()}
 	m.subsystems.Routes(c)
 	l := m.control.Listener(api.PortControl, m.selfUpgrade.GuardRequests(m.proxies.NotePeers(c.Handler())))
 	l.TLS = m.control.Certificates.ServerTLS()

@@ -18,14 +18,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/internal/backup/branch"
-	"cnmsql.co/operator/instance/internal/backup/repository"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/job"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/format"
+	"cnmsql.co/operator/instance/backup/job"
+	"cnmsql.co/operator/instance/backup/repository"
+	"cnmsql.co/operator/instance/server/mysql"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // beArchiveReader makes this program the archive reader of a manager.
@@ -146,14 +146,14 @@ func (r *region) expectLatest(primary *member, want gtid.Set) {
 	catalog, err := archive.Catalog(r.t.Context())
 	r.must(err)
 	plan, err := archive.Plan(r.t.Context(), catalog, "", protocol.Target{Kind: protocol.TargetLatest})
-	if err != nil || !branch.Numbers(plan.End).Equal(branch.Numbers(want)) || catalog.Forked() || catalog.Index.Version() != 1 {
+	if err != nil || !format.LineNumbers(plan.End).Equal(format.LineNumbers(want)) || catalog.Forked() || catalog.Index.Version() != 1 {
 		r.t.Fatalf("a recovery ends at %s (%v), want %s; the index is %+v", plan.End, err, want, catalog.Index)
 	}
 }
 
 func archived(set gtid.Set) func(protocol.Report) bool {
 	return func(r protocol.Report) bool {
-		return r.Archive != nil && r.Archive.Failure == nil && r.Archive.State != nil && branch.Numbers(r.Archive.State.Covered).Contains(branch.Numbers(set))
+		return r.Archive != nil && r.Archive.Failure == nil && r.Archive.State != nil && format.LineNumbers(r.Archive.State.Covered).Contains(format.LineNumbers(set))
 	}
 }
 

@@ -3,13 +3,13 @@ package manager
 import (
 	"context"
 
-	"cnmsql.co/operator/instance/manager/internal/accounts"
-	"cnmsql.co/operator/instance/manager/internal/backup"
-	"cnmsql.co/operator/instance/manager/internal/configuration"
-	"cnmsql.co/operator/instance/manager/internal/control"
-	"cnmsql.co/operator/instance/manager/internal/monitoring"
-	"cnmsql.co/operator/instance/manager/internal/replication"
-	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/manager/accounts"
+	"cnmsql.co/operator/instance/manager/backup"
+	"cnmsql.co/operator/instance/manager/configuration"
+	"cnmsql.co/operator/instance/manager/controlapi"
+	"cnmsql.co/operator/instance/manager/monitoring"
+	"cnmsql.co/operator/instance/manager/replication"
+	"cnmsql.co/operator/instance/server/mysqld"
 )
 
 // serverCallbacks implements dbserver.Callbacks.
@@ -18,7 +18,7 @@ type serverCallbacks struct {
 	replication   *replication.Subsystem
 	backup        *backup.Subsystem
 	accounts      *accounts.Subsystem
-	control       *control.Subsystem
+	control       *controlapi.Subsystem
 	monitoring    *monitoring.Subsystem
 }
 

@@ -13,8 +13,8 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/testing/tier"
 )
 
@@ -98,7 +98,7 @@ func TestOnlyAcknowledgingReplicaIsReclonedWhileCommitsWait(t *testing.T) {
 // A replica receives a commit without acknowledging it, and reconnects. No later commit comes to acknowledge it with.
 func TestUnacknowledgeableCommitIsReleased(t *testing.T) {
 	mysqltest.Extended(t)
-	mysqltest.OnlyMySQL(t, "releasing commits without a restart") // see package ackrequest
+	mysqltest.OnlyMySQL(t, "releasing commits without a restart") // see package liveness
 	inNamespaces(t)
 	t.Parallel()
 	c := newCluster(t, true)

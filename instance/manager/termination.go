@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // terminationLog is where the kubelet reads a container's termination message.

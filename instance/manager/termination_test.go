@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestTerminationMessageNamesManagerAndError(t *testing.T) {

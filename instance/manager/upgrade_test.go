@@ -13,11 +13,12 @@ import (
 	. "github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // olderRootsVariable lists the root filesystems of the series that lead to the tested server, oldest first.
@@ -90,7 +91,7 @@ func (c *cluster) upgrade(old *member, root string, primary *member) *member {
 	c.t.Helper()
 	g, layout := NewWithT(c.t), old.configuration.Configurer.Layout()
 	old.stop()
-	before, err := provision.ReadState(layout.State)
+	before, err := volume.ReadState(layout.State)
 	c.must(err)
 	idle := mysqld.NewSupervisor(mysqld.SupervisorOptions{Log: logr.Discard()})
 	held, err := provision.Ensure(c.t.Context(), provision.Plan{
@@ -113,7 +114,7 @@ func (c *cluster) upgrade(old *member, root string, primary *member) *member {
 		o.Status.Rollout = &api.RolloutStatus{Version: image.Version.String() + "-" + image.Dialect().Name, Instances: []string{m.Instance}}
 	})
 	r := m.await("a replica", upgradeWithin, acknowledging(primary.Instance))
-	after, err := provision.ReadState(layout.State)
+	after, err := volume.ReadState(layout.State)
 	c.must(err)
 	running, err := flavor.Detect(r.Server.Version)
 	c.must(err)

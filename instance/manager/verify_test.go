@@ -10,9 +10,9 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/replicacluster/follower"
-	"cnmsql.co/operator/instance/server"
-	"cnmsql.co/operator/internal/verify/comparison"
+	"cnmsql.co/operator/instance/control"
+	"cnmsql.co/operator/instance/replicacluster"
+	"cnmsql.co/operator/internal/verify"
 )
 
 // writeLedger commits transactions until stop is called, slowly enough for a replica to keep up.
@@ -31,15 +31,15 @@ func (m *member) writeLedger() (stop func()) {
 
 func TestVerifyComparesWithTheSourceUnderWrites(t *testing.T) {
 	a1, b1 := sourceAndFollower(t)
-	var routes server.Control
+	var routes control.Control
 	b1.subsystems.Routes(&routes)
-	quiet := func(comparison.Progress) {}
-	expect := func(want map[string]comparison.Outcome) (settings string) {
+	quiet := func(verify.Progress) {}
+	expect := func(want map[string]verify.Outcome) (settings string) {
 		t.Helper()
 		b1.await("streaming", replicaWait, streaming)
 		result, err := routes.Verifier.Verify(t.Context(), quiet)
 		b1.c.must(err)
-		got := map[string]comparison.Outcome{}
+		got := map[string]verify.Outcome{}
 		for _, table := range result.Tables {
 			got[table.Name] = table.Outcome
 		}
@@ -47,10 +47,10 @@ func TestVerifyComparesWithTheSourceUnderWrites(t *testing.T) {
 			t.Errorf("got %v, want %v", got, want)
 		}
 		for _, f := range result.Findings {
-			if f.Verdict == comparison.Different || f.Verdict == comparison.Incomplete {
+			if f.Verdict == verify.Different || f.Verdict == verify.Incomplete {
 				t.Errorf("unexpected: %+v", f)
 			}
-			if f.Kind == comparison.KindSettings {
+			if f.Kind == verify.KindSettings {
 				settings += f.Detail
 			}
 		}
@@ -59,14 +59,14 @@ func TestVerifyComparesWithTheSourceUnderWrites(t *testing.T) {
 	}
 
 	_, err := routes.Verifier.Verify(t.Context(), quiet)
-	if e, ok := errors.AsType[*follower.ProblemError](err); !ok || e.Problem.Reason != api.ReasonSourcePrivileges {
+	if e, ok := errors.AsType[*replicacluster.ProblemError](err); !ok || e.Problem.Reason != api.ReasonSourcePrivileges {
 		t.Errorf("with an account that sees no table: %v", err)
 	}
 	a1.asRoot("GRANT SELECT, LOCK TABLES ON *.* TO follow", "CREATE TABLE ledger.changed (id int PRIMARY KEY, v char(1))",
 		"INSERT INTO ledger.changed VALUES (1, 'a')", "CREATE TABLE ledger.altered (id int)", "CREATE TABLE ledger.dropped (id int)")
 	b1.awaitExecuted(a1.write())
-	want := map[string]comparison.Outcome{
-		"`ledger`.`t`": comparison.Equal, "`ledger`.`changed`": comparison.Equal, "`ledger`.`altered`": comparison.Equal, "`ledger`.`dropped`": comparison.Equal,
+	want := map[string]verify.Outcome{
+		"`ledger`.`t`": verify.Equal, "`ledger`.`changed`": verify.Equal, "`ledger`.`altered`": verify.Equal, "`ledger`.`dropped`": verify.Equal,
 	}
 	if settings := expect(want); strings.Contains(settings, "group_concat_max_len") {
 		t.Errorf("a warning about an equal setting: %s", settings)
@@ -82,16 +82,16 @@ func TestVerifyComparesWithTheSourceUnderWrites(t *testing.T) {
 
 	a1.asRoot("SET sql_log_bin = 0", "UPDATE ledger.changed SET v = 'A'", "ALTER TABLE ledger.altered ADD v int",
 		"DROP TABLE ledger.dropped", "CREATE TABLE ledger.added (id int)")
-	expect(map[string]comparison.Outcome{
-		"`ledger`.`t`": comparison.Equal, "`ledger`.`changed`": comparison.RowsDiffer, "`ledger`.`altered`": comparison.ColumnsDiffer,
-		"`ledger`.`dropped`": comparison.OnlyInCluster, "`ledger`.`added`": comparison.OnlyOnSource,
+	expect(map[string]verify.Outcome{
+		"`ledger`.`t`": verify.Equal, "`ledger`.`changed`": verify.RowsDiffer, "`ledger`.`altered`": verify.ColumnsDiffer,
+		"`ledger`.`dropped`": verify.OnlyInCluster, "`ledger`.`added`": verify.OnlyOnSource,
 	})
 
 	b1.await("streaming", replicaWait, streaming)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	_, err = routes.Verifier.Verify(ctx, func(p comparison.Progress) {
-		if p.Step == comparison.StepReading {
+	_, err = routes.Verifier.Verify(ctx, func(p verify.Progress) {
+		if p.Step == verify.StepReading {
 			if _, err := routes.Verifier.Verify(t.Context(), quiet); err == nil {
 				t.Error("two comparisons ran at once")
 			}

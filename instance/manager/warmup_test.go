@@ -8,9 +8,9 @@ import (
 	"github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/server/mysql"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestAStartingReplicaLoadsATableThatOnlyThePrimaryHasInMemory(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/accounts/builtin"
+	"cnmsql.co/operator/instance/accounts/builtin"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 // Accounts are the accounts that every server has.

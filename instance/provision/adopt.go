@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/volume"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Adoption is what the Cluster's status says about the volumes of earlier Clusters.
@@ -27,8 +27,8 @@ func (m *provisioner) adoption(ctx context.Context) Adoption {
 
 // formerState returns the volume's state if it has this instance's name but belongs to another Cluster. A state that
 // cannot be read is left for inspect to report.
-func (m *provisioner) formerState() *State {
-	s, _ := ReadState(m.p.Layout.State)
+func (m *provisioner) formerState() *volume.State {
+	s, _ := volume.ReadState(m.p.Layout.State)
 	if s == nil || s.ClusterUID == m.p.ClusterUID || s.Instance != m.p.Instance {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (m *provisioner) formerState() *State {
 }
 
 // adoptable returns the volume's state if the Cluster has adopted the volume and the state does not show it yet.
-func (m *provisioner) adoptable(ctx context.Context) *State {
+func (m *provisioner) adoptable(ctx context.Context) *volume.State {
 	if s := m.formerState(); s != nil && slices.Contains(m.adoption(ctx).From, s.ClusterUID) {
 		return s
 	}

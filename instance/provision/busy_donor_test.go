@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 func TestJoinersTakeTurnsWithoutAFailedAttempt(t *testing.T) {
@@ -33,7 +33,7 @@ func TestJoinersTakeTurnsWithoutAFailedAttempt(t *testing.T) {
 		p, reported := plan(t, s)
 		joiners[s] = reported
 		p.Origin = func(context.Context) (provision.Origin, error) { return provision.Join, nil }
-		p.Donor = func(context.Context) (mysql.Source, error) {
+		p.Donor = func(context.Context) (flavor.Source, error) {
 			if requests.Add(1) == 2 {
 				release()
 			}

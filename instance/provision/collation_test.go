@@ -4,10 +4,10 @@ import (
 	"context"
 	"testing"
 
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // The spec has changed, and the primary has not been restarted yet.
@@ -21,7 +21,7 @@ func TestAJoinerClonesAPrimaryWithOtherCharacterSetsAndKeepsItsOwn(t *testing.T)
 	s := mysqltest.New(t, "c1-2", mysqltest.Options{PKI: pki, Parameters: want})
 	p, _ := plan(t, s)
 	p.Origin = func(context.Context) (provision.Origin, error) { return provision.Join, nil }
-	p.Donor = func(context.Context) (mysql.Source, error) { return donor, nil }
+	p.Donor = func(context.Context) (flavor.Source, error) { return donor, nil }
 	p.Progress = func(now *protocol.Provision) {
 		if now != nil && now.Attempts > 0 {
 			t.Fatalf("the clone failed: %s", now.LastError)

@@ -3,7 +3,7 @@ package provision_test
 import (
 	"testing"
 
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
+	"cnmsql.co/operator/instance/testing/mysqltest"
 )
 
 // mysqlContent and mariadbContent are what queries return on a new server.

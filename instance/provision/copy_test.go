@@ -8,10 +8,11 @@ import (
 	"slices"
 	"testing"
 
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestAJoinWithACopyFunctionRetriesOnEmptyDirectories(t *testing.T) {
@@ -20,9 +21,9 @@ func TestAJoinWithACopyFunctionRetriesOnEmptyDirectories(t *testing.T) {
 	s := mysqltest.New(t, "c1-2", mysqltest.Options{})
 	p, told := plan(t, s)
 	p.Origin = func(context.Context) (provision.Origin, error) { return provision.Join, nil }
-	p.Donor = func(context.Context) (mysql.Source, error) { return mysql.Source{Host: "c1-1"}, nil }
+	p.Donor = func(context.Context) (flavor.Source, error) { return flavor.Source{Host: "c1-1"}, nil }
 	var donors []string
-	p.Copy = func(ctx context.Context, donor mysql.Source, _ func(protocol.Provision)) error {
+	p.Copy = func(ctx context.Context, donor flavor.Source, _ func(protocol.Provision)) error {
 		if found, err := provision.FirstEntry(s.Layout); found != "" || err != nil || s.Supervisor.State().Pid != 0 {
 			t.Errorf("the copy begins with %q (%v) and the server %+v", found, err, s.Supervisor.State())
 		}
@@ -32,7 +33,7 @@ func TestAJoinWithACopyFunctionRetriesOnEmptyDirectories(t *testing.T) {
 		return provision.Plan{Reaper: s.Reaper, Layout: s.Layout, Log: p.Log}.Initialise(ctx, s.Command(), mysqltest.Accounts)
 	}
 	ensure(t, p)
-	if !slices.Equal(donors, []string{"c1-1", "c1-1"}) || stage(t, s) != provision.Complete || read(t, s).Writable() {
+	if !slices.Equal(donors, []string{"c1-1", "c1-1"}) || stage(t, s) != volume.Complete || read(t, s).Writable() {
 		t.Errorf("copied from %q in the steps %q", donors, told.names())
 	}
 }

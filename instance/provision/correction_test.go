@@ -7,8 +7,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestACorrectedRequestEndsOnePause(t *testing.T) {
@@ -28,7 +29,7 @@ func TestACorrectedRequestEndsOnePause(t *testing.T) {
 func TestAnAbandonedRecoveryNoLongerBlocksTheCluster(t *testing.T) {
 	var last protocol.Provision
 	m := &provisioner{cause: protocol.CauseBackupNotFound, lastError: "no backup", p: Plan{
-		Layout:   Layout{State: t.TempDir(), Data: t.TempDir()},
+		Layout:   volume.Layout{State: t.TempDir(), Data: t.TempDir()},
 		Progress: func(p *protocol.Provision) { last = *p },
 		Accounts: func(context.Context) (Accounts, error) { return Accounts{}, nil },
 		Command:  func(context.Context) (mysqld.Command, error) { return mysqld.Command{}, errors.New("no server") },

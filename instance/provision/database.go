@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/server/mysql"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // Database is the initial content of a new server.

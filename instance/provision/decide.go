@@ -1,6 +1,10 @@
 package provision
 
-import "fmt"
+import (
+	"fmt"
+
+	"cnmsql.co/operator/instance/storage/volume"
+)
 
 // todo is the action that a volume needs.
 type todo string
@@ -12,23 +16,23 @@ const (
 
 // decide returns the action that a volume needs. found is the name of an entry in the data or binary log directory, or
 // "" if both are empty.
-func decide(s *State, clusterUID, instance, found string) (todo, error) {
+func decide(s *volume.State, clusterUID, instance, found string) (todo, error) {
 	switch {
 	case s == nil && found == "":
 		return prepare, nil
 	case s == nil:
-		return "", &Refusal{Reason: ReasonForeignData, Message: fmt.Sprintf(
+		return "", &volume.Refusal{Reason: volume.ReasonForeignData, Message: fmt.Sprintf(
 			"the volume contains data that the operator did not create (%s): empty it or use another volume", found)}
 	case s.ClusterUID != clusterUID || s.Instance != instance:
-		return "", &Refusal{Reason: ReasonForeignVolume, Message: fmt.Sprintf(
+		return "", &volume.Refusal{Reason: volume.ReasonForeignVolume, Message: fmt.Sprintf(
 			"the volume belongs to instance %q of the Cluster with UID %s, not to %q of %s: use another volume",
 			s.Instance, s.ClusterUID, instance, clusterUID)}
-	case s.Stage == Complete && found != "":
+	case s.Stage == volume.Complete && found != "":
 		return start, nil
-	case s.Stage == Complete:
-		return "", &Refusal{Reason: ReasonForeignData, Message: "the volume was provisioned, but its data directory is now empty: re-clone the instance with kubectl cnmsql reinit"}
-	case s.Stage == Initialising, s.Stage == Joining:
+	case s.Stage == volume.Complete:
+		return "", &volume.Refusal{Reason: volume.ReasonForeignData, Message: "the volume was provisioned, but its data directory is now empty: re-clone the instance with kubectl cnmsql reinit"}
+	case s.Stage == volume.Initialising, s.Stage == volume.Joining:
 		return prepare, nil
 	}
-	return "", &Refusal{Reason: ReasonUnreadableState, Message: fmt.Sprintf("the volume is in state %q, which this version of the instance manager does not support", s.Stage)}
+	return "", &volume.Refusal{Reason: volume.ReasonUnreadableState, Message: fmt.Sprintf("the volume is in state %q, which this version of the instance manager does not support", s.Stage)}
 }

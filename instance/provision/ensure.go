@@ -8,10 +8,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"cnmsql.co/operator/instance/internal/backup/repository"
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/volume"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/repository"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/replicacluster/source"
 )
 
@@ -58,7 +58,7 @@ func Ensure(ctx context.Context, p Plan) (*Volume, error) {
 		}
 		// A user who empties the volume may delete the lock file too.
 		v.Release()
-		refusal, ok := errors.AsType[*Refusal](err)
+		refusal, ok := errors.AsType[*volume.Refusal](err)
 		if !ok {
 			return nil, err
 		}
@@ -124,7 +124,7 @@ func (m *provisioner) run(ctx context.Context) error {
 			return nil
 		}
 		m.stopServer()
-		if _, refused := errors.AsType[*Refusal](err); refused {
+		if _, refused := errors.AsType[*volume.Refusal](err); refused {
 			return err
 		}
 		if (errors.Is(err, errRequestChanged) || errors.Is(err, errReplan)) && ctx.Err() == nil {
@@ -162,7 +162,7 @@ func (m *provisioner) failed(ctx context.Context, err error) error {
 
 // refused reports why the volume is refused, and waits until that reason is gone or has changed. It returns an error
 // only if ctx ends.
-func (m *provisioner) refused(ctx context.Context, r *Refusal) error {
+func (m *provisioner) refused(ctx context.Context, r *volume.Refusal) error {
 	m.p.Log.Error(r, "cannot use the volume; waiting for it to be fixed", "reason", r.Reason)
 	m.attempts, m.lastError = 1, r.Message
 	state := protocol.Provision{Step: r.Reason}
@@ -177,7 +177,7 @@ func (m *provisioner) refused(ctx context.Context, r *Refusal) error {
 		}
 		_, err := m.inspect()
 		claimable, _ := m.foreignSnapshot(ctx) // It fails only if ctx has ended.
-		if now, refused := errors.AsType[*Refusal](err); !refused || *now != *r || claimable || m.adoptable(ctx) != nil {
+		if now, refused := errors.AsType[*volume.Refusal](err); !refused || *now != *r || claimable || m.adoptable(ctx) != nil {
 			return nil
 		}
 	}
@@ -185,7 +185,7 @@ func (m *provisioner) refused(ctx context.Context, r *Refusal) error {
 
 // inspect returns the action that the volume needs in its current state.
 func (m *provisioner) inspect() (todo, error) {
-	s, err := ReadState(m.p.Layout.State)
+	s, err := volume.ReadState(m.p.Layout.State)
 	if err != nil {
 		return "", err
 	}
@@ -284,7 +284,7 @@ func (m *provisioner) createData(ctx context.Context) error {
 	case Import:
 		err = m.importData(ctx, accounts)
 	case Join:
-		if err = m.setStage(Joining); err == nil {
+		if err = m.setStage(volume.Joining); err == nil {
 			err = m.join(ctx)
 		}
 		if err == nil {
@@ -296,7 +296,7 @@ func (m *provisioner) createData(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return m.retryStep(ctx, func() error { return m.setStage(Complete) })
+	return m.retryStep(ctx, func() error { return m.setStage(volume.Complete) })
 }
 
 // retryStep repeats a short step until it succeeds. An error would discard all the data, which may have taken hours to
@@ -319,7 +319,7 @@ func (m *provisioner) retryStep(ctx context.Context, step func() error) error {
 func (m *provisioner) emptyServer(ctx context.Context, accounts Accounts) error {
 	started := time.Now()
 	m.report(protocol.StepInitialising, 0)
-	if err := m.setStage(Initialising); err != nil {
+	if err := m.setStage(volume.Initialising); err != nil {
 		return err
 	}
 	if err := wipeData(m.p.Layout); err != nil {
@@ -356,11 +356,11 @@ func (m *provisioner) initDB(ctx context.Context, accounts Accounts) error {
 	return database.fill(ctx, m.p.Server, accounts.Root)
 }
 
-func (m *provisioner) setStage(s Stage) error {
-	if s == Initialising && m.p.Importing.expected() {
+func (m *provisioner) setStage(s volume.Stage) error {
+	if s == volume.Initialising && m.p.Importing.expected() {
 		s = volume.Importing
 	}
-	return volume.WriteState(m.p.Layout.State, State{ClusterUID: m.p.ClusterUID, Instance: m.p.Instance, Stage: s, Since: time.Now().UTC()})
+	return volume.WriteState(m.p.Layout.State, volume.State{ClusterUID: m.p.ClusterUID, Instance: m.p.Instance, Stage: s, Since: time.Now().UTC()})
 }
 
 func (m *provisioner) stopServer() {

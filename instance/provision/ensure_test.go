@@ -13,12 +13,12 @@ import (
 
 	"github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/internal/volume"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/testing/tier"
 )
 
@@ -71,7 +71,7 @@ func plan(t testing.TB, s *mysqltest.Server) (provision.Plan, *steps) {
 		Database: func(context.Context) (provision.Database, error) {
 			return provision.Database{Name: "my_app", Owner: provision.Account{User: "owner", Password: `o'w"n\er;é`}}, nil
 		},
-		Donor:      func(context.Context) (mysql.Source, error) { return mysql.Source{}, errors.New("no donor") },
+		Donor:      func(context.Context) (flavor.Source, error) { return flavor.Source{}, errors.New("no donor") },
 		Command:    func(context.Context) (mysqld.Command, error) { return s.Command(), nil },
 		Reaper:     s.Reaper,
 		Supervisor: s.Supervisor, Server: s.SQL,
@@ -101,9 +101,9 @@ func read(t testing.TB, s *mysqltest.Server) *protocol.MySQL {
 	return m
 }
 
-func stage(t testing.TB, s *mysqltest.Server) provision.Stage {
+func stage(t testing.TB, s *mysqltest.Server) volume.Stage {
 	t.Helper()
-	st, err := provision.ReadState(s.Layout.State)
+	st, err := volume.ReadState(s.Layout.State)
 	if err != nil || st == nil {
 		t.Fatalf("no state: %v", err)
 	}
@@ -149,7 +149,7 @@ func initialisationCutShort(t *testing.T, s *mysqltest.Server) {
 	g.Eventually(filepath.Join(s.Layout.Data, "ibdata1")).WithTimeout(waitTimeout).Should(gomega.BeAnExistingFile())
 	cancel()
 	g.Expect(<-done).To(gomega.MatchError(context.Canceled))
-	g.Expect(stage(t, s)).To(gomega.Equal(provision.Initialising))
+	g.Expect(stage(t, s)).To(gomega.Equal(volume.Initialising))
 	g.Expect(os.WriteFile(filepath.Join(s.Layout.Binlog, "binlog.000001"), []byte("rest"), 0o600)).To(gomega.Succeed())
 }
 
@@ -202,7 +202,7 @@ func initialisedInTheEnd(t *testing.T, s *mysqltest.Server) {
 	g.Expect(last.Attempts).To(gomega.BeEquivalentTo(1))
 	g.Expect(tries).To(gomega.Equal(2))
 	g.Expect(told.done).To(gomega.BeTrue())
-	g.Expect(stage(t, s)).To(gomega.Equal(provision.Complete))
+	g.Expect(stage(t, s)).To(gomega.Equal(volume.Complete))
 	g.Expect(filepath.Glob(filepath.Join(s.Dir, "*.initialise"))).To(gomega.BeEmpty())
 }
 
@@ -311,10 +311,10 @@ func TestForeignDataIsRefusedUntilVolumeIsEmptied(t *testing.T) {
 		v, err := provision.Ensure(t.Context(), p)
 		ended <- end{v, err}
 	}()
-	for says, state := range map[string]*provision.State{
+	for says, state := range map[string]*volume.State{
 		"that the operator did not create": nil,
-		"the Cluster with UID another":     {ClusterUID: "another", Instance: "c1-1", Stage: provision.Initialising},
-		`belongs to instance "c1-2"`:       {ClusterUID: "cluster", Instance: "c1-2", Stage: provision.Complete},
+		"the Cluster with UID another":     {ClusterUID: "another", Instance: "c1-1", Stage: volume.Initialising},
+		`belongs to instance "c1-2"`:       {ClusterUID: "cluster", Instance: "c1-2", Stage: volume.Complete},
 	} {
 		if state != nil {
 			g.Expect(volume.WriteState(s.Layout.State, *state)).To(gomega.Succeed())
@@ -334,7 +334,7 @@ func TestForeignDataIsRefusedUntilVolumeIsEmptied(t *testing.T) {
 	g.Eventually(ended).WithTimeout(waitTimeout).Should(gomega.Receive(&last))
 	g.Expect(last.err).NotTo(gomega.HaveOccurred())
 	last.volume.Release()
-	g.Expect(stage(t, s)).To(gomega.Equal(provision.Complete))
+	g.Expect(stage(t, s)).To(gomega.Equal(volume.Complete))
 }
 
 func TestJoinerClonesPrimary(t *testing.T) {
@@ -355,7 +355,7 @@ func TestJoinerClonesPrimary(t *testing.T) {
 	wrong := donor
 	wrong.Password = "wrong"
 	asked, commands := 0, 0
-	p.Donor = func(context.Context) (mysql.Source, error) {
+	p.Donor = func(context.Context) (flavor.Source, error) {
 		if asked++; asked == 2 { // the first clone is interrupted
 			return wrong, nil
 		}
@@ -383,7 +383,7 @@ func TestJoinerClonesPrimary(t *testing.T) {
 	if clone.ServerUUID == before {
 		t.Errorf("the re-cloned server has its previous UUID, %s", before)
 	}
-	if stage(t, s) != provision.Complete || !slices.Contains(told.names(), "cloning") || !told.done {
+	if stage(t, s) != volume.Complete || !slices.Contains(told.names(), "cloning") || !told.done {
 		t.Errorf("the volume is %s, reported %v", stage(t, s), told.names())
 	}
 	if st := s.Supervisor.State(); st.Restarts != 0 {
@@ -405,7 +405,7 @@ func cutShort(t *testing.T, p provision.Plan) string {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	donor, report := p.Donor, p.Progress
-	p.Donor = func(ctx context.Context) (mysql.Source, error) {
+	p.Donor = func(ctx context.Context) (flavor.Source, error) {
 		if err := p.Server.Execute(ctx, "SET GLOBAL clone_max_data_bandwidth = 1"); err != nil { // MiB/s
 			t.Fatal(err)
 		}
@@ -424,8 +424,8 @@ func cutShort(t *testing.T, p provision.Plan) string {
 	if st := p.Supervisor.State(); st.Pid != 0 {
 		t.Errorf("a server is left behind: %+v", st)
 	}
-	st, err := provision.ReadState(p.Layout.State)
-	if err != nil || st.Stage != provision.Joining {
+	st, err := volume.ReadState(p.Layout.State)
+	if err != nil || st.Stage != volume.Joining {
 		t.Errorf("the volume is %+v, %v", st, err)
 	}
 	uuid, err := os.ReadFile(filepath.Join(p.Layout.Data, "auto.cnf"))
@@ -446,7 +446,7 @@ func TestStalledCloneIsRestarted(t *testing.T) {
 	s := mysqltest.New(t, "c1-2", mysqltest.Options{PKI: pki, Parameters: map[string]string{"connect_timeout": "60"}})
 	p, told := plan(t, s)
 	p.Origin = func(context.Context) (provision.Origin, error) { return provision.Join, nil }
-	p.Donor = func(context.Context) (mysql.Source, error) { return donor, nil }
+	p.Donor = func(context.Context) (flavor.Source, error) { return donor, nil }
 	p.Standstill = 15 * time.Second // after its last byte a clone still waits for the disk
 	resume, said := primary.Hang(t), ""
 	p.Progress = func(w *protocol.Provision) {

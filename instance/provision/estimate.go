@@ -3,7 +3,7 @@ package provision
 import (
 	"time"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // estimate extrapolates the duration of a clone from its percentage.

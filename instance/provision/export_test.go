@@ -3,7 +3,7 @@ package provision
 import (
 	"context"
 
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 // These are exported for the unit tests.

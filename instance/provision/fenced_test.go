@@ -12,17 +12,17 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"cnmsql.co/operator/instance/internal/volume"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // The recreated Pod of a fenced instance does not start its server, not even briefly.
 func TestFencedInstanceStartsNoServer(t *testing.T) {
-	layout := provision.Layout{State: t.TempDir(), Data: t.TempDir()}
+	layout := volume.Layout{State: t.TempDir(), Data: t.TempDir()}
 	err := errors.Join(
-		volume.WriteState(layout.State, provision.State{ClusterUID: "c", Instance: "c1-2", Stage: provision.Complete}),
+		volume.WriteState(layout.State, volume.State{ClusterUID: "c", Instance: "c1-2", Stage: volume.Complete}),
 		os.WriteFile(filepath.Join(layout.Data, "ibdata1"), nil, 0o600),
 	)
 	if err != nil {
@@ -58,7 +58,7 @@ func noDataAreMade(t *testing.T) {
 	asked := &atomic.Int32{}
 	var steps []string
 	_, err := provision.Ensure(ctx, provision.Plan{
-		ClusterUID: "c", Instance: "c1-2", Layout: provision.Layout{State: t.TempDir(), Data: t.TempDir()},
+		ClusterUID: "c", Instance: "c1-2", Layout: volume.Layout{State: t.TempDir(), Data: t.TempDir()},
 		Supervisor: mysqld.NewSupervisor(mysqld.SupervisorOptions{Log: logr.Discard()}), Log: logr.Discard(),
 		Progress: func(p *protocol.Provision) { steps = append(steps, p.Step) },
 		Fenced:   func(context.Context) bool { return asked.Add(1) <= 2 },

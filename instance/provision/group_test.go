@@ -6,11 +6,11 @@ import (
 
 	"github.com/onsi/gomega"
 
-	groupsql "cnmsql.co/operator/instance/internal/group/sql"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/replication/group"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestAnInitializedServerAndItsCloneFormAGroup(t *testing.T) {
@@ -20,22 +20,22 @@ func TestAnInitializedServerAndItsCloneFormAGroup(t *testing.T) {
 	o.Group.Consistency = "BEFORE_AND_AFTER"
 	accounts := mysqltest.Accounts
 	accounts.Group = true
-	provisioned := func(name string, donor *mysqltest.Server) (*mysqltest.Server, *groupsql.Server) {
+	provisioned := func(name string, donor *mysqltest.Server) (*mysqltest.Server, *group.SQL) {
 		s := mysqltest.New(t, name, o)
 		p, _ := plan(t, s)
 		p.Accounts = func(context.Context) (provision.Accounts, error) { return accounts, nil }
 		if donor != nil {
 			p.Origin = func(context.Context) (provision.Origin, error) { return provision.Join, nil }
-			p.Donor = func(context.Context) (mysql.Source, error) {
+			p.Donor = func(context.Context) (flavor.Source, error) {
 				return donor.Source(mysqltest.Pair{Cert: o.Group.TLS.Cert, Key: o.Group.TLS.Key}), nil
 			}
 		}
 		ensure(t, p)
-		return s, groupsql.New(groupsql.Options{
+		return s, group.NewSQL(group.SQLOptions{
 			SQL: s.SQL, User: accounts.Replication.User, Password: func() (string, error) { return accounts.Replication.Password, nil },
 		})
 	}
-	state := func(s *groupsql.Server) *protocol.MySQL {
+	state := func(s *group.SQL) *protocol.MySQL {
 		m, err := s.Read(ctx)
 		g.Expect(err).NotTo(gomega.HaveOccurred())
 		return m

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"slices"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/scratch"
-	"cnmsql.co/operator/instance/internal/scheduler/eventstate"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/errno"
-	"cnmsql.co/operator/internal/sql/sqlconn"
+	"cnmsql.co/operator/instance/backup/scratch"
+	"cnmsql.co/operator/instance/server/eventstate"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
 

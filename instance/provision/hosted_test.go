@@ -12,18 +12,18 @@ import (
 	"github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/dump"
-	"cnmsql.co/operator/instance/internal/dump/schema"
-	"cnmsql.co/operator/instance/internal/replicacluster/follower"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/dump"
+	"cnmsql.co/operator/instance/dump/schema"
+	"cnmsql.co/operator/instance/replicacluster"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/replicacluster/source"
-	"cnmsql.co/operator/internal/sql/sqlconn"
 	"cnmsql.co/operator/internal/testing/hostedtest"
 )
 
-// annotations is a follower.Lease.
+// annotations is a replicacluster.Lease.
 type annotations map[string]string
 
 func (a annotations) Recorded(name string) string { return a[name] }
@@ -41,7 +41,7 @@ type hostedMigration struct {
 	hostedtest.Fixture
 	from *plainServer
 	to   *mysqltest.Server
-	feed *follower.Connection
+	feed *replicacluster.Connection
 	// writers are the accounts that may change the data. Each has its name as its password.
 	writers []string
 }
@@ -140,12 +140,12 @@ func (m *hostedMigration) follow(t *testing.T) {
 	t.Helper()
 	g, a := gomega.NewWithT(t), m.from.access
 	a.SSLMode = api.SSLRequired
-	m.feed = follower.NewConnection(follower.ConnectionOptions{
+	m.feed = replicacluster.NewConnection(replicacluster.ConnectionOptions{
 		Server: m.to.SQL, Access: fixedAccess{a}, Clock: clock.Boot{}, Lease: annotations{}, Log: mysqltest.Log(t, "follower"),
 		Skip: func() string { return m.accepted },
 	})
 	g.Expect(m.to.SQL.SetSemiSync(t.Context(), false, false, 0)).To(gomega.Succeed())
-	g.Expect(m.feed.Start(t.Context(), follower.StartOptions{})).To(gomega.Succeed())
+	g.Expect(m.feed.Start(t.Context(), replicacluster.StartOptions{})).To(gomega.Succeed())
 	m.writers = append(m.writers, "late")
 	m.from.exec(t, slices.Concat(m.Background, m.User("late", "late"), []string{
 		"BEGIN", "INSERT INTO mysql.`any name` VALUES (1)", "INSERT INTO app.t VALUES (3)", "COMMIT", "ALTER TABLE mysql.`any name` ADD v INT",
@@ -161,7 +161,7 @@ func (m *hostedMigration) restartIfFailed(ctx context.Context, t *testing.T) boo
 	if err != nil || !c.ApplierFailed || c.Applying {
 		return false
 	}
-	gomega.NewWithT(t).Expect(m.feed.Start(ctx, follower.StartOptions{})).To(gomega.Succeed())
+	gomega.NewWithT(t).Expect(m.feed.Start(ctx, replicacluster.StartOptions{})).To(gomega.Succeed())
 	return true
 }
 

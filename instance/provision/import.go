@@ -11,14 +11,14 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/format"
-	"cnmsql.co/operator/instance/internal/backup/recovery"
-	"cnmsql.co/operator/instance/internal/backup/scratch"
-	"cnmsql.co/operator/instance/internal/backup/transfer"
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/format"
+	"cnmsql.co/operator/instance/backup/recovery"
+	"cnmsql.co/operator/instance/backup/scratch"
+	"cnmsql.co/operator/instance/backup/store"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/mycnf"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
 
@@ -93,7 +93,7 @@ func (m *provisioner) importData(ctx context.Context, accounts Accounts) error {
 		m.forgetFailure()
 		return err
 	} else if err != nil {
-		return transfer.VolumeFull(err, "spec.storage.size")
+		return store.VolumeFull(err, "spec.storage.size")
 	}
 	if err := m.retryStep(ctx, func() error { return flush(m.p.Layout.Data) }); err != nil {
 		return err

@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/scratch"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/errno"
-	"cnmsql.co/operator/internal/sql/sqlconn"
+	"cnmsql.co/operator/instance/backup/scratch"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // importsServer reports whether the Cluster waits for the import of a running server.

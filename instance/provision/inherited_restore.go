@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strings"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/scratch"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/randompassword"
+	"cnmsql.co/operator/instance/backup/scratch"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/randompassword"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // disableRestoreAccounts drops the accounts of the Restores that were running in the source. A standby locks them

@@ -3,8 +3,8 @@ package provision
 import (
 	"context"
 
-	"cnmsql.co/operator/instance/internal/tempserver"
-	"cnmsql.co/operator/instance/mysqld"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/server/tempserver"
 )
 
 // Initialise creates an empty server with its accounts, and returns once it is durable. It uses the data directory in

@@ -8,15 +8,15 @@ import (
 	"fmt"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/backup/mariabackup"
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/copyrate"
-	"cnmsql.co/operator/instance/internal/iowatch"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/errno"
-	"cnmsql.co/operator/internal/sql/sqlconn"
+	"cnmsql.co/operator/instance/backup/mariabackup"
+	"cnmsql.co/operator/instance/server/mysql"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/storage/copyrate"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // progressPoll is how often the progress of a clone is read while it runs.
@@ -46,7 +46,7 @@ func (m *provisioner) startServer(ctx context.Context) error {
 
 // await waits for a running server that satisfies want. It fails if the server keeps exiting or makes no progress.
 func (m *provisioner) await(ctx context.Context, restarts int, want func(mysqld.State) bool) error {
-	ctx, cancel := iowatch.WithIdleLimit(ctx, m.p.Limit(), func() int { return m.p.Supervisor.State().Pid })
+	ctx, cancel := clock.WithIdleLimit(ctx, m.p.Limit(), func() int { return m.p.Supervisor.State().Pid })
 	defer cancel()
 	failed := func(st mysqld.State) bool { return st.Restarts >= restarts+maxFailedStarts }
 	st, err := m.p.Supervisor.Await(ctx, func(st mysqld.State) bool {
@@ -149,7 +149,7 @@ func (m *provisioner) setPosition(ctx context.Context) error {
 }
 
 // cloneInTurn lets the first attempt wait for a busy donor, because a new Cluster's replicas start together.
-func (m *provisioner) cloneInTurn(ctx context.Context, donor mysql.Source) error {
+func (m *provisioner) cloneInTurn(ctx context.Context, donor flavor.Source) error {
 	for began := time.Now(); ; {
 		err := m.clone(ctx, donor)
 		if sqlconn.CloneErrno(err) != errno.CloneDonorBusy || m.attempts > 0 || time.Since(began) >= busyTimeout {
@@ -162,7 +162,7 @@ func (m *provisioner) cloneInTurn(ctx context.Context, donor mysql.Source) error
 }
 
 // clone copies the donor's data and reports the progress. It aborts a clone that stalls.
-func (m *provisioner) clone(ctx context.Context, donor mysql.Source) error {
+func (m *provisioner) clone(ctx context.Context, donor flavor.Source) error {
 	cloning, end := context.WithCancelCause(ctx)
 	done := make(chan struct{})
 	go func() {
@@ -182,7 +182,7 @@ func (m *provisioner) clone(ctx context.Context, donor mysql.Source) error {
 }
 
 // limitClone spares the donor's clients until stop is called.
-func (m *provisioner) limitClone(ctx context.Context, donor mysql.Source) (stop func()) {
+func (m *provisioner) limitClone(ctx context.Context, donor flavor.Source) (stop func()) {
 	recipient := mysql.OpenPool(m.p.Server)
 	recipient.SetMaxIdleConns(0) // An open session would delay the shutdown that ends the clone.
 	unlimit := copyrate.Donor{

@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/server/mysql"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // scripted returns a plan whose server is a shell script, so the test needs no mysqld.
@@ -28,11 +30,11 @@ func scripted(t *testing.T, script string) (provision.Plan, *steps) {
 	told := &steps{}
 	return provision.Plan{
 		ClusterUID: "cluster", Instance: "c1-1",
-		Layout:     provision.Layout{State: filepath.Join(dir, "cnmsql"), Data: filepath.Join(dir, "data")},
+		Layout:     volume.Layout{State: filepath.Join(dir, "cnmsql"), Data: filepath.Join(dir, "data")},
 		Origin:     func(context.Context) (provision.Origin, error) { return provision.InitDB, nil },
 		Accounts:   func(context.Context) (provision.Accounts, error) { return mysqltest.Accounts, nil },
 		Database:   func(context.Context) (provision.Database, error) { return provision.Database{}, nil },
-		Donor:      func(context.Context) (mysql.Source, error) { return mysql.Source{}, errors.New("no donor") },
+		Donor:      func(context.Context) (flavor.Source, error) { return flavor.Source{}, errors.New("no donor") },
 		Command:    command,
 		Reaper:     mysqltest.Reaper(),
 		Supervisor: mysqld.NewSupervisor(mysqld.SupervisorOptions{Reaper: mysqltest.Reaper(), Prepare: command, Ready: server.WaitReady, Log: log}),

@@ -11,12 +11,12 @@ import (
 
 	"github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/mariabackup"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/mariabackup"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // unusualLayout cannot be prepared with the default options of mariadb-backup.
@@ -55,8 +55,8 @@ func joinFrom(t *testing.T, name string, from *mysqltest.Server, cuts int) (*mys
 	})
 	defer web.Close()
 	p.Origin = func(context.Context) (provision.Origin, error) { return provision.Join, nil }
-	p.Donor = func(context.Context) (mysql.Source, error) { return mysql.Source{Host: from.Name}, nil }
-	p.Copy = func(ctx context.Context, _ mysql.Source, progress func(protocol.Provision)) error {
+	p.Donor = func(context.Context) (flavor.Source, error) { return flavor.Source{Host: from.Name}, nil }
+	p.Copy = func(ctx context.Context, _ flavor.Source, progress func(protocol.Provision)) error {
 		if last := told.last(); last.Attempts > 1 {
 			t.Fatalf("the copy keeps failing: %s", last.LastError)
 		}
@@ -103,7 +103,7 @@ func TestAJoinerIsAStreamedCopyOfThePrimary(t *testing.T) {
 	g.Expect(told.last().Attempts).To(gomega.BeEquivalentTo(1))
 	g.Expect(told.last().LastError).To(gomega.ContainSubstring(mariabackup.ErrIncomplete.Error()))
 	g.Expect(told.names()).To(gomega.ContainElement(protocol.StepCloning))
-	g.Expect(stage(t, s)).To(gomega.Equal(provision.Complete))
+	g.Expect(stage(t, s)).To(gomega.Equal(volume.Complete))
 
 	s.Supervisor.Kill()
 	g.Expect(s.Supervisor.Stop(t.Context())).To(gomega.Succeed())

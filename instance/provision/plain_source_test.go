@@ -15,9 +15,10 @@ import (
 	"github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/replicacluster/source"
 )
 
@@ -53,7 +54,7 @@ func startPlainServer(t *testing.T) *plainServer {
 		Control: provision.Account{User: "admin", Password: "admin"}, Replication: provision.Account{User: "unused", Password: rand.Text()},
 	}
 	log := mysqltest.Log(t, "plain")
-	p := provision.Plan{Dialect: mysqltest.Dialect(t), Reaper: mysqltest.Reaper(), Layout: provision.Layout{Data: data}, Log: log}
+	p := provision.Plan{Dialect: mysqltest.Dialect(t), Reaper: mysqltest.Reaper(), Layout: volume.Layout{Data: data}, Log: log}
 	g.Expect(p.Initialise(t.Context(), command, accounts)).To(gomega.Succeed())
 	command.Output = func(line string) { log.Info(line) }
 	process, err := mysqltest.Reaper().Start(command)

@@ -6,10 +6,11 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/server/mysql"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Origin is where the data of a new instance comes from.
@@ -34,7 +35,7 @@ const (
 // may block until there is one.
 type Plan struct {
 	ClusterUID, Instance string
-	Layout               Layout
+	Layout               volume.Layout
 	// Dialect is that of the server's flavor; nil means flavor.Default.
 	Dialect *flavor.Dialect
 	// Fenced reports that no server may start on complete data, and no data may be created. Default: false.
@@ -50,7 +51,7 @@ type Plan struct {
 	Accounts func(context.Context) (Accounts, error)
 	Database func(context.Context) (Database, error)
 	// Donor returns the instance to clone, with the replication account. It is called again for each attempt.
-	Donor func(context.Context) (mysql.Source, error)
+	Donor func(context.Context) (flavor.Source, error)
 	// Critical reports whether commits wait for a donor, so that CLONE must spare it. Default: only a writable one.
 	Critical func(instance string) bool
 	// AcceptCopy is called when the server runs on a join's copy, which an error discards. retry repeats a step until it
@@ -58,7 +59,7 @@ type Plan struct {
 	AcceptCopy func(ctx context.Context, retry func(step func() error) error) error
 	// Copy fills the empty directories of Layout with the donor's data while no server runs. After an error they are
 	// emptied and it is called again. Nil means CLONE, which runs inside a server.
-	Copy func(ctx context.Context, donor mysql.Source, progress func(protocol.Provision)) error
+	Copy func(ctx context.Context, donor flavor.Source, progress func(protocol.Provision)) error
 	// Recovery is required for the origins Recover and Seed, Seeding for Seed and for a Recovery that seeds.
 	Recovery *Recovery
 	Seeding  *Seeding

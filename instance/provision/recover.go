@@ -11,14 +11,15 @@ import (
 	"strings"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/backup/branch"
-	"cnmsql.co/operator/instance/internal/backup/recovery"
-	"cnmsql.co/operator/instance/internal/backup/repository"
-	"cnmsql.co/operator/instance/internal/backup/scratch"
-	"cnmsql.co/operator/instance/internal/backup/transfer"
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/format"
+	"cnmsql.co/operator/instance/backup/recovery"
+	"cnmsql.co/operator/instance/backup/repository"
+	"cnmsql.co/operator/instance/backup/scratch"
+	"cnmsql.co/operator/instance/backup/store"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/mysql/mycnf"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Recovery is what the origin Recover needs. The functions are called again for each attempt.
@@ -68,13 +69,13 @@ func (m *provisioner) recoverData(ctx context.Context) error {
 		return errRequestChanged
 	}
 	if err != nil {
-		return transfer.VolumeFull(err, "spec.storage.size")
+		return store.VolumeFull(err, "spec.storage.size")
 	}
 	err = m.retryStep(ctx, func() error {
 		return cmp.Or(flush(m.p.Layout.Data), writeRecovered(m.p.Layout.State, outcome))
 	})
 	if err == nil {
-		err = m.retryStep(ctx, func() error { return m.setStage(Complete) })
+		err = m.retryStep(ctx, func() error { return m.setStage(volume.Complete) })
 	}
 	if err != nil {
 		return err
@@ -89,7 +90,7 @@ func (m *provisioner) recoverData(ctx context.Context) error {
 // recoverRequested carries out the current request, and aborts if the user changes it.
 func (m *provisioner) recoverRequested(ctx context.Context) (protocol.Recovered, error) {
 	// At this stage, Command checks the current spec with the server instead of reusing an older my.cnf.
-	if err := m.setStage(Initialising); err != nil {
+	if err := m.setStage(volume.Initialising); err != nil {
 		return protocol.Recovered{}, err
 	}
 	request, err := m.p.Recovery.Request(ctx)
@@ -166,7 +167,7 @@ func (m *provisioner) restore(ctx context.Context, request protocol.Recovery) (p
 	}
 	m.awaitGrowth(ctx, r.Plan.Base, func() int64 { return fileSystemBytes(m.p.Layout.State) })
 	if err := r.Unpack(ctx); err != nil {
-		return protocol.Recovered{}, transfer.VolumeFull(err, fmt.Sprintf("spec.storage.size: the backup needs about %dMi", volumeFor(r.Plan.Base)>>20))
+		return protocol.Recovered{}, store.VolumeFull(err, fmt.Sprintf("spec.storage.size: the backup needs about %dMi", volumeFor(r.Plan.Base)>>20))
 	}
 	s, err := r.Start(ctx)
 	if err != nil {
@@ -191,7 +192,7 @@ func (m *provisioner) restore(ctx context.Context, request protocol.Recovery) (p
 	}
 	return protocol.Recovered{
 		Incomplete: s.LacksRows(), Automatic: request.Successor != nil,
-		ArchiveID: last.ArchiveID, BackupID: r.Plan.Base.ID, End: branch.Plain(last.End), EndTime: last.EndTime, Warning: warning,
+		ArchiveID: last.ArchiveID, BackupID: r.Plan.Base.ID, End: format.PlainPosition(last.End), EndTime: last.EndTime, Warning: warning,
 	}, nil
 }
 

@@ -8,9 +8,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"cnmsql.co/operator/instance/internal/backup/recovery"
-	"cnmsql.co/operator/instance/internal/file"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/recovery"
+	"cnmsql.co/operator/instance/storage/file"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 const recoveredFile = "recovered.json"
@@ -18,7 +19,7 @@ const recoveredFile = "recovered.json"
 // ReadRecovered reads the outcome of the recovery that created this volume's data. Of a dump it has only the warning.
 // It is nil if the data came from elsewhere or is not complete yet.
 func ReadRecovered(stateDir string) (*protocol.Recovered, error) {
-	if s, err := ReadState(stateDir); err != nil || s == nil || s.Stage != Complete {
+	if s, err := volume.ReadState(stateDir); err != nil || s == nil || s.Stage != volume.Complete {
 		return nil, err
 	}
 	b, err := os.ReadFile(filepath.Join(stateDir, recoveredFile))
@@ -47,7 +48,7 @@ func writeRecovered(stateDir string, r protocol.Recovered) error {
 }
 
 // wipeData empties the server's directories and forgets the recovery that filled them, if any.
-func wipeData(l Layout) error {
+func wipeData(l volume.Layout) error {
 	if err := recovery.Forget(l.Data); err != nil {
 		return err
 	}

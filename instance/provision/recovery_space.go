@@ -7,9 +7,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cnmsql.co/operator/instance/internal/backup/format"
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/format"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // growthTimeout is how long a recovery waits for a larger volume. It then tries the one that it has.

@@ -5,8 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/backup/format"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/format"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestARecoveryWaitsForAVolumeThatHoldsTheBackup(t *testing.T) {

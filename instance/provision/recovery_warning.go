@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/instance/internal/backup/recovery"
-	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/recovery"
+	"cnmsql.co/operator/internal/mysql/mycnf"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
 

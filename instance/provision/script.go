@@ -7,11 +7,11 @@ import (
 	"io"
 	"strings"
 
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/sqlscript"
-	"cnmsql.co/operator/internal/sql/errno"
-	"cnmsql.co/operator/internal/sql/sqlconn"
-	"cnmsql.co/operator/internal/sql/sqltoken"
+	"cnmsql.co/operator/instance/server/mysql"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/mysql/sqlscript"
+	"cnmsql.co/operator/internal/mysql/sqltoken"
 	"cnmsql.co/operator/internal/text/savedtext"
 )
 

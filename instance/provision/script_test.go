@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/testing/mysqltest"
 )
 
 func TestADumpInPostInitSQLThatIsCutAnywhereRunsNothing(t *testing.T) {

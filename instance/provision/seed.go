@@ -10,14 +10,15 @@ import (
 	"path/filepath"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/recovery"
-	"cnmsql.co/operator/instance/internal/backup/scratch"
-	"cnmsql.co/operator/instance/internal/backup/transfer"
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/recovery"
+	"cnmsql.co/operator/instance/backup/scratch"
+	"cnmsql.co/operator/instance/backup/store"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/randompassword"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/replicacluster/source"
-	"cnmsql.co/operator/internal/sql/randompassword"
 )
 
 // Seeding is what the origin Seed needs, besides the Server and RunDir of Plan.Recovery.
@@ -67,7 +68,7 @@ func (m *provisioner) seedData(ctx context.Context) error {
 		return err
 	}
 	if err != nil {
-		return transfer.VolumeFull(err, "spec.storage.size")
+		return store.VolumeFull(err, "spec.storage.size")
 	}
 	err = m.retryStep(ctx, func() error {
 		for _, dir := range directories(m.p.Layout) {
@@ -75,7 +76,7 @@ func (m *provisioner) seedData(ctx context.Context) error {
 				return err
 			}
 		}
-		return m.setStage(Complete)
+		return m.setStage(volume.Complete)
 	})
 	if err != nil {
 		return err

@@ -10,20 +10,21 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/backup/mariabackup"
-	"cnmsql.co/operator/instance/internal/backup/recovery"
-	"cnmsql.co/operator/instance/internal/backup/scratch"
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/copyrate"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/mariabackup"
+	"cnmsql.co/operator/instance/backup/recovery"
+	"cnmsql.co/operator/instance/backup/scratch"
+	"cnmsql.co/operator/instance/storage/copyrate"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/replicacluster/source"
-	"cnmsql.co/operator/internal/sql/errno"
-	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
 // seedDir takes a clone of the source. Cloning in place would restart the server with the source's accounts.
-func seedDir(l Layout) string { return filepath.Join(l.State, "seed") }
+func seedDir(l volume.Layout) string { return filepath.Join(l.State, "seed") }
 
 // cloneSource returns a scratch server on a clone of the source.
 func (m *provisioner) cloneSource(ctx context.Context, host scratch.Host, request SeedRequest) (*scratch.Server, error) {
@@ -47,7 +48,7 @@ func (m *provisioner) cloneSource(ctx context.Context, host scratch.Host, reques
 }
 
 // replaceData moves the content of a directory on the same volume into the emptied data directory.
-func replaceData(l Layout, dir string) error {
+func replaceData(l volume.Layout, dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err

@@ -3,7 +3,7 @@ package provision
 import (
 	"testing"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestACopyThatKeepsRestartingStaysReported(t *testing.T) {

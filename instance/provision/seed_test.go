@@ -16,18 +16,18 @@ import (
 	"github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/internal/accounts/declared"
-	"cnmsql.co/operator/instance/internal/backup/mariabackup"
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/dump"
-	"cnmsql.co/operator/instance/internal/replicacluster/follower"
-	"cnmsql.co/operator/instance/internal/replicacluster/sourceaccess"
-	"cnmsql.co/operator/instance/internal/testing/mysqltest"
-	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/mysql"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/accounts/declared"
+	"cnmsql.co/operator/instance/backup/mariabackup"
+	"cnmsql.co/operator/instance/dump"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/replicacluster"
+	"cnmsql.co/operator/instance/server/mysql"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/instance/testing/mysqltest"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/mycnf"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/replicacluster/source"
 )
 
@@ -60,19 +60,19 @@ func seedPlan(t *testing.T, s *mysqltest.Server, method api.SeedMethod, ca strin
 	return p, told
 }
 
-// fixedAccess is a follower.Access.
+// fixedAccess is a replicacluster.Access.
 type fixedAccess struct{ protocol.SourceAccess }
 
 func (a fixedAccess) Current() (protocol.SourceAccess, bool) { return a.SourceAccess, true }
-func (fixedAccess) Files() sourceaccess.Files                { return sourceaccess.Files{} }
+func (fixedAccess) Files() replicacluster.AccessFiles        { return replicacluster.AccessFiles{} }
 
 // follow starts the source channel of a replica cluster's primary.
-func follow(t *testing.T, s *mysqltest.Server, a protocol.SourceAccess) *follower.Connection {
+func follow(t *testing.T, s *mysqltest.Server, a protocol.SourceAccess) *replicacluster.Connection {
 	t.Helper()
 	a.SSLMode = api.SSLRequired
-	g, c := gomega.NewWithT(t), follower.NewConnection(follower.ConnectionOptions{Server: s.SQL, Access: fixedAccess{a}, Clock: clock.Boot{}})
+	g, c := gomega.NewWithT(t), replicacluster.NewConnection(replicacluster.ConnectionOptions{Server: s.SQL, Access: fixedAccess{a}, Clock: clock.Boot{}})
 	g.Expect(s.SQL.SetSemiSync(t.Context(), false, false, 0)).To(gomega.Succeed())
-	g.Expect(c.Start(t.Context(), follower.StartOptions{})).To(gomega.Succeed())
+	g.Expect(c.Start(t.Context(), replicacluster.StartOptions{})).To(gomega.Succeed())
 	return c
 }
 
@@ -85,7 +85,7 @@ func awaitSameGTIDs(t *testing.T, s *mysqltest.Server, a protocol.SourceAccess) 
 func expectSeeded(t *testing.T, s *mysqltest.Server, a protocol.SourceAccess) {
 	t.Helper()
 	g, from, m := gomega.NewWithT(t), readSource(t, a), read(t, s)
-	g.Expect(stage(t, s)).To(gomega.Equal(provision.Complete))
+	g.Expect(stage(t, s)).To(gomega.Equal(volume.Complete))
 	g.Expect(m.Executed.String()).To(gomega.Equal(from.Executed.String()))
 	g.Expect(m.ServerUUID).NotTo(gomega.Equal(from.ServerUUID))
 	g.Expect(m.Writable()).To(gomega.BeFalse())
@@ -134,7 +134,7 @@ func TestSeedByDumpWithAHostedServicesPrivileges(t *testing.T) {
 		if warning, err := copyAll(ctx, from, to, progress); err != nil || interrupted.Swap(true) {
 			return warning, err
 		}
-		g.Expect(stage(t, s)).To(gomega.Equal(provision.Initialising))
+		g.Expect(stage(t, s)).To(gomega.Equal(volume.Initialising))
 		return "", errors.New("the test interrupted the copy")
 	}
 	ensure(t, p)
@@ -298,7 +298,7 @@ func TestTwoMySQLClustersKeepTheirOwnAccounts(t *testing.T) {
 	donor := b.Source(b.PKI.Issue(t, "cnmsql-replication"))
 	p, _ = plan(t, replica)
 	p.Origin = func(context.Context) (provision.Origin, error) { return provision.Join, nil }
-	p.Donor = func(context.Context) (mysql.Source, error) { return donor, nil }
+	p.Donor = func(context.Context) (flavor.Source, error) { return donor, nil }
 	ensure(t, p)
 
 	// A restart of the server removes the filter, and the next start of the channel sets it again.
@@ -306,7 +306,7 @@ func TestTwoMySQLClustersKeepTheirOwnAccounts(t *testing.T) {
 	g.Expect(b.Supervisor.Stop(t.Context())).To(gomega.Succeed())
 	b.Run(t)
 	g.Expect(b.SQL.SetSemiSync(t.Context(), false, false, 0)).To(gomega.Succeed())
-	g.Expect(channel.Start(t.Context(), follower.StartOptions{})).To(gomega.Succeed())
+	g.Expect(channel.Start(t.Context(), replicacluster.StartOptions{})).To(gomega.Succeed())
 	g.Expect(replica.Follow(t.Context(), donor)).To(gomega.Succeed())
 	changeOwnAccounts(t, a, "of-a")
 	for _, s := range []*mysqltest.Server{b, replica} {

@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"cnmsql.co/operator/instance/internal/backup/snapshot"
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/internal/volume"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/snapshot"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 const (
@@ -24,13 +24,13 @@ type spentVolume struct {
 	at      time.Time
 }
 
-func snapshotVolume(l Layout) snapshot.Volume { return snapshot.Volume(filepath.Dir(l.State)) }
+func snapshotVolume(l volume.Layout) snapshot.Volume { return snapshot.Volume(filepath.Dir(l.State)) }
 
 // foreignSnapshot reports whether the volume has another Cluster's data, and is the copy of a snapshot that the
 // operator created for this recovery.
 func (m *provisioner) foreignSnapshot(ctx context.Context) (bool, error) {
 	name := snapshotVolume(m.p.Layout).Mark().Snapshot
-	s, _ := ReadState(m.p.Layout.State) // inspect reports an error.
+	s, _ := volume.ReadState(m.p.Layout.State) // inspect reports an error.
 	if name == "" || s == nil || s.ClusterUID == m.p.ClusterUID || m.p.Recovery == nil || m.p.Recovery.Snapshot == nil {
 		return false, nil
 	}
@@ -47,7 +47,7 @@ func (m *provisioner) claimSnapshot(ctx context.Context) error {
 		return err
 	}
 	m.p.Log.Info("the volume is a copy of a snapshot", "snapshot", snapshotVolume(m.p.Layout).Mark().Snapshot)
-	return m.setStage(Initialising)
+	return m.setStage(volume.Initialising)
 }
 
 // prepareVolume readies the volume for a base backup. snapshotName is empty unless that is a snapshot.

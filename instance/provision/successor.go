@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"cnmsql.co/operator/instance/internal/backup/recovery"
-	"cnmsql.co/operator/instance/internal/backup/repository"
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/recovery"
+	"cnmsql.co/operator/instance/backup/repository"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // initWithoutArchive runs initdb once bootstrap.recoverIfExists has found the store empty.

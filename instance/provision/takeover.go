@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/flavor/grantsql"
-	"cnmsql.co/operator/instance/internal/backup/scratch"
-	"cnmsql.co/operator/internal/sql/errno"
-	"cnmsql.co/operator/internal/sql/randompassword"
-	"cnmsql.co/operator/internal/sql/sqlconn"
+	"cnmsql.co/operator/instance/backup/scratch"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/grantsql"
+	"cnmsql.co/operator/internal/mysql/randompassword"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
 )
 
 var errNoOwner = errors.New("correct spec.bootstrap.recovery.owner or the username in its secret")

@@ -3,10 +3,10 @@ package provision
 import (
 	"context"
 
-	"cnmsql.co/operator/instance/internal/backup/scratch"
-	"cnmsql.co/operator/instance/internal/timezone"
-	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/mysql"
+	"cnmsql.co/operator/instance/backup/scratch"
+	"cnmsql.co/operator/instance/server/mysql"
+	"cnmsql.co/operator/internal/mysql/mycnf"
+	"cnmsql.co/operator/internal/mysql/timezone"
 )
 
 // loadTimeZones fills the empty tables of a new server, and sets its default.

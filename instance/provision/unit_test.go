@@ -13,38 +13,38 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/google/go-cmp/cmp"
 
-	"cnmsql.co/operator/instance/internal/volume"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/storage/volume"
 )
 
 func TestDecideVolumeAction(t *testing.T) {
-	state := func(s provision.Stage) *provision.State {
-		return &provision.State{ClusterUID: "c", Instance: "c1-1", Stage: s}
+	state := func(s volume.Stage) *volume.State {
+		return &volume.State{ClusterUID: "c", Instance: "c1-1", Stage: s}
 	}
-	foreign := func(cluster, instance string) *provision.State {
-		return &provision.State{ClusterUID: cluster, Instance: instance, Stage: provision.Initialising}
+	foreign := func(cluster, instance string) *volume.State {
+		return &volume.State{ClusterUID: cluster, Instance: instance, Stage: volume.Initialising}
 	}
 	for _, c := range []struct {
 		name    string
-		state   *provision.State
+		state   *volume.State
 		found   string
 		want    string
 		refusal string
 	}{
 		{"an empty volume is filled", nil, "", "make", ""},
-		{"data without a state is foreign", nil, "/data/ibdata1", "", provision.ReasonForeignData},
-		{"an unfinished initialization is repeated", state(provision.Initialising), "/data/ibdata1", "make", ""},
-		{"an initialization that never began is run", state(provision.Initialising), "", "make", ""},
-		{"an unfinished clone is repeated", state(provision.Joining), "/data/ibdata1", "make", ""},
-		{"complete data is started", state(provision.Complete), "/data/ibdata1", "start", ""},
-		{"complete data that is gone is not recreated", state(provision.Complete), "", "", provision.ReasonForeignData},
-		{"a volume of another Cluster of the same name is refused", foreign("other", "c1-1"), "", "", provision.ReasonForeignVolume},
-		{"a volume of another instance is refused", foreign("c", "c1-2"), "/data/ibdata1", "", provision.ReasonForeignVolume},
-		{"an unknown state is refused", state("upgrading"), "/data/ibdata1", "", provision.ReasonUnreadableState},
+		{"data without a state is foreign", nil, "/data/ibdata1", "", volume.ReasonForeignData},
+		{"an unfinished initialization is repeated", state(volume.Initialising), "/data/ibdata1", "make", ""},
+		{"an initialization that never began is run", state(volume.Initialising), "", "make", ""},
+		{"an unfinished clone is repeated", state(volume.Joining), "/data/ibdata1", "make", ""},
+		{"complete data is started", state(volume.Complete), "/data/ibdata1", "start", ""},
+		{"complete data that is gone is not recreated", state(volume.Complete), "", "", volume.ReasonForeignData},
+		{"a volume of another Cluster of the same name is refused", foreign("other", "c1-1"), "", "", volume.ReasonForeignVolume},
+		{"a volume of another instance is refused", foreign("c", "c1-2"), "/data/ibdata1", "", volume.ReasonForeignVolume},
+		{"an unknown state is refused", state("upgrading"), "/data/ibdata1", "", volume.ReasonUnreadableState},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := provision.Decide(c.state, "c", "c1-1", c.found)
-			var refusal *provision.Refusal
+			var refusal *volume.Refusal
 			if errors.As(err, &refusal) != (c.refusal != "") || (refusal != nil && (refusal.Reason != c.refusal || refusal.Message == "")) {
 				t.Fatalf("refusal %+v, %v", refusal, err)
 			}
@@ -57,16 +57,16 @@ func TestDecideVolumeAction(t *testing.T) {
 
 func TestStateRoundTrips(t *testing.T) {
 	dir := t.TempDir()
-	if s, err := provision.ReadState(dir); s != nil || err != nil {
+	if s, err := volume.ReadState(dir); s != nil || err != nil {
 		t.Fatalf("the state of a new volume: %+v, %v", s, err)
 	}
-	want := provision.State{ClusterUID: "c", Instance: "c1-1", Stage: provision.Joining, Since: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
+	want := volume.State{ClusterUID: "c", Instance: "c1-1", Stage: volume.Joining, Since: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	for range 2 {
 		if err := volume.WriteState(dir, want); err != nil {
 			t.Fatal(err)
 		}
 	}
-	got, err := provision.ReadState(dir)
+	got, err := volume.ReadState(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,15 +76,15 @@ func TestStateRoundTrips(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "state.json"), []byte(`{"clusterUID":`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var refusal *provision.Refusal
-	if _, err := provision.ReadState(dir); !errors.As(err, &refusal) || refusal.Reason != provision.ReasonUnreadableState {
+	var refusal *volume.Refusal
+	if _, err := volume.ReadState(dir); !errors.As(err, &refusal) || refusal.Reason != volume.ReasonUnreadableState {
 		t.Errorf("a damaged state file: %v", err)
 	}
 }
 
 func TestLostAndFoundIsIgnoredAndKept(t *testing.T) {
 	dir := t.TempDir()
-	l := provision.Layout{Data: filepath.Join(dir, "data"), Binlog: filepath.Join(dir, "log")}
+	l := volume.Layout{Data: filepath.Join(dir, "data"), Binlog: filepath.Join(dir, "log")}
 	for _, d := range []string{l.Data, l.Binlog} {
 		if err := os.MkdirAll(filepath.Join(d, "lost+found"), 0o700); err != nil {
 			t.Fatal(err)

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"cnmsql.co/operator/instance/internal/clock"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/clock"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // vacancyRetry is the longest pause between two listings of a store that blocks the bootstrap.

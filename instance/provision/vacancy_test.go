@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestEveryFirstOriginWaitsForAVacantStoreOrTheUsersChoice(t *testing.T) {

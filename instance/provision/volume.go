@@ -11,7 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cnmsql.co/operator/instance/internal/clock"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/internal/clock"
 )
 
 // lockPoll is how often a lock that another manager holds is retried.
@@ -63,7 +64,7 @@ func lockVolume(ctx context.Context, dir string, held func()) (*Volume, error) {
 }
 
 // directories returns the server's directories.
-func directories(l Layout) []string {
+func directories(l volume.Layout) []string {
 	if l.Binlog == "" {
 		return []string{l.Data}
 	}
@@ -71,7 +72,7 @@ func directories(l Layout) []string {
 }
 
 // firstEntry returns the path of an entry in the server's directories, or "" if they are empty.
-func firstEntry(l Layout) (string, error) {
+func firstEntry(l volume.Layout) (string, error) {
 	for _, dir := range directories(l) {
 		entries, err := os.ReadDir(dir)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -87,7 +88,7 @@ func firstEntry(l Layout) (string, error) {
 }
 
 // wipe empties the server's directories, and creates those that are missing.
-func wipe(l Layout) error {
+func wipe(l volume.Layout) error {
 	for _, dir := range directories(l) {
 		if err := os.MkdirAll(dir, 0o750); err != nil {
 			return fmt.Errorf("creating the data directory: %w", err)

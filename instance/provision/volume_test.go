@@ -12,10 +12,10 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"cnmsql.co/operator/instance/internal/volume"
-	"cnmsql.co/operator/instance/mysqld"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/provision"
+	"cnmsql.co/operator/instance/server/mysqld"
+	"cnmsql.co/operator/instance/storage/volume"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // A force-deleted Pod may still be running when the next one starts on its volume.
@@ -24,9 +24,9 @@ func TestLockedVolumeIsAwaited(t *testing.T) {
 }
 
 func aHeldVolumeIsWaitedFor(t *testing.T) {
-	layout := provision.Layout{State: t.TempDir(), Data: t.TempDir()}
+	layout := volume.Layout{State: t.TempDir(), Data: t.TempDir()}
 	err := errors.Join(
-		volume.WriteState(layout.State, provision.State{ClusterUID: "c", Instance: "c1-2", Stage: provision.Complete}),
+		volume.WriteState(layout.State, volume.State{ClusterUID: "c", Instance: "c1-2", Stage: volume.Complete}),
 		os.WriteFile(filepath.Join(layout.Data, "ibdata1"), nil, 0o600),
 	)
 	if err != nil {

@@ -3,7 +3,7 @@ package role
 import (
 	"fmt"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // AcksRefused returns why this instance must reject the acknowledgement count that the operator requests, or "" if it

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestPrimaryNeverWaitsForFewerAcksThanPublished(t *testing.T) {

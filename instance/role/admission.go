@@ -6,7 +6,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // A commit becomes readable without an acknowledgement if crash recovery finishes it, if a step-down releases it, or if a

@@ -3,8 +3,8 @@ package role
 import (
 	"fmt"
 
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // errantOf returns what this instance holds and the primary will never have. In a replica cluster, that is only what the

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestASourceInAGroupGetsTheAdviceForItsGroup(t *testing.T) {

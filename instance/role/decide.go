@@ -3,7 +3,8 @@ package role
 import (
 	"fmt"
 
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Decide returns the next step.
@@ -24,11 +25,11 @@ func decide(f Facts, i Intent) Decision {
 	case i.Fenced:
 		return fenced(f, i)
 	case f.ServerHeld && i.FenceAsked:
-		return wait(None, "fencing is requested; mysqld stays stopped")
+		return wait(protocol.RoleNone, "fencing is requested; mysqld stays stopped")
 	case f.ServerHeld && !f.ShuttingDown:
-		return do(None, StartServer, "no longer fenced; starting mysqld")
+		return do(protocol.RoleNone, StartServer, "no longer fenced; starting mysqld")
 	case !f.ServerRunning || f.MySQL == nil:
-		return wait(None, "mysqld is not running")
+		return wait(protocol.RoleNone, "mysqld is not running")
 	}
 	if d, due := stopAcknowledging(f, i); due {
 		return d
@@ -51,9 +52,9 @@ func decide(f Facts, i Intent) Decision {
 // decideBeforeFirstRead decides for an instance that has not read the Cluster or the Lease since its manager started.
 func decideBeforeFirstRead(f Facts) Decision {
 	if f.MySQL.Writable() {
-		return do(None, Demote, "writable before the Cluster was read")
+		return do(protocol.RoleNone, Demote, "writable before the Cluster was read")
 	}
-	return wait(None, "the Cluster and its Lease have not been read yet")
+	return wait(protocol.RoleNone, "the Cluster and its Lease have not been read yet")
 }
 
 // guard applies the checks that precede every role. It demotes a server that must not be writable, and releases a lease
@@ -86,7 +87,7 @@ func guard(f Facts, i Intent) (Decision, bool) {
 	switch {
 	case f.ServerGone, f.ServerStarting, f.ServerKilled:
 		// Crash recovery may take long, and mysqld starts read-only.
-		return do(None, ReleaseLease, "releasing the primary lease because mysqld does not accept connections"), true
+		return do(protocol.RoleNone, ReleaseLease, "releasing the primary lease because mysqld does not accept connections"), true
 	case !f.MySQL.Closed(), f.source().Locked, f.source().Channel.Runs():
 		return Decision{}, false
 	case f.StepDownDue:

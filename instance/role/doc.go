@@ -1,4 +1,5 @@
 // Package role decides how an instance takes, keeps and gives up the primary role.
+// It also has the rules that protect a MariaDB primary's commits from KILL.
 //
 // Decide is a pure function from this instance's facts and the Cluster's intent to one Step. The role loop runs the
 // step, rereads the facts and calls Decide again, until the result is Rest or Wait. Any step may be repeated, because

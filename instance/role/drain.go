@@ -1,7 +1,7 @@
 package role
 
 import (
-	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/internal/protocol/pace"
 	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol/pace"
 	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 

@@ -1,6 +1,9 @@
 package role
 
-import "cnmsql.co/operator/instance/gtid"
+import (
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
+)
 
 // fenced takes an instance out of service: it makes the server read-only, releases the lease, then stops mysqld and
 // keeps it stopped. The manager keeps running and the data is untouched.
@@ -11,22 +14,22 @@ import "cnmsql.co/operator/instance/gtid"
 func fenced(f Facts, i Intent) Decision {
 	switch {
 	case f.ServerGone && f.ServerHeld:
-		return rest(None, "fenced: mysqld is stopped")
+		return rest(protocol.RoleNone, "fenced: mysqld is stopped")
 	case f.ServerGone:
-		return do(None, StopServer, "fenced")
+		return do(protocol.RoleNone, StopServer, "fenced")
 	case f.ServerHeld:
-		return wait(None, "fenced: mysqld is stopping")
+		return wait(protocol.RoleNone, "fenced: mysqld is stopping")
 	case f.ServerStarting && f.Lease.Mine:
 		// Crash recovery may take long, and no instance can be promoted until the lease is released.
-		return do(None, KillServer, "fenced: killing the starting mysqld so that the primary lease can be released")
+		return do(protocol.RoleNone, KillServer, "fenced: killing the starting mysqld so that the primary lease can be released")
 	case f.ServerStarting:
 		// A starting server is read-only.
-		return do(None, StopServer, "fenced")
+		return do(protocol.RoleNone, StopServer, "fenced")
 	case f.ServerStuck:
 		// A clean shutdown would report success to clients whose commits no replica has acknowledged.
-		return do(None, KillServer, "fenced: killing mysqld because it hangs or does not become read-only")
+		return do(protocol.RoleNone, KillServer, "fenced: killing mysqld because it hangs or does not become read-only")
 	case !f.ServerRunning || f.MySQL == nil:
-		return wait(None, "fenced: waiting for mysqld to respond")
+		return wait(protocol.RoleNone, "fenced: waiting for mysqld to respond")
 	case !f.MySQL.Closed():
 		return do(Replica, Demote, "fenced")
 	case f.Lease.Mine:

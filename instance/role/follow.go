@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // follow keeps this instance a replica of the current primary.
@@ -311,6 +311,6 @@ func leave(f Facts) Decision {
 	default:
 		d = do(Replica, StopReceiver, "being removed")
 	}
-	d.Role = Leaving
+	d.Role = protocol.RoleLeaving
 	return d
 }

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // newPrimary makes c the primary. c has answered and holds everything; b still follows a.
@@ -263,7 +263,7 @@ func TestRemovedInstanceStopsReceiving(t *testing.T) {
 	}
 	stopped := func(s *scenario) { s.f.MySQL.Replication.IORunning = false }
 	told := func(t *testing.T, _ *scenario, d role.Decision) {
-		if d.Role != role.Leaving {
+		if d.Role != protocol.RoleLeaving {
 			t.Errorf("its role is %s", d.Role)
 		}
 	}

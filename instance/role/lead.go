@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // leads reports whether this instance has passed the checks of resume, and nothing has ended its role since.

@@ -3,7 +3,7 @@ package role
 import (
 	"fmt"
 
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // promote makes this instance, the transition's target, the primary. Safety depends on the order: wait for the handoff

@@ -9,9 +9,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // The generators draw from few values, so that coincidences (the own name, equal sets, the present attempt)
@@ -466,7 +466,7 @@ func TestEveryStepMeetsItsPreconditions(t *testing.T) {
 		if d.Why == "" {
 			t.Fatalf("%q without a reason", d.Step.Kind)
 		}
-		if d.Role != role.Primary && d.Role != role.Replica && d.Role != role.None && d.Role != role.Leaving {
+		if d.Role != role.Primary && d.Role != role.Replica && d.Role != protocol.RoleNone && d.Role != protocol.RoleLeaving {
 			t.Fatalf("role %q", d.Role)
 		}
 		checkPreconditions(t, f, i, d)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // SuccessorWait is how long a crashed primary delays its start to learn whether it was replaced without loss.

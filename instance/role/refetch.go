@@ -6,7 +6,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // RefetchAfter is how long the primary's commits wait for a replica to apply a relay log that a start of the receiver

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // ReplicaIntent is status.replica. Its GTID sets, like those of SourceFacts, are unresolved: the source's history is not

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // resume makes the Cluster's current primary writable: after its promotion, a restart of mysqld or the container,

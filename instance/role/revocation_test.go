@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // revokedReplica is c-2, which has stopped its receiver for the revocation of c-1.

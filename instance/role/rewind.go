@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // PromotionWait is how long a crashed MySQL primary delays its start while its successor applies a backlog.

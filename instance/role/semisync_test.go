@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // says checks that a decision names a plugin and the remedy.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // followSource keeps the source channel running. It starts the channel only after a recent read has shown that the

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
@@ -141,6 +141,4 @@ type Decision struct {
 const (
 	Primary = "primary"
 	Replica = "replica"
-	None    = protocol.RoleNone
-	Leaving = protocol.RoleLeaving
 )

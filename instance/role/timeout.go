@@ -3,7 +3,7 @@ package role
 import (
 	"time"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // timeoutMargin is how late a server may be in ending a wait that has timed out.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestRaisedTimeoutIsInForceOnceEarlierCommitsHaveFinished(t *testing.T) {

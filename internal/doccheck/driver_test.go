@@ -21,12 +21,12 @@ func TestOnlySQLConnConfiguresTheDriver(t *testing.T) {
 	for importPath, p := range list(t) {
 		pkg := strings.TrimPrefix(importPath, module)
 		usesSQL := slices.ContainsFunc(p.Imports, func(i string) bool { return driverSetups[i] != nil })
-		if !usesSQL || within(pkg, "instance/internal/testing") {
+		if !usesSQL || within(pkg, "instance/testing") {
 			continue
 		}
 		for _, file := range parseSources(t, fset, pkg) {
 			for _, at := range driverSetupsIn(file) {
-				if pkg == "internal/sql/sqlconn" {
+				if pkg == "internal/mysql/sqlconn" {
 					allowed++
 				} else {
 					t.Errorf("%s configures the driver; use sqlconn.Config", fset.Position(at))
@@ -35,7 +35,7 @@ func TestOnlySQLConnConfiguresTheDriver(t *testing.T) {
 		}
 	}
 	if allowed == 0 {
-		t.Error("internal/sql/sqlconn has no driver setup, so this test checks nothing")
+		t.Error("internal/mysql/sqlconn has no driver setup, so this test checks nothing")
 	}
 }
 

@@ -28,26 +28,26 @@ type goPackage struct {
 // borders list the packages of this module that a package never imports, directly or through others.
 var borders = []struct{ from, never []string }{
 	{[]string{"api"}, []string{"controllers", "instance", "plugin", "webhooks", "cmd"}},
-	{[]string{"instance/gtid", "instance/flavor"}, []string{"api", "controllers", "plugin", "webhooks", "cmd"}},
+	{[]string{"internal/mysql/gtid", "internal/mysql/flavor"}, []string{"api", "controllers", "plugin", "webhooks", "cmd"}},
 	{[]string{"instance", "internal"}, []string{"controllers", "plugin", "webhooks", "cmd"}},
-	{[]string{"controllers"}, []string{"instance/agent", "instance/mysql", "instance/mysqld", "instance/provision", "instance/server", "instance/exporter", "instance/manager", "plugin", "cmd"}},
-	{[]string{"webhooks"}, []string{"controllers", "instance/agent", "instance/mysql", "instance/mysqld", "instance/provision", "instance/server", "instance/exporter", "instance/manager", "plugin", "cmd"}},
-	{[]string{"plugin"}, []string{"instance/agent", "instance/mysql", "instance/mysqld", "instance/provision", "instance/server", "instance/exporter", "instance/manager", "cmd"}},
+	{[]string{"controllers"}, []string{"instance/replication", "instance/server/mysql", "instance/server/mysqld", "instance/provision", "instance/control", "instance/monitoring", "instance/manager", "plugin", "cmd"}},
+	{[]string{"webhooks"}, []string{"controllers", "instance/replication", "instance/server/mysql", "instance/server/mysqld", "instance/provision", "instance/control", "instance/monitoring", "instance/manager", "plugin", "cmd"}},
+	{[]string{"plugin"}, []string{"instance/replication", "instance/server/mysql", "instance/server/mysqld", "instance/provision", "instance/control", "instance/monitoring", "instance/manager", "cmd"}},
 }
 
 func TestGTIDKnowsOnlyTheStandardLibrary(t *testing.T) {
-	for _, d := range list(t)[module+"instance/gtid"].Deps {
+	for _, d := range list(t)[module+"internal/mysql/gtid"].Deps {
 		if first, _, _ := strings.Cut(d, "/"); strings.Contains(first, ".") && !strings.HasPrefix(d, module) {
-			t.Errorf("instance/gtid depends on %s", d)
+			t.Errorf("internal/mysql/gtid depends on %s", d)
 		}
 	}
 }
 
 func TestDecisionsDependOnNoClient(t *testing.T) {
-	for _, d := range list(t)[module+"controllers/topology/core"].Deps {
+	for _, d := range list(t)[module+"controllers/topology/decide"].Deps {
 		for _, never := range []string{"k8s.io/client-go", "sigs.k8s.io/controller-runtime"} {
 			if within(d, never) {
-				t.Errorf("controllers/topology/core depends on %s", d)
+				t.Errorf("controllers/topology/decide depends on %s", d)
 			}
 		}
 	}

@@ -9,8 +9,8 @@ import (
 // layers are the trees that create and configure an instance's data, lowest first. Among them, a tree imports only
 // itself and lower layers, directly or through others.
 var layers = [][]string{
-	{"instance/internal/tempserver", "instance/internal/volume", "instance/internal/binlog"},
-	{"instance/internal/backup", "instance/internal/config"},
+	{"instance/server/tempserver", "instance/storage/volume", "internal/mysql/binlog"},
+	{"instance/backup", "instance/config"},
 	{"instance/provision"},
 }
 
@@ -49,7 +49,7 @@ func TestTheTreesOfAnInstanceImportInOneDirection(t *testing.T) {
 
 // The operator and the plugin use the top-level internal too, so it must not bring them an instance's processes.
 func TestSharedPackagesImportOnlyPurePackagesOfTheInstance(t *testing.T) {
-	allowed := append(purePackages(t), "instance/pki")
+	allowed := append(purePackages(t), "internal/protocol/pki")
 	for path, p := range list(t) {
 		if !within(path, module+"internal") {
 			continue

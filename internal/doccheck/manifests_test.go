@@ -13,7 +13,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/webhooks/validate"
-	"cnmsql.co/operator/webhooks/validate/accountspec"
 )
 
 var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?) *```")
@@ -72,7 +71,7 @@ func checkCluster(t *testing.T, c *api.Cluster, known ...string) {
 	c.DefaultStored(nil)
 	// An account that copies the whole server needs *.*, and admission says what that exposes.
 	if roles := c.ManagedRoles(); len(roles) == 1 && len(roles[0].Privileges) > 0 && slices.Contains(roles[0].Privileges[0].Privileges, "REPLICATION SLAVE") {
-		known = append(known, accountspec.RolesExposure(c).Warnings...)
+		known = append(known, validate.RolesExposure(c).Warnings...)
 	}
 	warnings := slices.DeleteFunc(validate.Advice(c), func(w string) bool { return slices.Contains(known, w) })
 	if errs := validate.Cluster(c); len(errs)+len(warnings) > 0 {

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	_ "cnmsql.co/operator/controllers" // registers the operator's metrics
-	"cnmsql.co/operator/instance/server"
+	"cnmsql.co/operator/instance/control"
 )
 
 // descFields matches Desc.String, which is the only way to read a Desc.
@@ -49,7 +49,7 @@ func metricsTable(t *testing.T, collector prometheus.Collector) string {
 }
 
 func TestTheMetricsPageListsTheInstanceMetrics(t *testing.T) {
-	generated(t, "reference/metrics.md", "instance metrics", metricsTable(t, server.Reported(nil)))
+	generated(t, "reference/metrics.md", "instance metrics", metricsTable(t, control.Reported(nil)))
 }
 
 func TestTheMetricsPageListsTheOperatorMetrics(t *testing.T) {

@@ -21,10 +21,11 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/plugin/cmd"
 )
 
@@ -32,11 +33,11 @@ import (
 // today's messages and explain reports no change to them.
 func demoSnapshot(t *testing.T) snapshot.Snapshot {
 	t.Helper()
-	raw, err := yaml.YAMLToJSON([]byte(read(t, "../controllers/topology/core/testdata/snapshots/healthy-with-semi-sync.yaml")))
+	raw, err := yaml.YAMLToJSON([]byte(read(t, "../controllers/topology/decide/testdata/snapshots/healthy-with-semi-sync.yaml")))
 	must(t, err)
 	s, err := snapshot.Parse(raw)
 	must(t, err)
-	s.Cluster.Status = core.Decide(s).Status
+	s.Cluster.Status = decide.Run(s).Status
 	return s
 }
 
@@ -64,7 +65,7 @@ func demoOptions(t *testing.T, s snapshot.Snapshot) cmd.Options {
 				Phase:      corev1.PodRunning,
 				Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
 				ContainerStatuses: []corev1.ContainerStatus{
-					{Name: objects.ContainerMySQL, Ready: true, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
+					{Name: podlayout.ContainerMySQL, Ready: true, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
 				},
 			},
 		})

@@ -6,11 +6,15 @@ import (
 	"strings"
 	"testing"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/election"
+	"cnmsql.co/operator/controllers/topology/group"
+	"cnmsql.co/operator/controllers/topology/health"
+	"cnmsql.co/operator/controllers/topology/lifecycle"
+	"cnmsql.co/operator/controllers/topology/primary"
 )
 
 func TestTheRulesPageListsThePrimaryRulesInOrder(t *testing.T) {
-	for block, list := range map[string][]core.Rule{"rules": core.PrimaryRules, "group rules": core.GroupRules} {
+	for block, list := range map[string][]primary.Rule{"rules": primary.Rules, "group rules": group.Rules} {
 		rules := newTable("", "Code", "Name", "Action", "`status.phase`")
 		for n, r := range list {
 			rules.row(strconv.Itoa(n+1), codeList(r.Code), r.Name, r.Does, codeList(r.Phases...))
@@ -21,7 +25,7 @@ func TestTheRulesPageListsThePrimaryRulesInOrder(t *testing.T) {
 
 func TestTheRulesPageListsTheSignsOfAFailedPrimary(t *testing.T) {
 	signs := newTable("", "Source", "Observation", "Snapshot fields", "Conclusion")
-	for n, s := range core.PrimarySigns {
+	for n, s := range health.PrimarySigns {
 		signs.row(strconv.Itoa(n+1), s.By, s.Seen, s.Field, s.Means)
 	}
 	generated(t, "internals/rules.md", "signs", signs.String())
@@ -30,7 +34,7 @@ func TestTheRulesPageListsTheSignsOfAFailedPrimary(t *testing.T) {
 func TestTheRulesPageListsTheElectionCriteria(t *testing.T) {
 	eligibility := newTable("Verdict", "Until")
 	listed := map[string]bool{}
-	for _, check := range core.Bars() {
+	for _, check := range election.Bars() {
 		if !listed[check.Verdict] {
 			eligibility.row(check.Verdict, check.Ends)
 		}
@@ -39,13 +43,13 @@ func TestTheRulesPageListsTheElectionCriteria(t *testing.T) {
 	generated(t, "internals/rules.md", "eligibility", eligibility.String())
 
 	var preferences strings.Builder
-	for n, p := range core.Preferences {
+	for n, p := range election.Preferences {
 		fmt.Fprintf(&preferences, "%d. %s\n", n+1, p.Says)
 	}
 	generated(t, "internals/rules.md", "preferences", preferences.String())
 
 	durability := newTable("Check", "If not", "Reason", "Proceeds on")
-	for _, h := range core.Holdbacks {
+	for _, h := range election.Holdbacks {
 		durability.row(h.Asks, h.Waits, codeList(h.Reasons...), h.Ends)
 	}
 	generated(t, "internals/rules.md", "durability", durability.String())
@@ -53,7 +57,7 @@ func TestTheRulesPageListsTheElectionCriteria(t *testing.T) {
 
 func TestTheRulesPageListsTheReinitRulesInOrder(t *testing.T) {
 	rules := newTable("", "Code", "Name", "The request", "Remedy")
-	for n, r := range core.ReinitRules {
+	for n, r := range lifecycle.ReinitRules {
 		result := "waits"
 		if r.Refuses {
 			result = "is refused"
@@ -65,7 +69,7 @@ func TestTheRulesPageListsTheReinitRulesInOrder(t *testing.T) {
 
 func TestTheRulesPageListsTheAutoReinitRulesInOrder(t *testing.T) {
 	rules := newTable("", "Code", "Name", "State", "Remedy")
-	for n, r := range core.AutoReinitRules {
+	for n, r := range lifecycle.AutoReinitRules {
 		rules.row(strconv.Itoa(n+1), codeList(r.Code), r.Name, codeList(r.State), r.Does)
 	}
 	generated(t, "internals/rules.md", "automatic reinit rules", rules.String())

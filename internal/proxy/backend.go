@@ -8,11 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cnmsql.co/operator/internal/mysql/errno"
 	"cnmsql.co/operator/internal/proxy/closing"
-	"cnmsql.co/operator/internal/proxy/login"
-	"cnmsql.co/operator/internal/proxy/route"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 	"cnmsql.co/operator/internal/proxy/wire"
-	"cnmsql.co/operator/internal/sql/errno"
 )
 
 const (
@@ -26,7 +25,7 @@ const (
 
 // backend is a session's connection to a server.
 type backend struct {
-	login.Server
+	loginServer
 	seat seat
 	// hungUp is whether the server has closed the connection.
 	hungUp atomic.Bool
@@ -128,12 +127,12 @@ func (s *session) open(ctx context.Context, b *backend) error {
 			_ = s.socket.SetWriteDeadline(time.Now().Add(s.proxy.options.ClientTimeout))
 		}
 	}))
-	b.Server, err = readGreeting(socket, b.seat.server)
+	b.loginServer, err = readGreeting(socket, b.seat.server)
 	return err
 }
 
 // dial returns a connection that closes when ctx ends.
-func dial(ctx context.Context, to route.Server) (net.Conn, error) {
+func dial(ctx context.Context, to rolestream.RouteServer) (net.Conn, error) {
 	socket, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", to.Address)
 	if err == nil {
 		context.AfterFunc(ctx, func() { _ = socket.Close() })
@@ -141,8 +140,8 @@ func dial(ctx context.Context, to route.Server) (net.Conn, error) {
 	return socket, err
 }
 
-func readGreeting(socket net.Conn, from route.Server) (login.Server, error) {
-	s := login.Server{Conn: wire.NewConn(socket), Host: from.Host}
+func readGreeting(socket net.Conn, from rolestream.RouteServer) (loginServer, error) {
+	s := loginServer{Conn: wire.NewConn(socket), Host: from.Host}
 	s.Timeout = serverTimeout
 	payload, err := s.Receive()
 	if err == nil {

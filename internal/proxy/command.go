@@ -6,10 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"cnmsql.co/operator/internal/mysql/errno"
 	"cnmsql.co/operator/internal/proxy/closing"
-	"cnmsql.co/operator/internal/proxy/sqlscan"
 	"cnmsql.co/operator/internal/proxy/wire"
-	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // command handles the client's next command.
@@ -71,7 +70,7 @@ func (s *session) belongsWithLast(h wire.Head) bool {
 	if time.Until(s.history.lingerUntil) <= 0 {
 		return false
 	}
-	var facts sqlscan.Facts
+	var facts statementFacts
 	switch wire.Command(h.Data[0]) {
 	case wire.Query:
 		facts = s.scanHead(h)
@@ -97,7 +96,7 @@ func (s *session) dispatch(command wire.Command, h wire.Head) error {
 		return s.killProcess(h)
 	case wire.ChangeUser:
 		s.turn = awaitsReply
-		admitted, err := s.proxy.authenticator.ChangeUser(s.client, s.server.Server, s.login, s.moved)
+		admitted, err := s.proxy.authenticator.ChangeUser(s.client, s.server.loginServer, s.login, s.moved)
 		if err == nil {
 			s.begin(admitted)
 		}

@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"cnmsql.co/operator/internal/proxy/closing"
-	"cnmsql.co/operator/internal/proxy/sqlscan"
 	"cnmsql.co/operator/internal/proxy/wire"
 )
 
@@ -79,7 +78,7 @@ func (d *directory) anyMoved() bool {
 }
 
 // kill returns the ID that a user's KILL must have on the server. If the target has no server, the kill is done here.
-func (d *directory) kill(k sqlscan.Kill, user string) (serverID uint32, done bool, refusal *wire.Error) {
+func (d *directory) kill(k killStatement, user string) (serverID uint32, done bool, refusal *wire.Error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch target := d.entries[k.ID]; {

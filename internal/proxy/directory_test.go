@@ -1,10 +1,6 @@
 package proxy
 
-import (
-	"testing"
-
-	"cnmsql.co/operator/internal/proxy/sqlscan"
-)
+import "testing"
 
 func TestKillQueryBetweenServersCancelsOnlyAHeldCommand(t *testing.T) {
 	for _, held := range []bool{false, true} {
@@ -15,7 +11,7 @@ func TestKillQueryBetweenServersCancelsOnlyAHeldCommand(t *testing.T) {
 		if held {
 			d.hold(id)
 		}
-		if _, done, refusal := d.kill(sqlscan.Kill{ID: id, Query: true}, "app"); !done || refusal != nil {
+		if _, done, refusal := d.kill(killStatement{ID: id, Query: true}, "app"); !done || refusal != nil {
 			t.Fatalf("done is %v, refusal %v", done, refusal)
 		}
 		d.arrive(id, "app", 8)

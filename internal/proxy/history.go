@@ -4,12 +4,10 @@ import (
 	"strings"
 	"time"
 
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/sqltoken"
 	"cnmsql.co/operator/internal/proxy/closing"
-	"cnmsql.co/operator/internal/proxy/sqlscan"
-	"cnmsql.co/operator/internal/proxy/state"
 	"cnmsql.co/operator/internal/proxy/wire"
-	"cnmsql.co/operator/internal/sql/errno"
-	"cnmsql.co/operator/internal/sql/sqltoken"
 )
 
 // longLinger multiplies Options.Linger after a statement that is useless without the next.
@@ -30,14 +28,14 @@ type history struct {
 	// readsResults is whether the client has ever asked for ROW_COUNT() or the like.
 	readsResults bool
 	// lost are the results that the server would report differently from a direct session's.
-	lost                  sqlscan.Results
+	lost                  resultUses
 	backslashInCharacters bool
 
 	scope scope
 	// lastSetting is the statement that last changed scope.settings, if repeating it changes nothing.
 	lastSetting string
 	// seen, temporary and locks are of the current server.
-	seen      state.Seen
+	seen      seenState
 	temporary map[tableKey]struct{}
 	locks     namedLocks
 
@@ -51,11 +49,11 @@ type scope struct {
 	settings int
 }
 
-func (h *history) dialect() *state.Dialect {
+func (h *history) dialect() *serverDialect {
 	if h.mariaDB {
-		return state.MariaDB
+		return dialectMariaDB
 	}
-	return state.MySQL
+	return dialectMySQL
 }
 
 func (h *history) mode() sqltoken.Mode {
@@ -72,7 +70,7 @@ func (h *history) responded(r *wire.Response, now time.Time) {
 }
 
 // ran notes a statement, after its response. text is empty if it is long or was prepared.
-func (h *history) ran(f sqlscan.Facts, text string, r *wire.Response, linger time.Duration) {
+func (h *history) ran(f statementFacts, text string, r *wire.Response, linger time.Duration) {
 	h.count(f, r)
 	h.transactionSet = (h.transactionSet || f.SetsTransaction) && (r.Err != nil || !r.Status.Has(wire.InTransaction))
 	h.flushed, h.hiddenIsSet = h.flushed || f.Flushes, h.hiddenIsSet || f.SetsHidden
@@ -87,32 +85,32 @@ func (h *history) ran(f sqlscan.Facts, text string, r *wire.Response, linger tim
 	case f.CountsRows, f.SetsTransaction:
 		linger *= longLinger
 	case f.Reads != 0:
-		h.readsResults, linger = h.readsResults || f.Reads != sqlscan.Warnings, 0
+		h.readsResults, linger = h.readsResults || f.Reads != Warnings, 0
 	case r.Err == nil && r.Warnings == 0 && !h.readsResults:
 		linger = 0
 	}
 	h.lingerUntil = h.lastCommand.Add(linger)
 }
 
-func (h *history) count(f sqlscan.Facts, r *wire.Response) {
+func (h *history) count(f statementFacts, r *wire.Response) {
 	if (f.CreatesTable && !h.mariaDB || f.CreatesSequence) && (r.Err == nil || r.Err.Code == errno.TableExists) {
 		h.seen.Created++
 	}
 	h.seen.Opaque = h.seen.Opaque || f.Opaque
 }
 
-func (h *history) replaceResults(f sqlscan.Facts, r *wire.Response) {
-	h.lost &^= sqlscan.RowCount
+func (h *history) replaceResults(f statementFacts, r *wire.Response) {
+	h.lost &^= usesRowCount
 	if f.Selects && r.Err == nil && !r.OpenedCursor() {
-		h.lost &^= sqlscan.FoundRows
+		h.lost &^= FoundRows
 	}
 	// MariaDB keeps warnings through statements that use no table.
 	if !h.mariaDB || r.Err != nil || r.Warnings > 0 {
-		h.lost &^= sqlscan.Warnings
+		h.lost &^= Warnings
 	}
 }
 
-func (h *history) noteSavepoints(f sqlscan.Facts, r *wire.Response) {
+func (h *history) noteSavepoints(f statementFacts, r *wire.Response) {
 	succeeded := r.Err == nil
 	switch {
 	case succeeded && r.Status.Has(wire.Autocommit|wire.InTransaction):
@@ -129,8 +127,8 @@ func (h *history) inTransaction() bool {
 	return h.savepoint && !h.status.Has(wire.Autocommit) || !h.statusUnknown && h.status.Has(wire.InTransaction)
 }
 
-func (h *history) changeScope(f sqlscan.Facts, text string, succeeded bool) {
-	schema, isUse := sqlscan.ParseUse(h.mode(), text)
+func (h *history) changeScope(f statementFacts, text string, succeeded bool) {
+	schema, isUse := parseUse(h.mode(), text)
 	switch {
 	case isUse && succeeded:
 		h.scope.schema = schema
@@ -148,19 +146,19 @@ func (h *history) changeScope(f sqlscan.Facts, text string, succeeded bool) {
 // pinged notes a COM_PING of the proxy's own.
 func (h *history) pinged(status wire.Status) {
 	h.status, h.statusUnknown = status, false
-	h.lost |= sqlscan.RowCount | sqlscan.Warnings
+	h.lost |= usesRowCount | Warnings
 }
 
 // left notes that the session has left its server.
-func (h *history) left(s *state.State) {
-	h.seen, h.locks = state.Seen{}, namedLocks{}
+func (h *history) left(s *sessionState) {
+	h.seen, h.locks = seenState{}, namedLocks{}
 	h.backslashInCharacters, h.lingerUntil = s.BackslashInCharacters, time.Time{}
-	h.lost |= sqlscan.RowCount | sqlscan.FoundRows
+	h.lost |= usesRowCount | FoundRows
 	if s.HadWarnings {
-		h.lost |= sqlscan.Warnings
+		h.lost |= Warnings
 	}
 	if h.mariaDB {
-		h.lost |= sqlscan.LastValue
+		h.lost |= LastValue
 	}
 }
 
@@ -168,7 +166,7 @@ func (h *history) left(s *state.State) {
 func (h *history) reset() {
 	*h = history{
 		mariaDB: h.mariaDB, status: h.status, lastCommand: h.lastCommand, scope: h.scope,
-		readsResults: h.readsResults, lost: h.lost & sqlscan.FoundRows,
+		readsResults: h.readsResults, lost: h.lost & FoundRows,
 	}
 }
 
@@ -186,7 +184,7 @@ func (h *history) checkMovable() error {
 	return nil
 }
 
-func (h *history) checkReads(reads sqlscan.Results) error {
+func (h *history) checkReads(reads resultUses) error {
 	if reads&h.lost == 0 {
 		return nil
 	}

@@ -4,9 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"cnmsql.co/operator/internal/proxy/sqlscan"
+	"cnmsql.co/operator/internal/mysql/errno"
 	"cnmsql.co/operator/internal/proxy/wire"
-	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // doNothing gets the client the server's own OK for a KILL that the proxy has carried out.
@@ -20,7 +19,7 @@ func killDenied(why string) *wire.Error {
 
 // translateKill returns what to send for a text with a KILL statement, or a refusal.
 func (s *session) translateKill(text string) (string, *wire.Error) {
-	k, understood := sqlscan.ParseKill(s.history.mode(), text)
+	k, understood := parseKill(s.history.mode(), text)
 	if !understood && s.proxy.directory.anyMoved() {
 		return "", killDenied(computedKill)
 	}
@@ -56,7 +55,7 @@ func (s *session) killProcess(h wire.Head) error {
 	if h.Length != idEnd {
 		return fmt.Errorf("%w: COM_PROCESS_KILL needs a connection ID", wire.ErrMalformed)
 	}
-	id, done, refusal := s.proxy.directory.kill(sqlscan.Kill{ID: binary.LittleEndian.Uint32(h.Data[1:])}, s.login.User)
+	id, done, refusal := s.proxy.directory.kill(killStatement{ID: binary.LittleEndian.Uint32(h.Data[1:])}, s.login.User)
 	if refusal != nil {
 		return s.refuse(refusal)
 	}

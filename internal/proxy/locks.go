@@ -4,8 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"cnmsql.co/operator/internal/proxy/route"
-	"cnmsql.co/operator/internal/proxy/sqlscan"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 	"cnmsql.co/operator/internal/proxy/wire"
 )
 
@@ -17,14 +16,14 @@ const (
 )
 
 // namedLocks estimates a session's locks from GET_LOCK. An ordinary account can count them only by releasing them, as
-// state.Capture does. So the estimate decides when a session is inspected, and never whether it may move.
+// captureState does. So the estimate decides when a session is inspected, and never whether it may move.
 type namedLocks struct {
 	held int
 	// released is whether the last change was a release.
 	released bool
 }
 
-func (l *namedLocks) ran(f sqlscan.Facts, r *wire.Response) {
+func (l *namedLocks) ran(f statementFacts, r *wire.Response) {
 	if f.ReleasesAll && r.Err == nil {
 		l.held = 0
 	}
@@ -36,7 +35,7 @@ func (l *namedLocks) ran(f sqlscan.Facts, r *wire.Response) {
 
 // lockWait is when a drain began to wait for a session's locks.
 type lockWait struct {
-	drain route.Drain
+	drain rolestream.RouteDrain
 	began time.Time
 }
 

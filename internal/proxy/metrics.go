@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"cnmsql.co/operator/internal/proxy/closing"
-	"cnmsql.co/operator/internal/proxy/route"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 type metrics struct {
@@ -47,7 +47,7 @@ func (p *Proxy) Handler() http.Handler {
 	mux.Handle("GET /metrics", promhttp.HandlerFor(p.metrics.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4}))
 	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		if v := p.router.current.Load(); v.Phase != route.Serving && v.Phase != route.Draining {
+		if v := p.router.current.Load(); v.Phase != rolestream.RouteServing && v.Phase != rolestream.RouteDraining {
 			http.Error(w, v.Cause, http.StatusServiceUnavailable)
 		}
 	})

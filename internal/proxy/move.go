@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 
+	"cnmsql.co/operator/internal/mysql/errno"
 	"cnmsql.co/operator/internal/proxy/closing"
 	"cnmsql.co/operator/internal/proxy/rolestream"
-	"cnmsql.co/operator/internal/proxy/route"
-	"cnmsql.co/operator/internal/proxy/state"
 	"cnmsql.co/operator/internal/proxy/wire"
-	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // drainTimeout explains why the session did not leave in time.
@@ -23,7 +21,7 @@ func (s *session) drainTimeout() *closing.Error {
 
 // missedDrain reports whether the session is still on a server that has stepped down, and so would refuse its writes.
 func (s *session) missedDrain() bool {
-	return s.server.seat.overdue.Load() && s.proxy.router.current.Load().Phase == route.NoPrimary
+	return s.server.seat.overdue.Load() && s.proxy.router.current.Load().Phase == rolestream.RouteNoPrimary
 }
 
 // mayLeave reports whether the server drains, and the session is not known to be in the middle of something.
@@ -59,7 +57,7 @@ func (s *session) leave(ctx context.Context) error {
 	defer cancel()
 	s.server.Timeout = rolestream.MaxDrainTime
 	s.proxy.directory.depart(s.id)
-	captured, err := state.Capture(state.Source{
+	captured, err := captureState(stateSource{
 		Conn: s.server.Conn, Dialect: s.history.dialect(), Catalog: &s.proxy.variables, Seen: s.history.seen,
 		MayHaveSavepoint: s.history.called && !s.history.status.Has(wire.Autocommit),
 		HasUserVariables: func(marker string) (bool, error) { return drain.HasUserVariables(ctx, marker) },
@@ -115,7 +113,7 @@ func (s *session) arrive(ctx context.Context) (err error) {
 }
 
 func (s *session) restore(ctx context.Context, b *backend, password string) error {
-	if err := s.proxy.authenticator.Again(ctx, b.Server, s.login, password); err != nil {
+	if err := s.proxy.authenticator.Again(ctx, b.loginServer, s.login, password); err != nil {
 		return err
 	}
 	if s.option != nil {

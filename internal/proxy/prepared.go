@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"cnmsql.co/operator/internal/proxy/closing"
-	"cnmsql.co/operator/internal/proxy/sqlscan"
 	"cnmsql.co/operator/internal/proxy/wire"
 )
 
@@ -13,7 +12,7 @@ func (s *session) prepare(h wire.Head) error {
 	if h.Length < wire.MaxFrame && s.statements.budget.TryAcquire(int64(h.Length)) {
 		st.command, kept = make([]byte, 0, h.Length), &st.command
 	}
-	r, err := s.exchange(h, s.scanning(kept, func(f sqlscan.Facts) error {
+	r, err := s.exchange(h, s.scanning(kept, func(f statementFacts) error {
 		st.facts = f
 		return nil
 	}))

@@ -3,7 +3,7 @@ package proxy
 import (
 	"context"
 
-	"cnmsql.co/operator/internal/proxy/route"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 	"cnmsql.co/operator/internal/proxy/wire"
 )
 
@@ -33,7 +33,7 @@ func (s *session) primeCatalog(ctx context.Context) {
 	}()
 }
 
-func (p *Proxy) logInAside(ctx context.Context, to route.Server, l wire.Login, password string) (*wire.Conn, error) {
+func (p *Proxy) logInAside(ctx context.Context, to rolestream.RouteServer, l wire.Login, password string) (*wire.Conn, error) {
 	socket, err := dial(ctx, to)
 	if err != nil {
 		return nil, err

@@ -13,9 +13,7 @@ import (
 	"github.com/go-logr/logr"
 	"golang.org/x/sync/semaphore"
 
-	"cnmsql.co/operator/internal/proxy/login"
-	"cnmsql.co/operator/internal/proxy/route"
-	"cnmsql.co/operator/internal/proxy/state"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 // Defaults of Options.
@@ -34,7 +32,7 @@ type Options struct {
 	// CAFile verifies the servers. ClientCertDir and ListenCertDir, if set, have the certificates for servers and clients.
 	CAFile, ClientCertDir, ListenCertDir string
 	// Secrets are the accounts whose sessions can move.
-	Secrets []login.Secret
+	Secrets []LoginSecret
 	// HoldTimeout is how long clients wait for a primary.
 	HoldTimeout time.Duration
 	// ClientTimeout is how long a client may pause within its login or a packet.
@@ -48,10 +46,10 @@ type Options struct {
 // Proxy relays sessions to a Cluster's primary.
 type Proxy struct {
 	options       Options
-	authenticator *login.Authenticator
+	authenticator *Authenticator
 	router        *router
 	directory     directory
-	variables     state.Catalog
+	variables     variableCatalog
 	primed        atomic.Bool
 	hangups       *peerCloseWatcher
 	metrics       *metrics
@@ -63,7 +61,7 @@ type Proxy struct {
 func New(o Options) (*Proxy, error) {
 	o.HoldTimeout, o.ClientTimeout = cmp.Or(o.HoldTimeout, DefaultHoldTimeout), cmp.Or(o.ClientTimeout, defaultClientTimeout)
 	o.Linger, o.MaxConnections = cmp.Or(o.Linger, defaultLinger), cmp.Or(o.MaxConnections, DefaultMaxConnections)
-	authenticator, err := login.New(login.Options{CAFile: o.CAFile, ClientCertDir: o.ClientCertDir, ListenCertDir: o.ListenCertDir, Secrets: o.Secrets})
+	authenticator, err := NewAuthenticator(LoginOptions{CAFile: o.CAFile, ClientCertDir: o.ClientCertDir, ListenCertDir: o.ListenCertDir, Secrets: o.Secrets})
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +75,7 @@ func New(o Options) (*Proxy, error) {
 }
 
 // SetRoute applies a change of the Cluster. It does not block.
-func (p *Proxy) SetRoute(r route.Route) { p.router.set(r) }
+func (p *Proxy) SetRoute(r rolestream.Route) { p.router.set(r) }
 
 // Serve accepts clients until ctx ends. Then it closes the listener and all sessions.
 func (p *Proxy) Serve(ctx context.Context, listener net.Listener) (err error) {

@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"cnmsql.co/operator/internal/proxy/closing"
-	"cnmsql.co/operator/internal/proxy/sqlscan"
 	"cnmsql.co/operator/internal/proxy/wire"
 )
 
@@ -34,13 +33,13 @@ func (s *session) query(h wire.Head) error {
 
 // longQuery scans the text while it is relayed, and withholds its end if it must not run.
 func (s *session) longQuery(h wire.Head) error {
-	var facts sqlscan.Facts
-	var changes []sqlscan.TableChange
+	var facts statementFacts
+	var changes []tableChange
 	var kept *[]byte
 	if h.Length <= maxTableCommand && s.scanHead(h).ChangesTables {
 		kept = new([]byte)
 	}
-	r, err := s.exchange(h, s.scanning(kept, func(f sqlscan.Facts) error {
+	r, err := s.exchange(h, s.scanning(kept, func(f statementFacts) error {
 		if kept != nil {
 			changes = s.history.tableChanges(f, *kept)
 		}
@@ -54,15 +53,15 @@ func (s *session) longQuery(h wire.Head) error {
 	return err
 }
 
-func (s *session) scanHead(h wire.Head) sqlscan.Facts {
-	scanner := sqlscan.NewScanner(s.history.mode())
+func (s *session) scanHead(h wire.Head) statementFacts {
+	scanner := newStatementScanner(s.history.mode())
 	scanner.Scan(h.Data[1:], true)
 	return s.factsOf(&scanner)
 }
 
 // scanning returns an Edit that scans a command's text, and appends its payload to kept unless that is nil.
-func (s *session) scanning(kept *[]byte, scanned func(sqlscan.Facts) error) wire.Edit {
-	scanner, commandByte := sqlscan.NewScanner(s.history.mode()), 1
+func (s *session) scanning(kept *[]byte, scanned func(statementFacts) error) wire.Edit {
+	scanner, commandByte := newStatementScanner(s.history.mode()), 1
 	return wire.Edit{Watch: func(piece []byte, last bool) error {
 		if kept != nil {
 			*kept = append(*kept, piece...)
@@ -75,12 +74,12 @@ func (s *session) scanning(kept *[]byte, scanned func(sqlscan.Facts) error) wire
 	}}
 }
 
-func (s *session) factsOf(scanner *sqlscan.Scanner) sqlscan.Facts {
+func (s *session) factsOf(scanner *statementScanner) statementFacts {
 	if s.history.backslashInCharacters && scanner.Ambiguous() || scanner.Executes && s.history.seen.Opaque {
-		scanner.Reads = sqlscan.AllResults
+		scanner.Reads = usesAllResults
 	}
 	scanner.ChangesTables = scanner.ChangesTables && !scanner.Ambiguous()
-	return scanner.Facts
+	return scanner.statementFacts
 }
 
 func replaceWith(h wire.Head, payload []byte) wire.Edit {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/internal/proxy/closing"
-	"cnmsql.co/operator/internal/proxy/route"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 // shortHold is how long a client waits if no primary is expected soon. It then gets the cause before its own timeout.
@@ -28,7 +28,7 @@ type router struct {
 
 // view is a route until the next.
 type view struct {
-	route.Route
+	rolestream.Route
 	// servedUntil is when there last was a primary.
 	servedUntil time.Time
 	replaced    chan struct{}
@@ -36,8 +36,8 @@ type view struct {
 
 // seat is a session's place on a server, from before it dials.
 type seat struct {
-	server route.Server
-	// pod is the first known route.Route.Pod of server. router.mu guards it.
+	server rolestream.RouteServer
+	// pod is the first known rolestream.Route.Pod of server. router.mu guards it.
 	pod string
 	// wake and evict must not block.
 	wake  func()
@@ -49,21 +49,21 @@ type seat struct {
 
 func newRouter(holdTimeout time.Duration, m *metrics) *router {
 	r := &router{holdTimeout: holdTimeout, metrics: m, seats: map[*seat]struct{}{}}
-	r.current.Store(&view{Route: route.Route{Cause: "no instance has answered yet"}, servedUntil: time.Now(), replaced: make(chan struct{})})
+	r.current.Store(&view{Route: rolestream.Route{Cause: "no instance has answered yet"}, servedUntil: time.Now(), replaced: make(chan struct{})})
 	return r
 }
 
-func (r *router) set(to route.Route) {
+func (r *router) set(to rolestream.Route) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	previous := r.current.Load()
 	next := &view{Route: to, servedUntil: previous.servedUntil, replaced: make(chan struct{})}
-	if previous.Phase == route.Serving {
+	if previous.Phase == rolestream.RouteServing {
 		next.servedUntil = time.Now()
 	}
 	r.current.Store(next)
 	close(previous.replaced)
-	if to.Phase != route.Serving && to.Phase != route.Draining {
+	if to.Phase != rolestream.RouteServing && to.Phase != rolestream.RouteDraining {
 		r.metrics.available.Set(0)
 		return
 	}
@@ -77,7 +77,7 @@ func (r *router) set(to route.Route) {
 			s.evict(closing.Because(closing.Failover, "the primary %s has restarted in a new Pod", to.Server.Host))
 			continue
 		}
-		s.overdue.Store(to.Phase == route.Draining)
+		s.overdue.Store(to.Phase == rolestream.RouteDraining)
 		s.wake()
 	}
 	r.reportDrained()
@@ -86,7 +86,7 @@ func (r *router) set(to route.Route) {
 // take waits for a primary, and seats a session there.
 func (r *router) take(ctx context.Context, s *seat) error {
 	v := r.tryTake(s)
-	if v.Phase == route.Serving {
+	if v.Phase == rolestream.RouteServing {
 		return nil
 	}
 	began := time.Now()
@@ -95,7 +95,7 @@ func (r *router) take(ctx context.Context, s *seat) error {
 		r.metrics.held.Dec()
 		r.metrics.holds.Observe(time.Since(began).Seconds())
 	}()
-	for ; v.Phase != route.Serving; v = r.tryTake(s) {
+	for ; v.Phase != rolestream.RouteServing; v = r.tryTake(s) {
 		wait := max(min(shortHold, r.holdTimeout)-time.Since(began), r.holdTimeout-time.Since(v.servedUntil))
 		select {
 		case <-v.replaced:
@@ -112,7 +112,7 @@ func (r *router) tryTake(s *seat) *view {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	v := r.current.Load()
-	if v.Phase == route.Serving {
+	if v.Phase == rolestream.RouteServing {
 		s.server, s.pod, r.seats[s] = v.Server, v.Pod, struct{}{}
 	}
 	return v
@@ -145,8 +145,8 @@ func (r *router) reportDrained() {
 }
 
 // drain returns the drain in progress, or nil.
-func (r *router) drain() route.Drain {
-	if v := r.current.Load(); v.Phase == route.Draining {
+func (r *router) drain() rolestream.RouteDrain {
+	if v := r.current.Load(); v.Phase == rolestream.RouteDraining {
 		return v.Drain
 	}
 	return nil

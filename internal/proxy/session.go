@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"cnmsql.co/operator/internal/proxy/closing"
-	"cnmsql.co/operator/internal/proxy/login"
-	"cnmsql.co/operator/internal/proxy/state"
 	"cnmsql.co/operator/internal/proxy/wire"
 )
 
@@ -33,7 +31,7 @@ type session struct {
 	running bool
 	// server is nil between two servers, and state is set then.
 	server *backend
-	state  *state.State
+	state  *sessionState
 	moved  bool
 
 	history    history
@@ -97,7 +95,7 @@ func (s *session) logIn(ctx context.Context) error {
 		return err
 	}
 	s.turn = awaitsReply
-	admitted, err := s.proxy.authenticator.First(ctx, s.client, s.server.Server, s.id)
+	admitted, err := s.proxy.authenticator.First(ctx, s.client, s.server.loginServer, s.id)
 	if err == nil {
 		s.begin(admitted)
 		s.mayCompress = admitted.WantsCompression
@@ -107,7 +105,7 @@ func (s *session) logIn(ctx context.Context) error {
 }
 
 // begin starts over after a login.
-func (s *session) begin(a login.Admitted) {
+func (s *session) begin(a admission) {
 	s.login = a.Login
 	s.history = history{mariaDB: s.server.Greeting.MariaDB(), status: a.Status, scope: scope{schema: a.Schema}, lastCommand: time.Now()}
 	s.statements.clear()

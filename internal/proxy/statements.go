@@ -8,7 +8,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"cnmsql.co/operator/internal/proxy/closing"
-	"cnmsql.co/operator/internal/proxy/sqlscan"
 	"cnmsql.co/operator/internal/proxy/wire"
 )
 
@@ -29,7 +28,7 @@ type statement struct {
 	id, serverID uint32
 	// command is the COM_STMT_PREPARE, or nil if it was too large to keep.
 	command    []byte
-	facts      sqlscan.Facts
+	facts      statementFacts
 	scope      scope
 	parameters int
 	// types are those that the client bound last, and bound is whether the current server has them.

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"unicode"
 
-	"cnmsql.co/operator/internal/proxy/sqlscan"
 	"cnmsql.co/operator/internal/proxy/wire"
 )
 
@@ -21,7 +20,7 @@ type tableKey struct {
 	name string
 }
 
-func (in scope) key(t sqlscan.Table) tableKey {
+func (in scope) key(t tableName) tableKey {
 	in.schema = strings.Clone(cmp.Or(t.Schema, in.schema))
 	if !strings.ContainsFunc(t.Schema+t.Name, func(c rune) bool { return c > unicode.MaxASCII }) {
 		in.settings = 0 // the character set does not matter
@@ -30,16 +29,16 @@ func (in scope) key(t sqlscan.Table) tableKey {
 }
 
 // tableChanges reads a COM_QUERY or COM_STMT_PREPARE before it runs. command is empty if it was not kept.
-func (h *history) tableChanges(f sqlscan.Facts, command []byte) []sqlscan.TableChange {
+func (h *history) tableChanges(f statementFacts, command []byte) []tableChange {
 	if !f.ChangesTables || len(command) == 0 {
 		return nil
 	}
-	return sqlscan.ParseTableChanges(h.mode(), string(command[1:]))
+	return parseTableChanges(h.mode(), string(command[1:]))
 }
 
 // changedTables follows the session's temporary tables, which an ordinary account cannot list. Missing a statement only
 // closes the session: a missed DROP leaves the name here, and the server's counters reveal a CREATE or a new name.
-func (h *history) changedTables(changes []sqlscan.TableChange, in scope, r *wire.Response) {
+func (h *history) changedTables(changes []tableChange, in scope, r *wire.Response) {
 	if r.Err != nil {
 		return
 	}

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
 

@@ -1,6 +1,6 @@
 package rehearsal
 
-import "cnmsql.co/operator/instance/flavor"
+import "cnmsql.co/operator/internal/mysql/flavor"
 
 // ChangedAnswers says how a newer series of MySQL is known to answer differently with the same data. No rehearsal finds
 // that, because it depends on the application's statements. It returns "" if nothing is known.

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	_ "cnmsql.co/operator/controllers" // registers the operator's metrics
-	"cnmsql.co/operator/instance/server"
+	"cnmsql.co/operator/instance/control"
 	"cnmsql.co/operator/plugin/cmd"
 )
 
@@ -29,7 +29,7 @@ func (s surface) addMetrics(t *testing.T) {
 	go func() {
 		defer close(descriptions)
 		operator.Describe(descriptions)
-		server.Reported(nil).Describe(descriptions)
+		control.Reported(nil).Describe(descriptions)
 	}()
 	for d := range descriptions {
 		m := metricDescription.FindStringSubmatch(d.String())

@@ -10,11 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/durability"
 	"cnmsql.co/operator/controllers/topology/explain"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/internal/rules/oneshot"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/requests"
 )
 
 func acceptLossCommand(o Options) *cobra.Command {
@@ -67,7 +68,7 @@ func (a *acceptance) ask(ctx context.Context, yes bool) error {
 	if err := confirm(a.o, yes, "Promote "+a.instance+" and accept this loss?"); err != nil {
 		return err
 	}
-	a.started, a.text = a.o.Now(), oneshot.Loss(a.instance+"="+l.Lost.String()).Renewed(&a.shown.Status)
+	a.started, a.text = a.o.Now(), requests.Loss(a.instance+"="+l.Lost.String()).Renewed(&a.shown.Status)
 	err = a.annotate(ctx, api.AnnotationAcceptLoss, func(c *api.Cluster, before string) (string, error) {
 		// The operator compares the sets again. But it cannot know that they were shown for another failure, or that
 		// another request was made since.
@@ -91,7 +92,7 @@ func (a *acceptance) ask(ctx context.Context, yes bool) error {
 }
 
 // show queries the instances and prints what would be lost. A request that the operator would refuse is an error.
-func (a *acceptance) show(ctx context.Context) (l core.Loss, err error) {
+func (a *acceptance) show(ctx context.Context) (l durability.Loss, err error) {
 	c, err := a.read(ctx)
 	if err != nil {
 		return l, err
@@ -110,7 +111,7 @@ func (a *acceptance) show(ctx context.Context) (l core.Loss, err error) {
 	for _, n := range notes {
 		_, _ = fmt.Fprintf(a.o.Err, "note: %s\n", n)
 	}
-	l, problem := core.LossOf(s, a.instance)
+	l, problem := decide.LossOf(s, a.instance)
 	if problem != "" {
 		return l, fmt.Errorf("cannot accept a loss for %s: %s; nothing was changed, see kubectl cnmsql status %s", a.instance, problem, c.Name)
 	}
@@ -134,7 +135,7 @@ func explainWithoutLoss(s snapshot.Snapshot) explain.Explanation {
 }
 
 // tell prints the certain and the possible loss.
-func (a *acceptance) tell(l core.Loss) {
+func (a *acceptance) tell(l durability.Loss) {
 	if l.Lost.IsEmpty() {
 		a.say("%s is not known to lack any transaction.", a.instance)
 	} else {

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/rules/rotate"
+	"cnmsql.co/operator/internal/requests"
 )
 
 // withAccounts gives a Cluster the role legacy, and returns its app Secret, the Database scratch and the DatabaseUser bob.
@@ -181,7 +181,7 @@ func TestPasswordRotateKeepsAWayBackAndReportsARefusal(t *testing.T) {
 			if password := string(s.Data[api.SecretKeyPassword]); password == strings.ToUpper(password) || !strings.ContainsAny(password, "-_") {
 				t.Errorf("validate_password would refuse %q", password)
 			}
-			rotate.Undo(s, "error 1819")
+			requests.UndoRotation(s, "error 1819")
 		}
 		return c.Patch(ctx, o, p, opts...)
 	}

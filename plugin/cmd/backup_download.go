@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/local"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/backup/local"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/plugin/view"
 )
 

@@ -20,8 +20,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 const badGTID = "3e11fa47-71ca-11e1-9e33-c80aa9429562:42"

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/health"
 )
 
 // errNotConfirmed is returned if the user did not confirm. Nothing was changed.
@@ -52,7 +52,7 @@ func confirm(o Options, yes bool, question string) error {
 // time. It reports whether it did.
 func (r *request) warnOfBlockedCommits(c *api.Cluster, instances []string) bool {
 	for _, name := range instances {
-		if warning := core.AckWarning(c, name); warning != "" {
+		if warning := health.AckWarning(c, name); warning != "" {
 			r.say("Warning: %s.", warning)
 			return true
 		}

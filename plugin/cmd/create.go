@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/internal/text/safequantity"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/pod/podlayout"
 	"cnmsql.co/operator/webhooks/validate"
 )
 
@@ -141,7 +141,7 @@ func (s scaffold) quantities(c *api.Cluster) error {
 		if text == "" {
 			return nil
 		}
-		q, err := safequantity.Parse(text)
+		q, err := podlayout.ParseQuantity(text)
 		if err != nil {
 			return fmt.Errorf("--%s %s: expected a quantity, such as 500m, 4Gi or 2", flag, text)
 		}

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/webhooks/validate/accountspec"
+	"cnmsql.co/operator/webhooks/validate"
 )
 
 func databaseUserCommand(o Options) *cobra.Command {
@@ -45,7 +45,7 @@ func databaseUserCreateCommand(o Options) *cobra.Command {
 		if err := r.declare(ctx, ofDatabaseUser(u), w); err != nil || u.Spec.PasswordSecret != nil {
 			return err
 		}
-		r.say("The operator keeps the password and the URIs in the Secret %s.", accountspec.Password(c.Name, name, nil).Name)
+		r.say("The operator keeps the password and the URIs in the Secret %s.", validate.AccountPassword(c.Name, name, nil).Name)
 		return nil
 	})
 	w.flags(cmd, "the account exists", appliedTimeout)

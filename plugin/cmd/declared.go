@@ -15,7 +15,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/plugin/internal/gitops"
 )
 
 // This file has what the commands for Database and DatabaseUser objects share.
@@ -82,7 +81,7 @@ func (r *request) drop(ctx context.Context, d declaration, w waiting) error {
 	if err := r.armDrop(ctx, d, w); err != nil {
 		return err
 	}
-	if tool := gitops.Applier(d.object); tool != "" {
+	if tool := applierOf(d.object); tool != "" {
 		r.warn("the next apply by %q creates %s again. Remove it from your manifests in Git", tool, d)
 	}
 	uid := d.object.GetUID()

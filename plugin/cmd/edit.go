@@ -10,7 +10,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/plugin/internal/gitops"
 )
 
 // newRequest connects and reads the named Cluster, or the only one of the namespace.
@@ -42,7 +41,7 @@ func (r *request) edit(ctx context.Context, change func(*api.Cluster) error) (ed
 
 // patchCluster stores a change, and warns of each line that a manifest will set back.
 func (r *request) patchCluster(ctx context.Context, before, after *api.Cluster) error {
-	changes, err := gitops.Changes(before, after)
+	changes, err := managedChanges(before, after)
 	if err != nil {
 		return err
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/internal/pod/errantlog"
-	"cnmsql.co/operator/plugin/internal/errant"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/plugin/errant"
 )
 
 func errantCommand(o Options) *cobra.Command {
@@ -76,8 +76,8 @@ func readErrant(cmd *cobra.Command, o Options, c *api.Cluster, only string, limi
 
 func exportErrant(cmd *cobra.Command, o Options, c *api.Cluster, d api.Divergence) ([]byte, error) {
 	out, err := o.Exec(cmd.Context(), strings.NewReader(d.GTIDSet), slices.Concat(passedOn(cmd), []string{
-		"exec", "--namespace", c.Namespace, "--quiet", "--stdin", d.Instance, "--container", objects.ContainerMySQL,
-		"--", objects.PathController + "/instance", errantlog.Command,
+		"exec", "--namespace", c.Namespace, "--quiet", "--stdin", d.Instance, "--container", podlayout.ContainerMySQL,
+		"--", podlayout.PathController + "/instance", protocol.ErrantLogCommand,
 	})...)
 	if err != nil && c.Hibernated() {
 		return nil, fmt.Errorf("the Cluster is hibernated; wake it with kubectl cnmsql hibernate off %s -n %s", c.Name, c.Namespace)

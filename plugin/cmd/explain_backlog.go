@@ -10,7 +10,7 @@ import (
 
 	"cnmsql.co/operator/controllers/topology/explain"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // The successor's apply rate is measured with up to backlogReadings queries, backlogPoll apart.

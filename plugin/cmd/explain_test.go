@@ -30,9 +30,10 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pki"
 	"cnmsql.co/operator/plugin/control"
 	"cnmsql.co/operator/plugin/view"
 )
@@ -70,7 +71,7 @@ func newLive(t *testing.T) *live {
 		pod := objects.Pod(defaulted, name, objects.Options{OperatorImage: "op:1"})
 		pod.UID, pod.Spec.NodeName = types.UID("pod-"+name), "node-"+name
 		pod.Status = corev1.PodStatus{Phase: corev1.PodRunning, PodIP: "10.0.0.1", Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}}
-		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: objects.ContainerMySQL, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}
+		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: podlayout.ContainerMySQL, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}
 		all = append(all, pod, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: api.ServerTLSSecretName(name)}}, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: pod.Spec.NodeName}})
 		for _, claim := range objects.PVCs(defaulted, name) {
 			claim.Status.Phase = corev1.ClaimBound

@@ -14,8 +14,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/sqlscript"
+	"cnmsql.co/operator/internal/mysql/sqlscript"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 // receive runs a client in the Pod, with sqlscript.Guard after its input. It prints the marker in $0 twice: with the client's
@@ -124,7 +124,7 @@ func whileContainerRuns(ctx context.Context, c client.Reader, key client.ObjectK
 // runningContainer returns the ID of the server's container, or "" if it does not run.
 func runningContainer(pod *corev1.Pod) string {
 	for _, s := range pod.Status.ContainerStatuses {
-		if s.Name == objects.ContainerMySQL && s.State.Running != nil {
+		if s.Name == podlayout.ContainerMySQL && s.State.Running != nil {
 			return s.ContainerID
 		}
 	}

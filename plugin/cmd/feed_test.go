@@ -17,8 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
-	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/sqlscript"
+	"cnmsql.co/operator/internal/mysql/sqlscript"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 // stallingKubectl runs its command. Like a container runtime, it then hangs if any input is left.
@@ -86,7 +86,7 @@ func TestARestartOfTheContainerIsNoticed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "c1-1"}}
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
-			Name: objects.ContainerMySQL, ContainerID: "first", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}},
+			Name: podlayout.ContainerMySQL, ContainerID: "first", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}},
 		}}
 		g, c := NewWithT(t), fake.NewClientBuilder().WithObjects(pod).Build()
 		ctx, stop := whileContainerRuns(t.Context(), c, client.ObjectKeyFromObject(pod))

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/rules/resized"
+	"cnmsql.co/operator/internal/requests"
 )
 
 func TestAnEditThatGitWillUndoNamesTheLine(t *testing.T) {
@@ -40,7 +40,7 @@ func TestResizeRecordsTheEarlierSizeWithoutTheWebhook(t *testing.T) {
 	w.expect("resize 2Gi", 0, "requested")
 	c := w.get("c1")
 	c.Spec.Storage.Size = resource.MustParse("1Gi")
-	if got := resized.Data.Undone(c); got != 2<<30 {
+	if got := requests.DataVolume.Undone(c); got != 2<<30 {
 		t.Errorf("with the earlier size and the annotations %v: the undone size is %d, want 2Gi", c.Annotations, got)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/internal/pod/podlayout"
 	"cnmsql.co/operator/internal/text/termtext"
 	"cnmsql.co/operator/plugin/logs"
 )
@@ -190,7 +190,7 @@ func (l *logged) begin(ctx context.Context, m *logs.Merger, pod *corev1.Pod) {
 	if id == "" || l.seen[id] {
 		return
 	}
-	options := &corev1.PodLogOptions{Container: objects.ContainerMySQL, Timestamps: true, Follow: l.follow, Previous: l.previous}
+	options := &corev1.PodLogOptions{Container: podlayout.ContainerMySQL, Timestamps: true, Follow: l.follow, Previous: l.previous}
 	if !l.later && l.since > 0 {
 		options.SinceSeconds = new(max(int64(l.since/time.Second), 1))
 	}
@@ -245,7 +245,7 @@ func container(pod *corev1.Pod, previous bool) string {
 				id = t.ContainerID
 			}
 		}
-		if s.Name == objects.ContainerMySQL && id != "" {
+		if s.Name == podlayout.ContainerMySQL && id != "" {
 			return string(pod.UID) + "/" + id
 		}
 	}

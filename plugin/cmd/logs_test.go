@@ -23,7 +23,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 // aPod is an instance's Pod with this container ID; empty for no container.
@@ -32,7 +33,7 @@ func aPod(name, id string) *corev1.Pod {
 		ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: name, UID: types.UID(name + "-uid"), Labels: map[string]string{api.LabelCluster: "c1"}},
 		Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{
 			{Name: "sidecar", ContainerID: "other"},
-			{Name: objects.ContainerMySQL, ContainerID: id, LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ContainerID: id + "-before"}}},
+			{Name: podlayout.ContainerMySQL, ContainerID: id, LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ContainerID: id + "-before"}}},
 		}},
 	}
 }
@@ -65,7 +66,7 @@ func TestLogsOfAllInstancesAreInTimestampOrder(t *testing.T) {
 	if err != nil || out != "c1-1 one\nc1-2 two\nc1-1 three\n" {
 		t.Errorf("%v:\n%s", err, out)
 	}
-	if o := l.asked["c1-2"]; *o.TailLines != 5 || *o.SinceSeconds != 90 || o.Container != objects.ContainerMySQL || o.Follow || o.Previous {
+	if o := l.asked["c1-2"]; *o.TailLines != 5 || *o.SinceSeconds != 90 || o.Container != podlayout.ContainerMySQL || o.Follow || o.Previous {
 		t.Errorf("asked for %+v", o)
 	}
 	w.color = true
@@ -266,7 +267,7 @@ func TestLoginPassesItsInputUnchanged(t *testing.T) {
 	write("credentials/root/username", "admin", 0o600)
 	write("credentials/app/username", "shop's \"owner\"", 0o600)
 	script := strings.ReplaceAll(login(flavor.Default()), objects.PathCredentials, filepath.Join(dir, "credentials"))
-	script = strings.Replace(script, objects.PathRun+"/passwords", filepath.Join(dir, "passwords"), 1)
+	script = strings.Replace(script, podlayout.PathRun+"/passwords", filepath.Join(dir, "passwords"), 1)
 	run := func(account, inputKind string, arguments ...string) []string {
 		t.Helper()
 		c := exec.CommandContext(t.Context(), "sh", append([]string{"-c", script, "mysql", account, inputKind}, arguments...)...)
@@ -288,7 +289,7 @@ func TestLoginPassesItsInputUnchanged(t *testing.T) {
 		for _, password := range []string{"simple", `a#b'c"d\e;f %p@/:?é$HOME`, "`id`", " with blanks ", "-p"} {
 			write("credentials/"+account+"/password", password, 0o600)
 			arguments := []string{"-e", "select 'a b'", "-n", "x", "", "$HOME"}
-			want := append([]string{password, "--socket=" + objects.PathRun + "/mysql.sock", "--user=" + user, "--default-character-set=utf8mb4"}, arguments...)
+			want := append([]string{password, "--socket=" + podlayout.PathRun + "/mysql.sock", "--user=" + user, "--default-character-set=utf8mb4"}, arguments...)
 			if got := run(account, "typed", arguments...); !slices.Equal(got, want) {
 				t.Errorf("%s with %q: got %q, want %q", account, password, got, want)
 			}

@@ -12,9 +12,10 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestTheLoginRunsMariaDBsClient(t *testing.T) {
@@ -34,7 +35,7 @@ func TestTheLoginRunsMariaDBsClient(t *testing.T) {
 	for inputKind, options := range map[string]string{"typed": "", "piped": " --sandbox"} {
 		c := exec.CommandContext(t.Context(), "sh", "-c", strings.ReplaceAll(login(d), objects.PathCredentials, dir), "mysql", "root", inputKind, "-N")
 		c.Env = []string{"PATH=" + dir + ":" + os.Getenv("PATH")}
-		want := "C.UTF-8 secret --no-defaults --skip-ssl --socket=" + objects.PathRun + "/mysql.sock --user=root --default-character-set=utf8mb4" + options + " -N\n"
+		want := "C.UTF-8 secret --no-defaults --skip-ssl --socket=" + podlayout.PathRun + "/mysql.sock --user=root --default-character-set=utf8mb4" + options + " -N\n"
 		if got, err := c.Output(); err != nil || string(got) != want {
 			t.Errorf("%s: %q, %v", inputKind, got, err)
 		}

@@ -16,7 +16,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 // The accounts that the user may log in with. They are named like their credential directories in the Pod.
@@ -41,9 +42,9 @@ account=` + objects.PathCredentials + `/$1; shift
 export LANG="${LANG:-C.UTF-8}"
 user=root
 if [ "${account##*/}" != root ]; then user=$(cat "$account/username"); fi
-MYSQL_PWD=$(cat "` + objects.PathRun + `/passwords/${account##*/}" 2>/dev/null || cat "$account/password"); export MYSQL_PWD
+MYSQL_PWD=$(cat "` + podlayout.PathRun + `/passwords/${account##*/}" 2>/dev/null || cat "$account/password"); export MYSQL_PWD
 case $1:$(` + d.Programs.Client + ` --no-defaults --help) in typed:*--commands*) commands=--commands ;; piped:*) commands='` + piped + `' ;; *) commands= ;; esac; shift
-exec ` + client + ` --socket=` + objects.PathRun + `/mysql.sock --user="$user" --default-character-set=utf8mb4 $commands "$@"`
+exec ` + client + ` --socket=` + podlayout.PathRun + `/mysql.sock --user="$user" --default-character-set=utf8mb4 $commands "$@"`
 }
 
 func mysqlCommand(o Options) *cobra.Command {
@@ -111,7 +112,7 @@ func runClient(cmd *cobra.Command, o Options, c *api.Cluster, instance, account 
 		return err
 	}
 	kubectl := slices.Concat(passedOn(cmd), []string{"exec", "--namespace", c.Namespace, "--quiet"})
-	container := []string{instance, "--container", objects.ContainerMySQL, "--"}
+	container := []string{instance, "--container", podlayout.ContainerMySQL, "--"}
 	memory, err := spareMemory(cmd.Context(), o, slices.Concat(kubectl, container), c.Spec.Resources.Limits.Memory().Value())
 	if err != nil {
 		return err

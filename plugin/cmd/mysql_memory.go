@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/sqlscript"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/sqlscript"
 )
 
 // The client runs in the server's container, and by default keeps each result in memory. On cgroup v2, the kernel kills

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 func TestRowsAreStreamedOnlyIfTheOutputStaysTheSame(t *testing.T) {

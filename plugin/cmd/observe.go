@@ -19,7 +19,8 @@ import (
 	"cnmsql.co/operator/controllers/topology/explain"
 	"cnmsql.co/operator/controllers/topology/facts"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/pki"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol/pki"
 	"cnmsql.co/operator/plugin/control"
 )
 
@@ -260,7 +261,7 @@ func newestPodOptions(pods []corev1.Pod) objects.Options {
 	o, newest := objects.Options{}, time.Time{}
 	for _, pod := range pods {
 		for _, container := range pod.Spec.InitContainers {
-			if container.Name == objects.ContainerBootstrap && !pod.CreationTimestamp.Time.Before(newest) {
+			if container.Name == podlayout.ContainerBootstrap && !pod.CreationTimestamp.Time.Before(newest) {
 				o.OperatorImage, newest = container.Image, pod.CreationTimestamp.Time
 			}
 		}

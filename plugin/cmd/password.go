@@ -14,8 +14,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/internal/rules/rotate"
-	"cnmsql.co/operator/internal/sql/randompassword"
+	"cnmsql.co/operator/internal/mysql/randompassword"
+	"cnmsql.co/operator/internal/requests"
 )
 
 func passwordCommand(o Options) *cobra.Command {
@@ -131,7 +131,7 @@ func (p *rotation) write(ctx context.Context) error {
 		return err
 	}
 	secret := before.DeepCopy()
-	rotate.Begin(secret, randompassword.New())
+	requests.BeginRotation(secret, randompassword.New())
 	err = p.c.Patch(ctx, secret, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), fieldOwner)
 	return permitted(err, "patch the Secret "+secret.Name)
 }
@@ -142,7 +142,7 @@ func (p *rotation) look(ctx context.Context) (done bool, how string, err error) 
 	if err != nil {
 		return false, "", err
 	}
-	if refusal := rotate.Refusal(secret); refusal != "" {
+	if refusal := requests.RotationRefusal(secret); refusal != "" {
 		return false, "", errors.New(refusal)
 	}
 	if p.declared != nil {

@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/grants"
-	"cnmsql.co/operator/webhooks/validate/accountspec"
+	"cnmsql.co/operator/internal/mysql/grants"
+	"cnmsql.co/operator/webhooks/validate"
 )
 
 // declaredPassword is the password of an account of a Database or DatabaseUser.
@@ -64,7 +64,7 @@ func declaredPasswords(ctx context.Context, r *request, c *api.Cluster) (map[str
 	for _, u := range users {
 		name := grants.AccountName(u.UserName(), u.Spec.Host)
 		all[name] = append(all[name], &declaredPassword{
-			declaration: ofDatabaseUser(u), secret: accountspec.Password(c.Name, u.UserName(), u.Spec.PasswordSecret),
+			declaration: ofDatabaseUser(u), secret: validate.AccountPassword(c.Name, u.UserName(), u.Spec.PasswordSecret),
 			generated: u.Spec.PasswordSecret == nil, version: func() string { return u.Status.PasswordSecretResourceVersion },
 		})
 	}
@@ -72,7 +72,7 @@ func declaredPasswords(ctx context.Context, r *request, c *api.Cluster) (map[str
 		for _, u := range d.Spec.Users {
 			name := grants.AccountName(u.Name, u.Host)
 			all[name] = append(all[name], &declaredPassword{
-				declaration: ofDatabase(d), secret: accountspec.Password(c.Name, u.Name, u.PasswordSecret),
+				declaration: ofDatabase(d), secret: validate.AccountPassword(c.Name, u.Name, u.PasswordSecret),
 				generated: u.PasswordSecret == nil, version: func() string { return d.Status.PasswordStatus[name] },
 			})
 		}

@@ -9,13 +9,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 // serverRuns reports whether the server's container runs. A sidecar that cannot start keeps the whole Pod Pending.
 func serverRuns(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodRunning || slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool {
-		return s.Name == objects.ContainerMySQL && s.State.Running != nil
+		return s.Name == podlayout.ContainerMySQL && s.State.Running != nil
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/internal/proxy/proxypatch"
-	"cnmsql.co/operator/webhooks/validate/accountspec"
+	"cnmsql.co/operator/webhooks/validate"
 )
 
 // proxyPatch holds the flags of proxy patch.
@@ -52,7 +52,7 @@ func (p *proxyPatch) print(ctx context.Context, r *request, c *api.Cluster) erro
 	if err := p.Complete(proxypatch.Flags, p.secrets); err != nil {
 		return err
 	}
-	user, secret := accountspec.Application(c)
+	user, secret := validate.ApplicationAccount(c)
 	if err := p.Inherit(proxypatch.Flags, user, secret); err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 // proxyWorld has the Cluster c1 after a change, and c2, which has no Pod and no Secret.
@@ -30,7 +30,7 @@ func proxyWorld(t *testing.T, change func(*api.Cluster)) *world {
 		change(c)
 	}
 	pod.Labels = c.Selector()
-	pod.Spec.InitContainers = []corev1.Container{{Name: objects.ContainerBootstrap, Image: "example.com/operator:2"}}
+	pod.Spec.InitContainers = []corev1.Container{{Name: podlayout.ContainerBootstrap, Image: "example.com/operator:2"}}
 	all := []client.Object{c, pod, cluster("a", "c2")}
 	for name, keys := range map[string][]string{
 		"c1-trust": {"servers.crt", "control.crt"}, "c1-app": {"username", "password"}, "own": {"password", "report"}, "tls": {"tls.crt", "tls.key"},

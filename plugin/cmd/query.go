@@ -17,8 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // needsExec ends the help of the verbs that read the store.
@@ -48,8 +48,8 @@ func queryStore(cmd *cobra.Command, o Options, c client.Client, cluster *api.Clu
 		return a, fmt.Errorf("encoding the query: %w", err)
 	}
 	out, err := o.Exec(cmd.Context(), bytes.NewReader(request), slices.Concat(passedOn(cmd), []string{
-		"exec", "--namespace", cluster.Namespace, "--quiet", "--stdin", instance, "--container", objects.ContainerMySQL,
-		"--", objects.PathController + "/instance", "query",
+		"exec", "--namespace", cluster.Namespace, "--quiet", "--stdin", instance, "--container", podlayout.ContainerMySQL,
+		"--", podlayout.PathController + "/instance", "query",
 	})...)
 	switch unreadable := json.Unmarshal(out, &a); {
 	case cmd.Context().Err() != nil:

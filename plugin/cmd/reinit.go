@@ -12,8 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/rules/oneshot"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/requests"
 )
 
 func reinitCommand(o Options) *cobra.Command {
@@ -99,7 +99,7 @@ func (r *reinit) ask(ctx context.Context, yes bool) error {
 		if err := r.choose(c); err != nil {
 			return "", err
 		}
-		return oneshot.WithReinit(c, r.instances...), nil
+		return requests.WithReinit(c, r.instances...), nil
 	})
 	if err != nil {
 		return err

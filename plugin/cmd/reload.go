@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func reloadCommand(o Options) *cobra.Command {

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pki"
 	"cnmsql.co/operator/plugin/control"
 )
 

@@ -10,23 +10,23 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/internal/verify/comparison"
+	"cnmsql.co/operator/internal/protocol/pki"
+	"cnmsql.co/operator/internal/verify"
 	"cnmsql.co/operator/plugin/control"
 )
 
 // comparisonOf is an instance that returns these tables, or fails.
-func comparisonOf(err error, tables ...comparison.Table) verifyFunc {
-	return func(_ context.Context, _ control.Dialer, _ pki.Identity, _ *corev1.Pod, progress func(comparison.Progress)) (comparison.Result, error) {
-		progress(comparison.Progress{Step: comparison.StepReading, Percent: 42})
-		return comparison.Result{Tables: tables}, err
+func comparisonOf(err error, tables ...verify.Table) verifyFunc {
+	return func(_ context.Context, _ control.Dialer, _ pki.Identity, _ *corev1.Pod, progress func(verify.Progress)) (verify.Result, error) {
+		progress(verify.Progress{Step: verify.StepReading, Percent: 42})
+		return verify.Result{Tables: tables}, err
 	}
 }
 
 func TestReplicaVerifyNamesTablesAndSetsTheExitCode(t *testing.T) {
-	equal := comparison.Table{Name: "`a`.`same`", Outcome: comparison.Equal, Rows: 7}
-	with := func(o comparison.Outcome) verifyFunc {
-		return comparisonOf(nil, equal, comparison.Table{Name: "`a`.`other`", Outcome: o})
+	equal := verify.Table{Name: "`a`.`same`", Outcome: verify.Equal, Rows: 7}
+	with := func(o verify.Outcome) verifyFunc {
+		return comparisonOf(nil, equal, verify.Table{Name: "`a`.`other`", Outcome: o})
 	}
 	for name, tc := range map[string]struct {
 		verify verifyFunc
@@ -34,13 +34,13 @@ func TestReplicaVerifyNamesTablesAndSetsTheExitCode(t *testing.T) {
 		prints string
 	}{
 		"equal":              {comparisonOf(nil, equal), 0, "1 of 1 tables are equal, with 7 rows"},
-		"a sequence":         {with(comparison.Sequence), 0, "`a`.`other`"},
-		"other rows":         {with(comparison.RowsDiffer), ExitDifferent, "`a`.`other`"},
-		"other columns":      {with(comparison.ColumnsDiffer), ExitDifferent, "`a`.`other`"},
-		"a missing table":    {with(comparison.OnlyOnSource), ExitDifferent, "`a`.`other`"},
-		"an extra table":     {with(comparison.OnlyInCluster), ExitDifferent, "`a`.`other`"},
+		"a sequence":         {with(verify.Sequence), 0, "`a`.`other`"},
+		"other rows":         {with(verify.RowsDiffer), ExitDifferent, "`a`.`other`"},
+		"other columns":      {with(verify.ColumnsDiffer), ExitDifferent, "`a`.`other`"},
+		"a missing table":    {with(verify.OnlyOnSource), ExitDifferent, "`a`.`other`"},
+		"an extra table":     {with(verify.OnlyInCluster), ExitDifferent, "`a`.`other`"},
 		"an unknown outcome": {with("new"), ExitDifferent, "`a`.`other`"},
-		"another engine":     {with(comparison.OtherEngine), ExitFailed, "`a`.`other`"},
+		"another engine":     {with(verify.OtherEngine), ExitFailed, "`a`.`other`"},
 		"a lost connection":  {comparisonOf(io.ErrUnexpectedEOF), ExitFailed, "40%"},
 	} {
 		c, pod := follow(storedCluster()), aPod("c1-1", "x")

@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/rules/resized"
-	"cnmsql.co/operator/internal/text/safequantity"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/requests"
 )
 
 func resizeCommand(o Options) *cobra.Command {
@@ -49,7 +49,7 @@ type resize struct {
 
 func (z *resize) submit(ctx context.Context, o Options, args []string) (err error) {
 	name, size := splitLast(args)
-	if z.size, err = safequantity.Parse(size); err != nil {
+	if z.size, err = podlayout.ParseQuantity(size); err != nil {
 		return fmt.Errorf("invalid size %q: expected a quantity such as 200Gi", size)
 	}
 	if z.request, _, err = newRequest(ctx, o, name); err != nil {
@@ -86,7 +86,7 @@ func (z *resize) apply(c *api.Cluster) error {
 	}
 	before := c.DeepCopy()
 	storage.Size = z.size
-	resized.RecordCommand(before, c)
+	requests.RecordResizeCommand(before, c)
 	return nil
 }
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/sqltoken"
+	"cnmsql.co/operator/internal/mysql/sqltoken"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // cutNamePart reads a name in backquotes, or one without a backquote, dot or comma, and the separator after it.

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestTableNamesMayBeBackquoted(t *testing.T) {

@@ -23,11 +23,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pki"
 	"cnmsql.co/operator/internal/replicacluster/source"
 	"cnmsql.co/operator/internal/text/termtext"
-	"cnmsql.co/operator/internal/verify/comparison"
+	"cnmsql.co/operator/internal/verify"
 	"cnmsql.co/operator/plugin/control"
 )
 
@@ -71,7 +71,7 @@ type Options struct {
 	compare compareFunc
 }
 
-type verifyFunc func(context.Context, control.Dialer, pki.Identity, *corev1.Pod, func(comparison.Progress)) (comparison.Result, error)
+type verifyFunc func(context.Context, control.Dialer, pki.Identity, *corev1.Pod, func(verify.Progress)) (verify.Result, error)
 
 // New returns the root command.
 func New(o Options) *cobra.Command {

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/sqlscript"
-	"cnmsql.co/operator/plugin/internal/dumpfilter"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/mycnf"
+	"cnmsql.co/operator/internal/mysql/sqlscript"
+	"cnmsql.co/operator/plugin/dumpfilter"
 )
 
 // script is the standard input on its way to the client, without the statements that would damage the Cluster.

@@ -10,8 +10,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/sqlscript"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/sqlscript"
 )
 
 // The first lines of dumps that mysqldump 9.7 made, with and without --set-gtid-purged=OFF.

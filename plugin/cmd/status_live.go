@@ -15,11 +15,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/activity"
-	"cnmsql.co/operator/plugin/internal/diagnosis"
-	"cnmsql.co/operator/plugin/internal/top/liveview"
+	"cnmsql.co/operator/internal/mysql/activity"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/plugin/top"
 	"cnmsql.co/operator/plugin/view"
 )
 
@@ -38,7 +37,7 @@ type inspection struct {
 	timeout time.Duration
 }
 
-func (i *inspection) read(ctx context.Context, pods []corev1.Pod) (r diagnosis.Readings) {
+func (i *inspection) read(ctx context.Context, pods []corev1.Pod) (r view.Readings) {
 	running := map[string]*corev1.Pod{}
 	for n := range pods {
 		if pod := &pods[n]; pod.Status.PodIP != "" && serverRuns(pod) && slices.Contains(i.cluster.Status.InstanceNames, pod.Name) {
@@ -52,7 +51,7 @@ func (i *inspection) read(ctx context.Context, pods []corev1.Pod) (r diagnosis.R
 	primary := i.cluster.Status.CurrentPrimary
 	if i.dial != nil && r.Reports[primary] != nil && r.Reports[primary].MySQL != nil {
 		s := topSources{client: i.c, dial: i.o.Dial, cluster: i.cluster}
-		r.Counters = map[string]activity.Counters{primary: liveview.Collector{Scrape: s.scrape}.Counters(ctx, primary, reportsTimeout)}
+		r.Counters = map[string]activity.Counters{primary: top.Collector{Scrape: s.scrape}.Counters(ctx, primary, reportsTimeout)}
 	}
 	maps.DeleteFunc(running, func(name string, _ *corev1.Pod) bool { return !i.needsSample(r, name) })
 	r.Samples = queryAll(ctx, i.timeout, running, i.sample, func(name string, err error) {
@@ -75,7 +74,7 @@ func (i *inspection) read(ctx context.Context, pods []corev1.Pod) (r diagnosis.R
 }
 
 // needsSample reports whether an instance's server is worth a query.
-func (i *inspection) needsSample(r diagnosis.Readings, name string) bool {
+func (i *inspection) needsSample(r view.Readings, name string) bool {
 	report := r.Reports[name]
 	if report == nil && len(r.Reports) > 0 {
 		return false // It is silent while others answer, and would only cost another timeout.
@@ -113,11 +112,11 @@ func (i *inspection) sample(ctx context.Context, pod *corev1.Pod) (*activity.Sam
 		return nil, err
 	}
 	s := topSources{client: i.c, stream: i.o.stream, flags: i.flags, cluster: i.cluster, dialect: d}
-	more := []liveview.Addition{(*activity.Reader).AddTables}
+	more := []top.Addition{(*activity.Reader).AddTables}
 	if i.searchKeys && pod.Name == i.cluster.Status.CurrentPrimary {
 		more = append(more, (*activity.Reader).AddKeyless)
 	}
-	r := liveview.Collector{Dialect: d, Client: s.runClient}.Sample(ctx, pod.Name, i.timeout, more...)
+	r := top.Collector{Dialect: d, Client: s.runClient}.Sample(ctx, pod.Name, i.timeout, more...)
 	if r.Problem != nil {
 		return nil, errors.New(r.Problem.Message)
 	}
@@ -216,7 +215,7 @@ func (r *statusReader) read(ctx context.Context, o Options, c client.Client, nam
 	return s, s.Cluster, ctx.Err()
 }
 
-func (r *statusReader) inspect(ctx context.Context, o Options, c client.Client, in view.Input) diagnosis.Readings {
+func (r *statusReader) inspect(ctx context.Context, o Options, c client.Client, in view.Input) view.Readings {
 	i := inspection{observer: observer{o: o, c: c}, flags: r.flags, cluster: in.Cluster, timeout: cmp.Or(r.requestTimeout, sessionsTimeout)}
 	switch {
 	case in.Cluster.UsesGroup(): // It refuses writes to a table without a key.

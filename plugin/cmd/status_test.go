@@ -19,10 +19,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pki"
 	"cnmsql.co/operator/plugin/control"
-	"cnmsql.co/operator/plugin/internal/diagnosis"
 	"cnmsql.co/operator/plugin/view"
 )
 
@@ -71,7 +70,7 @@ func TestStatusDoesNotWaitForHungInstances(t *testing.T) {
 		g.Expect(time.Since(began)).To(gomega.Equal(reportsTimeout + sessionsTimeout))
 		g.Expect(json.Unmarshal(out.Bytes(), &s)).To(gomega.Succeed())
 		g.Expect(s.Instances).To(gomega.HaveExactElements(
-			gomega.HaveField("Live.Hang", protocol.HangStopped), gomega.HaveField("Lag.Cause", diagnosis.Unknown), gomega.HaveField("Live", gomega.BeNil())))
+			gomega.HaveField("Live.Hang", protocol.HangStopped), gomega.HaveField("Lag.Cause", view.Unknown), gomega.HaveField("Live", gomega.BeNil())))
 		g.Expect(s.Notes).To(gomega.HaveLen(2))
 	})
 }

@@ -12,8 +12,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"cnmsql.co/operator/internal/text/termtext"
-	"cnmsql.co/operator/plugin/internal/top/dashboard"
-	"cnmsql.co/operator/plugin/internal/top/liveview"
+	"cnmsql.co/operator/plugin/top"
 	"cnmsql.co/operator/plugin/view"
 )
 
@@ -37,7 +36,7 @@ func topCommand(o Options) *cobra.Command {
 				return err
 			}
 			collector.Interval = interval
-			screen := dashboard.Screen{Width: o.screen().Width, Color: o.Color, ASCII: o.ASCII, Flags: contextFlags(cmd)}
+			screen := top.Screen{Width: o.screen().Width, Color: o.Color, ASCII: o.ASCII, Flags: contextFlags(cmd)}
 			if once || output != "" || !o.interactive() {
 				return printTop(cmd.Context(), o, collector, screen, output)
 			}
@@ -56,7 +55,7 @@ func (o Options) interactive() bool {
 	return o.Terminal && o.screen().Width > 0 && (o.Getenv == nil || o.Getenv("TERM") != "dumb")
 }
 
-func printTop(ctx context.Context, o Options, c liveview.Collector, screen dashboard.Screen, as format) error {
+func printTop(ctx context.Context, o Options, c top.Collector, screen top.Screen, as format) error {
 	report := c.Once(ctx)
 	if err := ctx.Err(); err != nil {
 		return err
@@ -65,8 +64,8 @@ func printTop(ctx context.Context, o Options, c liveview.Collector, screen dashb
 }
 
 type topAnswer struct {
-	dashboard.Report
-	screen dashboard.Screen
+	top.Report
+	screen top.Screen
 }
 
 func (a topAnswer) Text(view.Screen) string { return a.screen.Text(a.Report) }

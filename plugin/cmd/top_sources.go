@@ -18,12 +18,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/internal/sql/activity"
+	"cnmsql.co/operator/internal/mysql/activity"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/pod/podlayout"
 	"cnmsql.co/operator/plugin/control"
-	"cnmsql.co/operator/plugin/internal/top/dashboard"
-	"cnmsql.co/operator/plugin/internal/top/liveview"
+	"cnmsql.co/operator/plugin/top"
 )
 
 // topSources connects top to a Cluster.
@@ -38,7 +37,7 @@ type topSources struct {
 	only []string
 }
 
-func topCollector(cmd *cobra.Command, o Options, args []string) (none liveview.Collector, err error) {
+func topCollector(cmd *cobra.Command, o Options, args []string) (none top.Collector, err error) {
 	c, namespace, err := o.Connect()
 	if err != nil {
 		return none, err
@@ -50,17 +49,17 @@ func topCollector(cmd *cobra.Command, o Options, args []string) (none liveview.C
 	if s.dialect, err = flavor.DialectOf(flavor.Flavor(s.cluster.Spec.Flavor)); err != nil {
 		return none, err
 	}
-	return liveview.Collector{Dialect: s.dialect, Initial: s.topologyOf(s.cluster), Topology: s.topology, Client: s.runClient, Scrape: s.scrape}, nil
+	return top.Collector{Dialect: s.dialect, Initial: s.topologyOf(s.cluster), Topology: s.topology, Client: s.runClient, Scrape: s.scrape}, nil
 }
 
-func (s topSources) topology(ctx context.Context) (dashboard.Topology, error) {
+func (s topSources) topology(ctx context.Context) (top.Topology, error) {
 	c := &api.Cluster{}
 	err := s.client.Get(ctx, client.ObjectKeyFromObject(s.cluster), c)
 	return s.topologyOf(c), err
 }
 
-func (s topSources) topologyOf(c *api.Cluster) dashboard.Topology {
-	t := dashboard.Topology{
+func (s topSources) topologyOf(c *api.Cluster) top.Topology {
+	t := top.Topology{
 		Namespace: c.Namespace, Cluster: c.Name, Phase: string(c.Status.Phase), Primary: c.Status.CurrentPrimary,
 		Instances: c.Status.InstanceNames, Diverged: c.Status.DivergedInstances, Lag: map[string]time.Duration{},
 	}
@@ -80,11 +79,11 @@ func (s topSources) runClient(ctx context.Context, instance string, in io.Reader
 	// Errors join the rows inside the Pod, which keeps their order. Descriptor 3 keeps the error stream open, because the
 	// container runtime closes the input when that stream ends.
 	err := s.stream(ctx, in, out, slices.Concat(s.flags, []string{
-		"exec", "--namespace", s.cluster.Namespace, "--quiet", "--stdin", instance, "--container", objects.ContainerMySQL,
+		"exec", "--namespace", s.cluster.Namespace, "--quiet", "--stdin", instance, "--container", podlayout.ContainerMySQL,
 		"--", "sh", "-c", "exec 3>&2 2>&1\n" + login(s.dialect), "mysql", accountRoot, "piped",
 	}, activity.ClientArguments())...)
 	if err != nil && s.execDenied(ctx, instance) {
-		return liveview.ForbiddenError("create pods/exec")
+		return top.ForbiddenError("create pods/exec")
 	}
 	return err
 }
@@ -101,7 +100,7 @@ func (s topSources) execDenied(ctx context.Context, instance string) bool {
 func (s topSources) scrape(ctx context.Context, instance string, out io.Writer) error {
 	certificate, err := metricsCertificate(ctx, s.client, s.cluster)
 	if apierrors.IsForbidden(err) {
-		return liveview.ForbiddenError("read the Secret " + s.cluster.MetricsTLSSecretName())
+		return top.ForbiddenError("read the Secret " + s.cluster.MetricsTLSSecretName())
 	} else if err != nil {
 		return err
 	}
@@ -112,7 +111,7 @@ func (s topSources) scrape(ctx context.Context, instance string, out io.Writer) 
 	pod := &corev1.Pod{}
 	pod.Namespace, pod.Name = s.cluster.Namespace, instance
 	if err = control.Metrics(ctx, dial, certificate, pod, out); apierrors.IsForbidden(err) {
-		return liveview.ForbiddenError("create pods/portforward")
+		return top.ForbiddenError("create pods/portforward")
 	}
 	return err
 }

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"cnmsql.co/operator/plugin/control"
-	"cnmsql.co/operator/plugin/internal/top/dashboard"
+	"cnmsql.co/operator/plugin/top"
 )
 
 // noClient is a client that exits at once.
@@ -38,11 +38,11 @@ func TestTopDistinguishesAMissingPermissionFromAFailure(t *testing.T) {
 		root := New(o)
 		root.SetArgs([]string{"top", "c1", "2", "-o", "json"})
 		g.Expect(root.ExecuteContext(t.Context())).To(Succeed())
-		var got dashboard.Report
+		var got top.Report
 		g.Expect(json.Unmarshal([]byte(out.String()), &got)).To(Succeed())
 		g.Expect(got.Instances).To(HaveLen(1))
 		g.Expect(got.Instances[0].LagSeconds).To(HaveValue(Equal(4.5)))
-		g.Expect(got.Instances[0].Problem.Is(dashboard.Unavailable)).To(Equal(allowed))
+		g.Expect(got.Instances[0].Problem.Is(top.Unavailable)).To(Equal(allowed))
 	}
 }
 

@@ -17,8 +17,9 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/facts"
-	"cnmsql.co/operator/instance/ask"
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol/ask"
 	"cnmsql.co/operator/internal/rehearsal"
 	"cnmsql.co/operator/internal/rehearsal/launch"
 )
@@ -189,7 +190,7 @@ func (r *request) rehearsalFindings(ctx context.Context, pod *corev1.Pod, result
 		return text.String()
 	}
 	var all []byte
-	log, err := r.o.Logs(ctx, client.ObjectKeyFromObject(pod), &corev1.PodLogOptions{Container: objects.ContainerMySQL})
+	log, err := r.o.Logs(ctx, client.ObjectKeyFromObject(pod), &corev1.PodLogOptions{Container: podlayout.ContainerMySQL})
 	if err == nil {
 		defer func() { _ = log.Close() }()
 		all, err = io.ReadAll(log)

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/internal/pod/podlayout"
 	"cnmsql.co/operator/internal/rehearsal"
 )
 
@@ -40,7 +40,7 @@ func TestUpgradeCheckReportsAndChangesNothing(t *testing.T) {
 			if pod, is := o.(*corev1.Pod); is {
 				g.Expect(pod.Spec.Containers[0].Image).To(Equal("mysql:next"))
 				pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
-					Name: objects.ContainerMySQL, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Message: message}},
+					Name: podlayout.ContainerMySQL, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Message: message}},
 				}}
 			}
 			return k.Create(ctx, o)

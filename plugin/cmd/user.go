@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/grants"
+	"cnmsql.co/operator/internal/mysql/grants"
 )
 
 func userCommand(o Options) *cobra.Command {

@@ -13,10 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/ask"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/internal/text/safequantity"
-	"cnmsql.co/operator/internal/verify/comparison"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol/ask"
+	"cnmsql.co/operator/internal/protocol/pki"
+	"cnmsql.co/operator/internal/verify"
 	"cnmsql.co/operator/internal/verify/instances"
 	"cnmsql.co/operator/plugin/view"
 )
@@ -35,7 +35,7 @@ func verifyCommand(o Options) *cobra.Command {
 		Args:              arguments(0, 1),
 		ValidArgsFunction: completeCluster(o),
 		RunE: onCluster(o, func(ctx context.Context, r *request, c *api.Cluster) error {
-			rate, err := safequantity.Parse(maxRate)
+			rate, err := podlayout.ParseQuantity(maxRate)
 			if err != nil || !rate.IsZero() && rate.Value() < 1e6 {
 				return fmt.Errorf("--max-rate is %q; use at least 1Mi, or 0 for no limit", maxRate)
 			}
@@ -65,12 +65,12 @@ func compareInstances(ctx context.Context, identity pki.Identity, dial ask.Diale
 type verification struct {
 	Cluster   string              `json:"cluster"`
 	Primary   string              `json:"primary"`
-	Verdict   comparison.Verdict  `json:"verdict"`
+	Verdict   verify.Verdict      `json:"verdict"`
 	Instances []instances.Outcome `json:"instances"`
 }
 
 func (r *request) verifyInstances(ctx context.Context, c *api.Cluster, rate int64) (verification, error) {
-	v := verification{Cluster: c.Name, Primary: c.Status.CurrentPrimary, Verdict: comparison.Same}
+	v := verification{Cluster: c.Name, Primary: c.Status.CurrentPrimary, Verdict: verify.Same}
 	switch {
 	case v.Primary == "":
 		return v, fmt.Errorf("%s has no primary; see kubectl cnmsql status %s", c.Name, c.Name)
@@ -112,7 +112,7 @@ func (r *request) verifyInstances(ctx context.Context, c *api.Cluster, rate int6
 // Text implements answer.
 func (v verification) Text(on view.Screen) string {
 	var text strings.Builder
-	var findings []comparison.Finding
+	var findings []verify.Finding
 	for _, i := range v.Instances {
 		if i.Result == nil {
 			fmt.Fprintf(&text, "✗ %s was not compared: %s\n", i.Instance, i.Reason)
@@ -127,7 +127,7 @@ func (v verification) Text(on view.Screen) string {
 func (v verification) err() error {
 	var remedies []string
 	for _, i := range v.Instances {
-		if i.Verdict == comparison.Different {
+		if i.Verdict == verify.Different {
 			remedies = append(remedies, "kubectl cnmsql reinit "+v.Cluster+" "+i.Instance)
 		}
 	}
@@ -135,7 +135,7 @@ func (v verification) err() error {
 	case remedies != nil:
 		return tablesDiffer{fmt.Errorf("the instances differ, so do not switch over. Save any data that only a replica has, and re-clone it: %s. "+
 			"Backups and the binary log archive may lack the data too, so take a new backup afterwards", strings.Join(remedies, ", then "))}
-	case v.Verdict == comparison.Incomplete:
+	case v.Verdict == verify.Incomplete:
 		return errors.New("some instances or objects could not be compared")
 	}
 	return nil

@@ -120,7 +120,7 @@ func (w *watching) draw(s answer) error {
 	if w.o.Size != nil {
 		if columns, rows := w.o.Size(); columns > 0 {
 			var frame strings.Builder
-			_, _ = fmt.Fprint(termtext.NewWriter(&frame), top(text, rows))
+			_, _ = fmt.Fprint(termtext.NewWriter(&frame), firstRows(text, rows))
 			_, err := fmt.Fprint(termtext.Unfiltered(w.o.Out), clear, frame.String())
 			return err
 		}
@@ -138,9 +138,9 @@ func (w *watching) draw(s answer) error {
 	return err
 }
 
-// top cuts a text to the terminal's rows, less one for the cursor. The most important lines come first, and would
+// firstRows cuts a text to the terminal's rows, less one for the cursor. The most important lines come first, and would
 // scroll away.
-func top(text string, rows int) string {
+func firstRows(text string, rows int) string {
 	lines := strings.SplitAfter(strings.TrimSuffix(text, "\n"), "\n")
 	if rows < 3 || len(lines) < rows {
 		return text

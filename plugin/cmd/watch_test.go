@@ -60,7 +60,7 @@ func TestATerminalIsFilledToItsWidthAndNoFurther(t *testing.T) {
 func TestAWatchedStatusIsNoHigherThanTheTerminal(t *testing.T) {
 	text := "1\n2\n3\n4\n5\n"
 	for rows, want := range map[int]string{0: text, 6: text, 5: "1\n2\n3\n(2 more lines: enlarge the window, or omit --watch)\n"} {
-		if got := top(text, rows); got != want {
+		if got := firstRows(text, rows); got != want {
 			t.Errorf("%d rows: %q", rows, got)
 		}
 	}

@@ -22,9 +22,9 @@ import (
 	"k8s.io/streaming/pkg/httpstream"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/instance/pki/pkitest"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pki"
+	"cnmsql.co/operator/internal/protocol/pki/pkitest"
 )
 
 func credentials(t *testing.T, a *pkitest.Authority) pki.Identity {

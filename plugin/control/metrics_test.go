@@ -13,7 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pki/pkitest"
+	"cnmsql.co/operator/internal/protocol/pki/pkitest"
 )
 
 func TestMetricsAreReadWithAndWithoutTLS(t *testing.T) {

@@ -11,42 +11,42 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/ask"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/internal/text/jsonstream"
-	"cnmsql.co/operator/internal/verify/comparison"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/ask"
+	"cnmsql.co/operator/internal/protocol/pki"
+	"cnmsql.co/operator/internal/verify"
 )
 
 // silenceTimeout is how long a comparison may send no message.
-const silenceTimeout = 60 * comparison.Period
+const silenceTimeout = 60 * verify.Period
 
 var errSilent = fmt.Errorf("no response for %s", silenceTimeout)
 
 // Verify lets the primary of a replica cluster compare its tables with the source's. It waits for as long as the instance
 // reports progress. The comparison stops when ctx ends.
-func Verify(ctx context.Context, dial Dialer, c pki.Identity, pod *corev1.Pod, progress func(comparison.Progress)) (comparison.Result, error) {
+func Verify(ctx context.Context, dial Dialer, c pki.Identity, pod *corev1.Pod, progress func(verify.Progress)) (verify.Result, error) {
 	client, err := ask.NewClient(c, func(ctx context.Context, instance string) (net.Conn, error) {
 		return dial(ctx, pod.Namespace, instance, api.PortControl)
 	})
 	if err != nil {
-		return comparison.Result{}, err
+		return verify.Result{}, err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	silence := time.AfterFunc(silenceTimeout, func() { cancel(errSilent) })
 	defer silence.Stop()
-	response, err := client.Do(ctx, pod.Name, http.MethodPost, comparison.Path, nil)
+	response, err := client.Do(ctx, pod.Name, http.MethodPost, verify.Path, nil)
 	if err != nil {
-		return comparison.Result{}, err
+		return verify.Result{}, err
 	}
 	defer func() { _ = response.Body.Close() }()
-	for decoder := jsonstream.NewDecoder(response.Body, 256<<20); ; silence.Reset(silenceTimeout) {
-		var m comparison.Message
+	for decoder := protocol.NewStreamDecoder(response.Body, 256<<20); ; silence.Reset(silenceTimeout) {
+		var m verify.Message
 		switch err := decoder.Decode(&m); {
 		case err != nil:
-			return comparison.Result{}, fmt.Errorf("the connection to %s ended before the result: %w", pod.Name, err)
+			return verify.Result{}, fmt.Errorf("the connection to %s ended before the result: %w", pod.Name, err)
 		case m.Error != "":
-			return comparison.Result{}, errors.New(m.Error)
+			return verify.Result{}, errors.New(m.Error)
 		case m.Result != nil:
 			return *m.Result, nil
 		case m.Progress != nil:

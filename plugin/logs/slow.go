@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode"
 
-	"cnmsql.co/operator/internal/sql/slowquery"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Slow reduces a log with timestamps to the slow queries and the reports of dropped ones, as readable lines. It omits
@@ -17,7 +17,7 @@ import (
 func Slow(log io.ReadCloser, after time.Time) io.ReadCloser {
 	r, w := io.Pipe()
 	go func() {
-		w.CloseWithError(readSlow(log, func(at time.Time, line slowquery.Line) bool {
+		w.CloseWithError(readSlow(log, func(at time.Time, line protocol.SlowQueryLine) bool {
 			if !at.After(after) {
 				return true
 			}
@@ -38,7 +38,7 @@ func (f filtered) Close() error { return errors.Join(f.ReadCloser.Close(), f.sou
 // BeforeLastSlow returns the time with which Slow shows the last n lines of a log.
 func BeforeLastSlow(log io.Reader, n int64) (before time.Time, err error) {
 	var last []time.Time
-	err = readSlow(log, func(at time.Time, _ slowquery.Line) bool {
+	err = readSlow(log, func(at time.Time, _ protocol.SlowQueryLine) bool {
 		if last = append(last, at); int64(len(last)) > n {
 			before, last = last[0], last[1:]
 		}
@@ -47,15 +47,15 @@ func BeforeLastSlow(log io.Reader, n int64) (before time.Time, err error) {
 	return before, err
 }
 
-func readSlow(log io.Reader, each func(time.Time, slowquery.Line) bool) error {
+func readSlow(log io.Reader, each func(time.Time, protocol.SlowQueryLine) bool) error {
 	return read(log, func(text string) bool {
 		stamped := parse("", text)
-		line, ok := slowquery.Parse(stamped.Text)
+		line, ok := protocol.ParseSlowQuery(stamped.Text)
 		return !ok || each(stamped.At, line)
 	})
 }
 
-func describe(line slowquery.Line) string {
+func describe(line protocol.SlowQueryLine) string {
 	q := line.Query
 	if q == nil {
 		return describeDropped(line.Dropped)
@@ -76,7 +76,7 @@ func describe(line slowquery.Line) string {
 	return text
 }
 
-func describeDropped(d slowquery.Dropped) string {
+func describeDropped(d protocol.DroppedQueries) string {
 	var parts []string
 	if d.Queries > 0 {
 		parts = append(parts, fmt.Sprintf("slow queries dropped: %d (too many for the log; raise long_query_time)", d.Queries))

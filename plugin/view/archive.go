@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Catalog is what the store holds of one Cluster.

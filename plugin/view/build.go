@@ -11,10 +11,11 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/explain"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/plugin/internal/diagnosis"
+	"cnmsql.co/operator/controllers/topology/failover"
+	"cnmsql.co/operator/controllers/topology/health"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // unknown is the placeholder for a value that could not be determined.
@@ -34,7 +35,7 @@ type Input struct {
 	// Now is the clock for time-limited states.
 	Now time.Time
 	// Readings are the answers of the instances, if they were queried.
-	Readings diagnosis.Readings
+	Readings Readings
 }
 
 // New builds the Status from the input.
@@ -49,7 +50,7 @@ func New(in Input) Status {
 		UpToDate: st.ObservedGeneration == c.Generation,
 		Next:     explain.WaysOn(st), Election: election(st),
 		Primary: primary(c), Transition: transition(c), SemiSync: semiSync(c), Replica: replica(c),
-		Brake: core.Brake(in.Cluster, in.Now), Certificates: certificates(c),
+		Brake: failover.DescribeCooldown(in.Cluster, in.Now), Certificates: certificates(c),
 		Backup: backupSummary(c), Recovery: st.Recovery, Rollout: openRollout(in.Cluster), Resizing: st.ResizingPVC,
 		Wanted: c.Spec.Instances, Conditions: conditions(st), Notes: append([]string{}, in.Readings.Notes...),
 		NextMaintenanceWindow: st.NextMaintenanceWindow, FailoverDelaySeconds: c.Spec.FailoverDelay,
@@ -321,7 +322,7 @@ func fromPod(i *Instance, pod *corev1.Pod) {
 	}
 	i.Ready = new(objects.PodReady(pod))
 	for _, container := range pod.Status.ContainerStatuses {
-		if container.Name == objects.ContainerMySQL {
+		if container.Name == podlayout.ContainerMySQL {
 			i.Restarts = container.RestartCount
 			if last := container.LastTerminationState.Terminated; last != nil {
 				i.LastTermination = last.Reason
@@ -397,7 +398,7 @@ func trouble(c *api.Cluster, name string, outOfSpace bool) []string {
 			remedy = "give it disk space first"
 		}
 		out = append(out, "replication is broken, so it serves no reads; "+remedy)
-		if warning := core.AckWarning(c, name); warning != "" && !outOfSpace {
+		if warning := health.AckWarning(c, name); warning != "" && !outOfSpace {
 			out = append(out, warning)
 		}
 		if text := st.ReplicationErrorByInstance[name]; text != "" {

@@ -17,7 +17,7 @@ import (
 // loadSnapshot reads one of the snapshots that test the rules.
 func loadSnapshot(t *testing.T, name string) snapshot.Snapshot {
 	t.Helper()
-	raw, err := os.ReadFile(filepath.Join("../../controllers/topology/core/testdata/snapshots", name+".yaml"))
+	raw, err := os.ReadFile(filepath.Join("../../controllers/topology/decide/testdata/snapshots", name+".yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestBothListsShowWhyEachBackupIsKept(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // binlogsStale is the age from which the figures of the binary logs are marked as old.

@@ -5,9 +5,8 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/activity"
-	"cnmsql.co/operator/plugin/internal/diagnosis"
+	"cnmsql.co/operator/internal/mysql/activity"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestStatusShowsWhatTheInstancesReport(t *testing.T) {
@@ -26,7 +25,7 @@ func TestStatusShowsWhatTheInstancesReport(t *testing.T) {
 	locked.Server.Restarts, delayed.MySQL.Replication.DelaySeconds = 1, 3600
 	in.Cluster.Spec.FailoverPolicy = &api.FailoverPolicy{NeverPromote: names[2:]}
 	in.Cluster.Status.ReplicationLagByInstance = map[string]int64{names[1]: 45e3, names[2]: 3600e3}
-	in.Readings = diagnosis.Readings{
+	in.Readings = Readings{
 		Reports: map[string]*protocol.Report{names[0]: primary, names[1]: locked, names[2]: delayed},
 		Samples: map[string]*activity.Sample{names[1]: {
 			Sessions: []activity.Session{

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/plugin/internal/diagnosis"
 )
 
 // Overview is what `kubectl cnmsql status -A` shows: the Clusters as the operator last recorded them, the unhealthy first.
@@ -59,7 +58,7 @@ func (s Summary) rank() int {
 		phase == api.PhaseBlocked || phase == api.PhaseFailingOver,
 		phase == api.PhaseDegraded,
 		len(s.Attention) > 0 || s.Phase == unknown,
-		s.LagMillis != nil && *s.LagMillis >= diagnosis.LagsFrom.Milliseconds(),
+		s.LagMillis != nil && *s.LagMillis >= LagsFrom.Milliseconds(),
 		phase != api.PhaseReady && phase != api.PhaseHibernated,
 		phase == api.PhaseReady,
 		true,

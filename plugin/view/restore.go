@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/sql/undoscript"
+	"cnmsql.co/operator/internal/mysql/sqlscript"
 )
 
 // RestoreState describes the progress or the result of a Restore.
@@ -50,7 +50,7 @@ func restored(r *api.Restore) string {
 	}
 	if r.Spec.Exact && st.ReplacedIn != "" {
 		text += "\nTo undo this Restore, stop the application and run:\n  " +
-			undoscript.Command(r.Namespace, r.Spec.Cluster.Name, string(st.ReplacedIn))
+			sqlscript.UndoCommand(r.Namespace, r.Spec.Cluster.Name, string(st.ReplacedIn))
 	}
 	if st.Warning != "" {
 		text += "\nWarning: " + st.Warning

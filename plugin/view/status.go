@@ -4,8 +4,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/sql/activity"
-	"cnmsql.co/operator/plugin/internal/diagnosis"
+	"cnmsql.co/operator/internal/mysql/activity"
 )
 
 // Status is everything that `kubectl cnmsql status` shows. Its JSON form is for programs. A nil pointer and the word
@@ -147,8 +146,8 @@ type Instance struct {
 	LastTermination string `json:"lastTermination,omitempty"`
 	NeverPromote    bool   `json:"neverPromote,omitempty"`
 	// Lag is why it lags; absent if it is not known to. Live is absent unless its manager was queried.
-	Lag  *diagnosis.Lag  `json:"lag,omitempty"`
-	Live *diagnosis.Live `json:"live,omitempty"`
+	Lag  *Lag  `json:"lag,omitempty"`
+	Live *Live `json:"live,omitempty"`
 
 	// current is true if Behind and LagMillis were just read from the instances instead.
 	current bool

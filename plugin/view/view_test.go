@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -196,7 +196,7 @@ func decided(t *testing.T, name string) Input {
 	t.Helper()
 	s := loadSnapshot(t, name)
 	c := s.Cluster.DeepCopy()
-	c.Status = core.Decide(s).Status
+	c.Status = decide.Run(s).Status
 	in := Input{Cluster: c, Now: s.Now}
 	for _, i := range s.Instances {
 		p := pod(i.Name, api.RoleReplica)

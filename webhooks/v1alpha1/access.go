@@ -13,17 +13,19 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
-
-	"cnmsql.co/operator/webhooks/internal/access"
-	"cnmsql.co/operator/webhooks/internal/limits"
 )
 
-func newReviewer(mgr manager.Manager) access.Reviewer {
+// The code in access*.go keeps an object's author from borrowing the operator's permissions. uses.go and cluster.go list what
+// each kind refers to, and review.go asks the API server whether the author may use it.
+//
+// Only admission knows the author, so the reconcilers cannot repeat this check.
+
+func newReviewer(mgr manager.Manager) accessReviewer {
 	// With a shared rate limit, one tenant's requests could make another's time out.
 	config := rest.CopyConfig(mgr.GetConfig())
 	config.QPS, config.RateLimiter = -1, nil
 	reviews := authorization.NewForConfigOrDie(config) // the manager has built its own clients from this config
-	return access.Reviewer{
+	return accessReviewer{
 		Objects: newClient(mgr),
 		Allowed: func(ctx context.Context, r *authorizationv1.LocalSubjectAccessReview) (bool, error) {
 			answer, err := reviews.LocalSubjectAccessReviews(r.Namespace).Create(ctx, r, metav1.CreateOptions{})
@@ -39,7 +41,7 @@ func newReviewer(mgr manager.Manager) access.Reviewer {
 func authorized[T any, P interface {
 	*T
 	client.Object
-}](reviewer access.Reviewer, w *admission.Webhook) *admission.Webhook {
+}](reviewer accessReviewer, w *admission.Webhook) *admission.Webhook {
 	validation := w.Handler
 	w.Handler = admission.HandlerFunc(func(ctx context.Context, request admission.Request) admission.Response {
 		response := validation.Handle(ctx, request)
@@ -61,7 +63,7 @@ func authorized[T any, P interface {
 			return admission.Errored(http.StatusInternalServerError, err)
 		}
 		if len(verdict.Refused) > 0 {
-			response = admission.Denied(limits.First(verdict.Refused).ToAggregate().Error())
+			response = admission.Denied(firstErrors(verdict.Refused).ToAggregate().Error())
 			response.Result.Details = &metav1.StatusDetails{}
 			for _, e := range verdict.Refused {
 				response.Result.Details.Causes = append(response.Result.Details.Causes,

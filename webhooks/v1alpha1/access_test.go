@@ -13,7 +13,6 @@ import (
 	"sigs.k8s.io/yaml"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/webhooks/internal/access"
 )
 
 // storedSpecs has the spec of each object, by name.
@@ -46,7 +45,7 @@ func TestAnAuthorUsesOnlyWhatItMayReadOrTheClusterUses(t *testing.T) {
 	)
 	with := strings.ReplaceAll
 	webhooks := func(allowed func(authorizationv1.ResourceAttributes) (bool, error)) map[string]*admission.Webhook {
-		r := access.Reviewer{
+		r := accessReviewer{
 			Objects: storedSpecs{specs: map[string]string{"c1": "backup: {" + store + ", " + role + "}", "own": ofC1, "other": "cluster: {name: c2}"}},
 			Allowed: func(_ context.Context, r *authorizationv1.LocalSubjectAccessReview) (bool, error) {
 				return allowed(*r.Spec.ResourceAttributes)

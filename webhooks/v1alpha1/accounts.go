@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/webhooks/validate/accountspec"
+	"cnmsql.co/operator/webhooks/validate"
 )
 
 // The paths of the validating webhooks for Databases and DatabaseUsers. The CRDs enforce their immutable fields.
@@ -25,7 +25,7 @@ const clusterLookupTimeout = 2 * time.Second
 
 func databaseValidation(scheme *runtime.Scheme, clusters client.Reader) *admission.Webhook {
 	w := admission.WithValidator(scheme, accountChecks[*api.Database]{
-		kind: "Database", clusters: clusters, check: accountspec.Database, exposure: accountspec.DatabaseExposure,
+		kind: "Database", clusters: clusters, check: validate.Database, exposure: validate.DatabaseExposure,
 		clusterName: func(d *api.Database) string { return d.Spec.Cluster.Name },
 	})
 	w.Handler = readable[api.Database]{Handler: w.Handler}
@@ -34,7 +34,7 @@ func databaseValidation(scheme *runtime.Scheme, clusters client.Reader) *admissi
 
 func databaseUserValidation(scheme *runtime.Scheme, clusters client.Reader) *admission.Webhook {
 	w := admission.WithValidator(scheme, accountChecks[*api.DatabaseUser]{
-		kind: "DatabaseUser", clusters: clusters, check: accountspec.User, exposure: accountspec.UserExposure,
+		kind: "DatabaseUser", clusters: clusters, check: validate.DatabaseUser, exposure: validate.UserExposure,
 		clusterName: func(u *api.DatabaseUser) string { return u.Spec.Cluster.Name },
 	})
 	w.Handler = readable[api.DatabaseUser]{Handler: w.Handler}
@@ -47,7 +47,7 @@ type accountChecks[T client.Object] struct {
 	clusters    client.Reader
 	clusterName func(T) string
 	check       func(T, *api.Cluster) field.ErrorList
-	exposure    func(T) accountspec.Exposure
+	exposure    func(T) validate.Exposure
 }
 
 // faults returns why a new object would be refused.
@@ -65,7 +65,7 @@ func (c accountChecks[T]) ValidateUpdate(ctx context.Context, before, after T) (
 	cluster := c.cluster(ctx, after)
 	known := c.exposure(before).Warnings
 	warnings := slices.DeleteFunc(c.exposure(after).Warnings, func(text string) bool { return slices.Contains(known, text) })
-	return warnings, invalid(c.kind, after.GetName(), accountspec.Introduced(c.faults(before, cluster), c.faults(after, cluster)))
+	return warnings, invalid(c.kind, after.GetName(), validate.Introduced(c.faults(before, cluster), c.faults(after, cluster)))
 }
 
 // ValidateDelete implements admission.Validator. Deletion is always allowed.

@@ -14,8 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/webhooks/internal/access"
-	"cnmsql.co/operator/webhooks/internal/limits"
 	"cnmsql.co/operator/webhooks/validate"
 )
 
@@ -33,9 +31,9 @@ func SetupWithManager(mgr manager.Manager) {
 	mgr.GetWebhookServer().Register(pathDelayDeletion, oneRequestEach(delay.WithRecoverPanic(true)))
 }
 
-func register(server webhook.Server, scheme *runtime.Scheme, r access.Reviewer) {
+func register(server webhook.Server, scheme *runtime.Scheme, r accessReviewer) {
 	serve := func(path string, empty runtime.Object, w *admission.Webhook) {
-		server.Register(path, oneRequestEach(limits.Enforce(empty, w)))
+		server.Register(path, oneRequestEach(enforceLimits(empty, w)))
 	}
 	serve(PathDefault, &api.Cluster{}, defaults(r.Objects))
 	serve(pathScale, &autoscalingv1.Scale{}, scaleWarnings(r.Objects))
@@ -87,5 +85,5 @@ func invalid(kind, name string, errs field.ErrorList) error {
 	if len(errs) == 0 {
 		return nil
 	}
-	return apierrors.NewInvalid(schema.GroupKind{Group: api.GroupVersion.Group, Kind: kind}, name, limits.First(errs))
+	return apierrors.NewInvalid(schema.GroupKind{Group: api.GroupVersion.Group, Kind: kind}, name, firstErrors(errs))
 }

@@ -7,14 +7,12 @@ import (
 	"testing"
 
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
-
-	"cnmsql.co/operator/webhooks/internal/access"
 )
 
 // A stopping operator must not cut off a request, so the API server never has an open connection to reuse.
 func TestConnectionClosesAfterItsResponse(t *testing.T) {
 	hooks := webhook.NewServer(webhook.Options{})
-	register(hooks, scheme(t), access.Reviewer{Objects: twoClusters()})
+	register(hooks, scheme(t), accessReviewer{Objects: twoClusters()})
 	server := httptest.NewServer(hooks.WebhookMux())
 	defer server.Close()
 	for _, path := range []string{PathDefault, PathValidate} {

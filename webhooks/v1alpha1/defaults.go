@@ -14,7 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/webhooks/internal/limits"
 )
 
 func defaults(objects client.Reader) *admission.Webhook {
@@ -28,11 +27,11 @@ func defaults(objects client.Reader) *admission.Webhook {
 func mutate(ctx context.Context, objects client.Reader, request admission.Request) admission.Response {
 	raw, errs := expandShorthand(request.Object.Raw, decode(request.OldObject.Raw))
 	if len(errs) > 0 {
-		return admission.Denied(limits.First(errs).ToAggregate().Error())
+		return admission.Denied(firstErrors(errs).ToAggregate().Error())
 	}
 	if errs = wrongUnits(raw); len(errs) > 0 {
 		refusal := admission.Denied("")
-		refusal.Result = &apierrors.NewInvalid(api.GroupVersion.WithKind("Cluster").GroupKind(), request.Name, limits.First(errs)).ErrStatus
+		refusal.Result = &apierrors.NewInvalid(api.GroupVersion.WithKind("Cluster").GroupKind(), request.Name, firstErrors(errs)).ErrStatus
 		return refusal
 	}
 	// The schema has the better message for any other object that does not decode.

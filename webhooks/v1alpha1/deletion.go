@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/rules/deletion"
+	"cnmsql.co/operator/internal/requests"
 )
 
 // These webhooks delay the deletion or eviction of a primary's Pod until a switchover has moved -rw. A terminating Pod
@@ -78,7 +78,7 @@ func (d deletionDelayer) delay(ctx context.Context, request admission.Request) e
 	}
 	// The webhook's callers may be unauthenticated. So only one that knows the UID can cause a switchover, and only once per
 	// Pod. kubectl drain sends no UID, but its cordon causes the switchover.
-	if _, annotated := pod.Annotations[deletion.Annotation]; uid != "" && !annotated {
+	if _, annotated := pod.Annotations[requests.DeletionAnnotation]; uid != "" && !annotated {
 		if err := d.requestSwitchover(ctx, pod); err != nil {
 			return err
 		}
@@ -136,7 +136,7 @@ func (d deletionDelayer) clusterOf(ctx context.Context, pod *corev1.Pod) (*api.C
 func (d deletionDelayer) requestSwitchover(ctx context.Context, pod *corev1.Pod) error {
 	before, after := pod.DeepCopy(), pod.DeepCopy()
 	before.UID = ""
-	metav1.SetMetaDataAnnotation(&after.ObjectMeta, deletion.Annotation, time.Now().UTC().Format(time.RFC3339))
+	metav1.SetMetaDataAnnotation(&after.ObjectMeta, requests.DeletionAnnotation, time.Now().UTC().Format(time.RFC3339))
 	if err := d.writer.Patch(ctx, after, client.MergeFrom(before), client.FieldOwner("cnmsql-webhook")); err != nil {
 		return fmt.Errorf("requesting a switchover: %w", err)
 	}

@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/rules/deletion"
+	"cnmsql.co/operator/internal/requests"
 )
 
 // evicted is an API server with a primary's Pod and its Cluster, and the options of that Pod's eviction.
@@ -55,7 +55,7 @@ func (e *evicted) Get(_ context.Context, _ client.ObjectKey, o client.Object, _ 
 }
 
 func (e *evicted) Patch(_ context.Context, o client.Object, _ client.Patch, _ ...client.PatchOption) error {
-	e.patched = deletion.Requested(o.GetAnnotations(), time.Now())
+	e.patched = requests.DeletionRequested(o.GetAnnotations(), time.Now())
 	return nil
 }
 
@@ -76,7 +76,7 @@ func TestEvictionIsAllowedOnceThePrimaryHasMovedOrWillNot(t *testing.T) {
 		"a target that lags":        {func(e *evicted) { e.cluster.Status.CatchUp = &api.CatchUpStatus{} }, maxDeletionDelay, true},
 		"no switchover begins":      {func(*evicted) {}, switchoverStartTimeout, true},
 		"kubectl drain":             {func(e *evicted) { e.options.Preconditions = nil; e.switchover(time.Second) }, time.Second, false},
-		"a second eviction":         {func(e *evicted) { e.pod.Annotations = map[string]string{deletion.Annotation: ""} }, switchoverStartTimeout, false},
+		"a second eviction":         {func(e *evicted) { e.pod.Annotations = map[string]string{requests.DeletionAnnotation: ""} }, switchoverStartTimeout, false},
 		"another Pod's UID":         {func(e *evicted) { e.options.Preconditions.UID = new(types.UID("other")) }, 0, false},
 		"a resource version":        {func(e *evicted) { e.options.Preconditions.ResourceVersion = new("1") }, 0, false},
 		"a dry run":                 {func(e *evicted) { e.options.DryRun = []string{metav1.DryRunAll} }, 0, false},

@@ -18,7 +18,6 @@ import (
 	"sigs.k8s.io/yaml"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/webhooks/internal/access"
 )
 
 // submit sends an object to the registered webhook of its kind, and returns the response with its size.
@@ -26,7 +25,7 @@ func submit(t *testing.T, kind, stored, object string) (*admissionv1.AdmissionRe
 	t.Helper()
 	scheme, server := runtime.NewScheme(), webhook.NewServer(webhook.Options{})
 	api.AddToScheme(scheme)
-	register(server, scheme, access.Reviewer{})
+	register(server, scheme, accessReviewer{})
 	operation := admissionv1.Update
 	if stored == "" {
 		operation, stored = admissionv1.Create, "null"

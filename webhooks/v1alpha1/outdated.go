@@ -2,7 +2,7 @@ package v1alpha1
 
 import (
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // missingDefaults returns a warning for each default of a new Cluster that this one lacks. Unlike other warnings, they are

@@ -19,8 +19,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/internal/pod/limitrange"
 	"cnmsql.co/operator/internal/proxy/proxypatch"
-	"cnmsql.co/operator/webhooks/internal/limits"
-	"cnmsql.co/operator/webhooks/validate/accountspec"
+	"cnmsql.co/operator/webhooks/validate"
 )
 
 // Injection fails closed, because the application would start without its database. It selects only new Pods with the
@@ -37,7 +36,7 @@ func SetupProxyInjection(mgr manager.Manager, image string) {
 
 func injection(objects client.Reader, image string) *admission.Webhook {
 	w := &admission.Webhook{Handler: injector{objects: objects, image: image}}
-	return limits.Enforce(&corev1.Pod{}, w.WithRecoverPanic(true))
+	return enforceLimits(&corev1.Pod{}, w.WithRecoverPanic(true))
 }
 
 // injector reads only in the Pod's namespace. It mounts none of the operator's own keys, because a user may be allowed to
@@ -111,7 +110,7 @@ func (i injector) readCluster(ctx context.Context, s *proxypatch.Sidecar) error 
 	case err != nil:
 		return fmt.Errorf("reading the Cluster %s for the proxy sidecar: %w", key, err)
 	}
-	user, secret := accountspec.Application(s.Cluster)
+	user, secret := validate.ApplicationAccount(s.Cluster)
 	return s.Inherit(proxypatch.Annotations, user, secret)
 }
 

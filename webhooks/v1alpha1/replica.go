@@ -7,7 +7,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/webhooks/internal/limits"
 	"cnmsql.co/operator/webhooks/validate"
 )
 
@@ -35,7 +34,7 @@ type knownConnectionKeys struct{ admission.Handler }
 // Handle implements admission.Handler.
 func (k knownConnectionKeys) Handle(ctx context.Context, request admission.Request) admission.Response {
 	if errs := validate.ConnectionKeys(request.OldObject.Raw, request.Object.Raw); len(errs) > 0 {
-		return admission.Denied(limits.First(errs).ToAggregate().Error())
+		return admission.Denied(firstErrors(errs).ToAggregate().Error())
 	}
 	return k.Handler.Handle(ctx, request)
 }

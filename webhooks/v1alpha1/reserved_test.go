@@ -7,9 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/webhooks/validate"
-	"cnmsql.co/operator/webhooks/validate/accountspec"
 )
 
 func TestInternalNamesAreReserved(t *testing.T) {
@@ -26,7 +25,7 @@ func TestInternalNamesAreReserved(t *testing.T) {
 		"cnmsql_restore": true, "CNMSQL_Restore": true, "cnmsql_local": true, job.StagingDatabase(0): true, job.StagingDatabase(2): true,
 		job.ReplacedDatabase(0): true, job.ReplacedDatabase(2): true, "cnmsql_restored": false,
 	} {
-		check(name, want, "spec.name", accountspec.Database(&api.Database{Spec: api.DatabaseSpec{Name: name}}, nil))
+		check(name, want, "spec.name", validate.Database(&api.Database{Spec: api.DatabaseSpec{Name: name}}, nil))
 		check(name, want, "spec.into", validate.Restore(&api.Restore{Spec: api.RestoreSpec{Into: api.DatabaseName(name)}}))
 		check(name, want, "spec.bootstrap.initdb.database", bootstrap("initdb", "database", name))
 	}
@@ -36,6 +35,6 @@ func TestInternalNamesAreReserved(t *testing.T) {
 	}
 	for privilege, want := range map[string]bool{"ALL": true, "DELETE": true, "select": false} {
 		c := decode([]byte(`{"spec":{"managed":{"roles":[{"name":"a","privileges":[{"on":"cnmsql_restore.*","privileges":["` + privilege + `"]}]}]}}}`))
-		check(privilege, want, "spec.managed.roles[0].privileges[0].on", accountspec.Roles(c)[0])
+		check(privilege, want, "spec.managed.roles[0].privileges[0].on", validate.Roles(c)[0])
 	}
 }

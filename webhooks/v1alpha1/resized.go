@@ -7,8 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/rules/oneshot"
-	"cnmsql.co/operator/internal/rules/resized"
+	"cnmsql.co/operator/internal/requests"
 )
 
 // fieldManager returns the one that a request names, or "".
@@ -24,9 +23,9 @@ func fieldManager(request admission.Request) string {
 func recordResize(c, stored *api.Cluster, manager string) {
 	switch {
 	case stored == nil:
-	case oneshot.IsCommand(manager):
-		resized.RecordCommand(stored, c)
+	case requests.IsCommand(manager):
+		requests.RecordResizeCommand(stored, c)
 	default:
-		resized.RecordManifest(stored, c)
+		requests.RecordResizeManifest(stored, c)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"maps"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // defaultSecureTransport makes the servers require TLS when a Cluster gains a Service that leaves the Kubernetes cluster. It

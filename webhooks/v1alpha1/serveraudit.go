@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // This file keeps the instance manager's polling out of the log of MariaDB's server_audit plugin, where it

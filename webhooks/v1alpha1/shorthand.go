@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/text/safequantity"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 // object is a JSON object. Reading a nil one is safe.
@@ -64,7 +64,7 @@ func sizeFromTemplate(volume object, stored *api.StorageConfiguration) {
 		return
 	}
 	was := stored.PVCTemplate.Resources.Requests.Storage()
-	if now, err := safequantity.Parse(fmt.Sprint(size)); err == nil && was.Equal(now) && stored.Size.Cmp(now) > 0 {
+	if now, err := podlayout.ParseQuantity(fmt.Sprint(size)); err == nil && was.Equal(now) && stored.Size.Cmp(now) > 0 {
 		volume["size"] = stored.Size.String()
 	}
 }

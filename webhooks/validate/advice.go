@@ -9,8 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/webhooks/validate/accountspec"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // advice are the checks for valid settings that are rarely intended. Each returns the field, the consequence and the
@@ -74,7 +73,7 @@ func Advice(c *api.Cluster) []string {
 			all = append(all, text)
 		}
 	}
-	return slices.Concat(all, settingAdvice(c), accountspec.RolesExposure(c).Warnings)
+	return slices.Concat(all, settingAdvice(c), RolesExposure(c).Warnings)
 }
 
 // NewAdvice returns the warnings that a change introduces.

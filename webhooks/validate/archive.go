@@ -12,7 +12,7 @@ import (
 
 	"cnmsql.co/operator/api/schedule"
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 var backupPath = spec.Child("backup")

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 func withOnlyAStore() *api.Cluster {

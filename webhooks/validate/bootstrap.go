@@ -11,8 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/sql/reserved"
-	"cnmsql.co/operator/internal/sql/systemschema"
+	"cnmsql.co/operator/internal/mysql/reserved"
 )
 
 // Limits of the server, in characters.
@@ -43,7 +42,7 @@ func bootstrap(c *api.Cluster) field.ErrorList {
 		name(path.Child("owner"), initdb.Owner, maxUserName),
 		importSource(c),
 	)
-	if systemschema.Reserved(initdb.Database) || reserved.RestoreDatabase(initdb.Database) {
+	if reserved.Reserved(initdb.Database) || reserved.RestoreDatabase(initdb.Database) {
 		errs = append(errs, field.Invalid(path.Child("database"), initdb.Database, "is reserved for a system schema: use another name"))
 	}
 	if reserved.Account(initdb.Owner) {

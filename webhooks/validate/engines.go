@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // listsMemory matches a list of engines that has MEMORY, under either of its names.

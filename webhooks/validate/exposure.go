@@ -11,7 +11,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/internal/text/shortlist"
-	"cnmsql.co/operator/webhooks/internal/podrefs"
 )
 
 // internalSecret matches the names that are the operator's, whichever Cluster they belong to.
@@ -23,9 +22,9 @@ func exposedSecrets(c *api.Cluster) string {
 		c.ReplicaTLSSecretName(), c.StoreSecretName(),
 	}
 	var fields, names []string
-	for _, r := range podrefs.Of(c) {
+	for _, r := range PodReferences(c) {
 		internal := slices.Contains(own, r.Name) || internalSecret.MatchString(r.Name) || strings.HasPrefix(r.Name, c.Name+".")
-		if r.Resource == podrefs.Secrets && r.OnlyKey != api.SecretKeyCA && internal {
+		if r.Resource == Secrets && r.OnlyKey != api.SecretKeyCA && internal {
 			fields, names = append(fields, r.Path.String()), append(names, r.Name)
 		}
 	}

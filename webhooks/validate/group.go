@@ -9,7 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 var (

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 // wantedServer is the server that the spec selects, as far as the image's name or the catalog series shows it.

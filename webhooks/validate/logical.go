@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/sql/systemschema"
+	"cnmsql.co/operator/internal/mysql/reserved"
 )
 
 var importPath = spec.Child("bootstrap", "initdb", "import")
@@ -27,7 +27,7 @@ func logicalOptions(o *api.BackupOptions) field.ErrorList {
 func dumpedDatabases(path *field.Path, databases []api.DatabaseName) field.ErrorList {
 	var errs field.ErrorList
 	for i, database := range databases {
-		if errs = append(errs, name(path.Index(i), string(database), maxDatabaseName)...); systemschema.NeverUsers(string(database)) {
+		if errs = append(errs, name(path.Index(i), string(database), maxDatabaseName)...); reserved.NeverUsers(string(database)) {
 			errs = append(errs, field.Invalid(path.Index(i), string(database), "is a system database, which no logical backup has: remove it"))
 		}
 	}

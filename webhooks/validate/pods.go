@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/text/safequantity"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 // imageName matches an image reference: a host with a port, a path, a tag and a digest.
@@ -220,7 +220,7 @@ func quantity(path *field.Path, name corev1.ResourceName, q resource.Quantity) f
 		errs = append(errs, bytes(path, q)...)
 	}
 	if isHugePages(name) {
-		page, err := safequantity.Parse(strings.TrimPrefix(string(name), corev1.ResourceHugePagesPrefix))
+		page, err := podlayout.ParseQuantity(strings.TrimPrefix(string(name), corev1.ResourceHugePagesPrefix))
 		if err != nil || page.Value() < 1 || q.Value()%page.Value() != 0 {
 			errs = append(errs, field.Invalid(path, q.String(), "must be a multiple of the page size in the resource name"))
 		}

@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/reserved"
+	"cnmsql.co/operator/internal/mysql/reserved"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 var recoveryPath = spec.Child("bootstrap", "recovery")

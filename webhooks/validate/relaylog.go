@@ -2,7 +2,7 @@ package validate
 
 import (
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // everyEventCost continues a warning that begins with the setting.

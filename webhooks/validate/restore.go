@@ -12,9 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/reserved"
-	"cnmsql.co/operator/internal/sql/systemschema"
+	"cnmsql.co/operator/internal/mysql/reserved"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Restore returns what is wrong with a Restore by itself. Its Cluster need not exist yet.
@@ -144,7 +143,7 @@ func destinationDatabase(name string) error {
 }
 
 func userDatabase(name string) error {
-	if systemschema.NeverUsers(name) || reserved.WorkingDatabase(name) {
+	if reserved.NeverUsers(name) || reserved.WorkingDatabase(name) {
 		return errors.New("is a database of the server or the operator: name one of your own")
 	}
 	return identifier(name)

@@ -6,12 +6,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/webhooks/validate/accountspec"
 )
 
-func managedRoles(c *api.Cluster) field.ErrorList { return slices.Concat(accountspec.Roles(c)...) }
+func managedRoles(c *api.Cluster) field.ErrorList { return slices.Concat(Roles(c)...) }
 
 // implicitGlobalGrants refuses a role's grant without a target, which would apply to *.*.
 func implicitGlobalGrants(c *api.Cluster) field.ErrorList {
-	return accountspec.RolesExposure(c).Implicit
+	return RolesExposure(c).Implicit
 }

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/rules/resized"
+	"cnmsql.co/operator/internal/requests"
 )
 
 func storage(c *api.Cluster) field.ErrorList {
@@ -136,7 +136,7 @@ func volumeChange(path *field.Path, before, after *api.StorageConfiguration, rea
 
 // storageMove warns of an edit that replaces the instances. The earlier spec may be one that the operator has refused.
 func storageMove(before, after *api.Cluster) (warnings []string) {
-	warn := func(name string, sizes resized.Annotation, accepted api.AcceptedStorage, was, is *api.StorageConfiguration) {
+	warn := func(name string, sizes requests.ResizeAnnotation, accepted api.AcceptedStorage, was, is *api.StorageConfiguration) {
 		if was == nil || is == nil || was.Size.Equal(is.Size) && equality.Semantic.DeepEqual(was.Class(), is.Class()) {
 			return
 		}
@@ -152,8 +152,8 @@ func storageMove(before, after *api.Cluster) (warnings []string) {
 		}
 	}
 	if s := before.Status.Storage; s != nil {
-		warn("storage", resized.Data, s.Data, &before.Spec.Storage, &after.Spec.Storage)
-		warn("binlogStorage", resized.Binlog, s.Binlog, before.Spec.BinlogStorage, after.Spec.BinlogStorage)
+		warn("storage", requests.DataVolume, s.Data, &before.Spec.Storage, &after.Spec.Storage)
+		warn("binlogStorage", requests.BinlogVolume, s.Binlog, before.Spec.BinlogStorage, after.Spec.BinlogStorage)
 	}
 	return warnings
 }

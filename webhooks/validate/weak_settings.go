@@ -5,7 +5,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // noMemoryLimit warns that the buffer pool is not sized, unless the user sizes it.

@@ -8,8 +8,8 @@ import (
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	webhooks "cnmsql.co/operator/webhooks/v1alpha1"
-	"cnmsql.co/operator/webhooks/validate/accountspec"
+	"cnmsql.co/operator/webhooks/v1alpha1"
+	"cnmsql.co/operator/webhooks/validate"
 )
 
 func TestTheAccountSamplesAreAdmitted(t *testing.T) {
@@ -21,7 +21,7 @@ func TestTheAccountSamplesAreAdmitted(t *testing.T) {
 	unmarshal(t, read(t, "samples/mysql_v1alpha1_cluster.yaml"), &c)
 	unmarshal(t, read(t, "samples/database.yaml"), &database)
 	unmarshal(t, read(t, "samples/database_user.yaml"), &user)
-	errs := slices.Concat(accountspec.Database(&database, &c), accountspec.User(&user, &c))
+	errs := slices.Concat(validate.Database(&database, &c), validate.DatabaseUser(&user, &c))
 	for plural, file := range map[string]string{"databases": "samples/database.yaml", "databaseusers": "samples/database_user.yaml"} {
 		errs = append(errs, loadCRDOf(t, plural).update(t.Context(), nil, object(t, string(read(t, file))))...)
 	}
@@ -61,7 +61,7 @@ func TestTheCRDsKeepTheIdentityOfDatabasesAndUsers(t *testing.T) {
 // Removing a finalizer changes no spec, so it works without the operator.
 func TestAccountWebhooksAreCalledOnlyForANewOrChangedSpec(t *testing.T) {
 	all := of[*admissionv1.ValidatingWebhookConfiguration](t, build(t, "default"))[0].Webhooks
-	for resource, path := range map[string]string{"databases": webhooks.PathValidateDatabase, "databaseusers": webhooks.PathValidateDatabaseUser} {
+	for resource, path := range map[string]string{"databases": v1alpha1.PathValidateDatabase, "databaseusers": v1alpha1.PathValidateDatabaseUser} {
 		n := slices.IndexFunc(all, func(w admissionv1.ValidatingWebhook) bool { return *w.ClientConfig.Service.Path == path })
 		if n < 0 || !slices.Equal(all[n].Rules[0].Resources, []string{resource}) || !slices.Equal(all[n].MatchConditions, all[0].MatchConditions) {
 			t.Errorf("no webhook calls %s for changed %s only", path, resource)

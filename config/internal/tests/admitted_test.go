@@ -19,10 +19,11 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/mycnf"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 // Every input gets a verdict, and an admitted Cluster works: every object is built with a valid name, the server
@@ -85,7 +86,7 @@ type failer interface {
 // carryOut builds everything that the reconcilers would.
 func carryOut(t failer, c *api.Cluster) {
 	t.Helper()
-	core.Decide(snapshot.Snapshot{Cluster: c.DeepCopy(), Now: time.Now()})
+	decide.Run(snapshot.Snapshot{Cluster: c.DeepCopy(), Now: time.Now()})
 	c.Default()
 	c.Status.InstanceNames = nil
 	for n := range min(c.Spec.Instances, 3) {
@@ -156,7 +157,7 @@ func options(t failer, c *api.Cluster) mycnf.Input {
 			TLS: mycnf.TLS{CA: "/ca.crt", Cert: "/tls.crt", Key: "/tls.key"},
 		},
 		Server: server, InstanceName: c.InstanceName(1), ServerID: 1, ReportHost: c.InstanceHost(c.InstanceName(1)), Port: 3306,
-		DataDir: objects.PathData, BinlogDir: objects.PathData + "/log", SocketPath: objects.PathRun + "/mysql.sock", PidFile: objects.PathRun + "/pid", TmpDir: objects.PathTmp,
+		DataDir: podlayout.PathData, BinlogDir: podlayout.PathData + "/log", SocketPath: podlayout.PathRun + "/mysql.sock", PidFile: podlayout.PathRun + "/pid", TmpDir: podlayout.PathTmp,
 		SemiSync:     mycnf.SemiSync{Enabled: c.SemiSyncEnabled(), TimeoutMillis: c.Spec.MySQL.SemiSync.TimeoutMillis, WaitForReplicaCount: max(int(c.Spec.MinSyncReplicas), 1)},
 		BinlogFormat: c.Spec.MySQL.BinlogFormat, Parameters: c.Spec.MySQL.Parameters, AdditionalFiles: c.Spec.MySQL.AdditionalConfigFiles,
 	}

@@ -10,7 +10,7 @@ import (
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	webhooks "cnmsql.co/operator/webhooks/v1alpha1"
+	"cnmsql.co/operator/webhooks/v1alpha1"
 	"cnmsql.co/operator/webhooks/validate"
 )
 
@@ -54,7 +54,7 @@ func TestTheRestoreSampleIsAdmittedWithoutWarnings(t *testing.T) {
 func TestBackupWebhooksAreCalledOnlyForANewOrChangedSpec(t *testing.T) {
 	all := of[*admissionv1.ValidatingWebhookConfiguration](t, build(t, "default"))[0].Webhooks
 	for resource, path := range map[string]string{
-		"backups": webhooks.PathValidateBackup, "scheduledbackups": webhooks.PathValidateScheduledBackup, "restores": webhooks.PathValidateRestore,
+		"backups": v1alpha1.PathValidateBackup, "scheduledbackups": v1alpha1.PathValidateScheduledBackup, "restores": v1alpha1.PathValidateRestore,
 	} {
 		n := slices.IndexFunc(all, func(w admissionv1.ValidatingWebhook) bool { return *w.ClientConfig.Service.Path == path })
 		if n < 0 {

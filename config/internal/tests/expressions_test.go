@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	_ "cnmsql.co/operator/controllers" // registers its metrics
-	"cnmsql.co/operator/instance/server"
+	"cnmsql.co/operator/instance/control"
 )
 
 // metricSet is every metric that an expression may name, each with its own labels.
@@ -33,7 +33,7 @@ func knownMetrics(t *testing.T) metricSet {
 		t.Fatal("the registry does not describe what it holds")
 	}
 	all := metricSet{}
-	for _, c := range []prometheus.Collector{operator, server.Reported(nil)} {
+	for _, c := range []prometheus.Collector{operator, control.Reported(nil)} {
 		described := make(chan *prometheus.Desc, 10_000)
 		c.Describe(described)
 		close(described)

@@ -11,10 +11,11 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
 	"cnmsql.co/operator/controllers/topology/facts"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // dangerous are the only spec errors for which an instance with data gets no Pod.
@@ -64,7 +65,7 @@ func healed(c *api.Cluster) bool {
 	for _, name := range f.SecretNames() {
 		f.Secrets[name] = true
 	}
-	return slices.ContainsFunc(core.Decide(f.Snapshot()).Actions, func(a core.Action) bool {
-		return a.Kind == core.CreatePod && a.Instance == second
+	return slices.ContainsFunc(decide.Run(f.Snapshot()).Actions, func(a plan.Action) bool {
+		return a.Kind == plan.CreatePod && a.Instance == second
 	})
 }

@@ -22,7 +22,7 @@ import (
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 
 	"cnmsql.co/operator/controllers"
-	"cnmsql.co/operator/controllers/policies"
+	"cnmsql.co/operator/controllers/housekeeping"
 )
 
 // overlays are the kustomizations that install an operator. Some are assembled here from an overlay and components.
@@ -335,14 +335,14 @@ func TestOperatorFindsThePoliciesByLabel(t *testing.T) {
 	inEach(t, func(t *testing.T, o overlay) {
 		var has, bound []string
 		for _, p := range of[*admissionv1.ValidatingAdmissionPolicy](t, o) {
-			has = append(has, p.Labels[policies.Label])
+			has = append(has, p.Labels[housekeeping.PolicyLabel])
 		}
 		for _, b := range of[*admissionv1.ValidatingAdmissionPolicyBinding](t, o) {
-			bound = append(bound, b.Labels[policies.Label])
+			bound = append(bound, b.Labels[housekeeping.PolicyLabel])
 		}
 		slices.Sort(has)
 		slices.Sort(bound)
-		want := append([]string{"deletion-protection"}, policies.Required()...)
+		want := append([]string{"deletion-protection"}, housekeeping.RequiredPolicies()...)
 		if slices.ContainsFunc(given(t, o), func(g grant) bool { return strings.HasSuffix(g.role.Name, "namespace-teardown") }) {
 			want = append(want, "namespace-teardown")
 		}

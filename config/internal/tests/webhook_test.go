@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
-	webhooks "cnmsql.co/operator/webhooks/v1alpha1"
+	"cnmsql.co/operator/webhooks/v1alpha1"
 )
 
 // mountedAt is the Secret that the operator mounts at a directory.
@@ -57,11 +57,11 @@ func TestWebhooksRouteToTheOperator(t *testing.T) {
 	if args := deployment.Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "--webhook-cert-dir=/certificates/webhook") {
 		t.Errorf("the operator serves no webhooks: %v", args)
 	}
-	if got := *mutating.Webhooks[0].ClientConfig.Service.Path; got != webhooks.PathDefault {
-		t.Errorf("the mutating webhook is called at %s, and served at %s", got, webhooks.PathDefault)
+	if got := *mutating.Webhooks[0].ClientConfig.Service.Path; got != v1alpha1.PathDefault {
+		t.Errorf("the mutating webhook is called at %s, and served at %s", got, v1alpha1.PathDefault)
 	}
-	if got := *clusterValidation(t, validating).ClientConfig.Service.Path; got != webhooks.PathValidate {
-		t.Errorf("the validating webhook is called at %s, and served at %s", got, webhooks.PathValidate)
+	if got := *clusterValidation(t, validating).ClientConfig.Service.Path; got != v1alpha1.PathValidate {
+		t.Errorf("the validating webhook is called at %s, and served at %s", got, v1alpha1.PathValidate)
 	}
 }
 

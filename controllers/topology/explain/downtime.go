@@ -6,13 +6,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/internal/election"
-	"cnmsql.co/operator/controllers/topology/internal/failover"
-	"cnmsql.co/operator/controllers/topology/internal/health"
-	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/election"
+	"cnmsql.co/operator/controllers/topology/failover"
+	"cnmsql.co/operator/controllers/topology/health"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Downtime is how long a failover would stop writes from now on, apart from the election and the promotion themselves.

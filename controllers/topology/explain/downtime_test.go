@@ -9,8 +9,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/explain"
-	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
-	"cnmsql.co/operator/instance/protocol"
+	. "cnmsql.co/operator/controllers/topology/ruletest"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func text(d *metav1.Duration) string {

@@ -9,9 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/explain"
-	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
+	"cnmsql.co/operator/controllers/topology/primary"
+	. "cnmsql.co/operator/controllers/topology/ruletest"
 )
 
 func TestExplanationNumbersTheRuleAsTheManualDoes(t *testing.T) {
@@ -20,7 +20,7 @@ func TestExplanationNumbersTheRuleAsTheManualDoes(t *testing.T) {
 		"SwitchoverRequested": func() *World { w := Healthy(); w.Cluster.Status.TargetPrimary = "c1-2"; return w }(),
 	} {
 		o := explain.Explain(w.Snapshot).Decision
-		if r := core.PrimaryRules[o.Number-1]; o.Code != want || r.Code != want || o.Rule != r.Name || o.Does != r.Does {
+		if r := primary.Rules[o.Number-1]; o.Code != want || r.Code != want || o.Rule != r.Name || o.Does != r.Does {
 			t.Errorf("rule %d, %s; want %s", o.Number, o.Code, want)
 		}
 	}

@@ -3,8 +3,8 @@ package explain
 import (
 	"fmt"
 
-	"cnmsql.co/operator/controllers/topology/internal/failover"
-	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/failover"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // describeLease adds the lease and, with fencing by acknowledgements, whether a failover would wait for it.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"cnmsql.co/operator/controllers/topology/explain"
-	"cnmsql.co/operator/controllers/topology/internal/plan"
-	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
+	"cnmsql.co/operator/controllers/topology/plan"
+	. "cnmsql.co/operator/controllers/topology/ruletest"
 )
 
 func TestExplanationPredictsAFallbackToTheLease(t *testing.T) {

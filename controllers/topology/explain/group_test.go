@@ -9,9 +9,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/explain"
-	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
+	"cnmsql.co/operator/controllers/topology/group"
+	. "cnmsql.co/operator/controllers/topology/ruletest"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -33,7 +33,7 @@ func TestExplainPredictsTheGroupsElection(t *testing.T) {
 			if step := e.Failover[0]; step.Outcome.Winner != tc.winner || !strings.Contains(step.Assuming, tc.assuming) || tc.winner == "" && step.Outcome.WaysOn == "" {
 				t.Errorf("predicts %+v", step)
 			}
-			if r := core.GroupRules[e.Decision.Number-1]; r.Code != e.Decision.Code || r.Does != e.Decision.Does {
+			if r := group.Rules[e.Decision.Number-1]; r.Code != e.Decision.Code || r.Does != e.Decision.Does {
 				t.Errorf("%+v is not described by its rule", e.Decision)
 			}
 			if raw, _ := json.Marshal(e); strings.Count(strings.ToLower(string(raw)), "lease") != 1 || e.Lease != "" {

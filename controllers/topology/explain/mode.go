@@ -4,12 +4,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/internal/election"
-	"cnmsql.co/operator/controllers/topology/internal/failover"
-	"cnmsql.co/operator/controllers/topology/internal/group"
-	"cnmsql.co/operator/controllers/topology/internal/health"
-	"cnmsql.co/operator/controllers/topology/internal/plan"
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/controllers/topology/election"
+	"cnmsql.co/operator/controllers/topology/failover"
+	"cnmsql.co/operator/controllers/topology/group"
+	"cnmsql.co/operator/controllers/topology/health"
+	"cnmsql.co/operator/controllers/topology/plan"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // mode is the part of an explanation that depends on how the instances replicate.

@@ -10,10 +10,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/internal/decide"
-	"cnmsql.co/operator/controllers/topology/internal/plan"
-	"cnmsql.co/operator/controllers/topology/internal/switchover/catchup"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
+	"cnmsql.co/operator/controllers/topology/switchover/catchup"
 )
 
 // Change is one status field that the decision writes, with its old and new value; empty means absent. Values are JSON;

@@ -7,12 +7,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/internal/divergence"
-	"cnmsql.co/operator/controllers/topology/internal/durability"
-	"cnmsql.co/operator/controllers/topology/internal/election"
-	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/divergence"
+	"cnmsql.co/operator/controllers/topology/durability"
+	"cnmsql.co/operator/controllers/topology/election"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // Prospect is one instance and its eligibility for promotion.

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"cnmsql.co/operator/controllers/internal/volumes/claims"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/controllers/volumes/claims"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // adoption judges the volumes of an earlier Cluster; nil when there is nothing to adopt.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"cnmsql.co/operator/controllers/internal/reconcile/finalizers"
+	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -21,14 +21,14 @@ const (
 func (f *Facts) deletions(i *snapshot.Instance) {
 	if i.Pod == nil {
 		for _, v := range i.Volumes {
-			i.HeldBack = cmp.Or(i.HeldBack, finalizers.Holding("PVC", f.claims[v.Name]))
+			i.HeldBack = cmp.Or(i.HeldBack, objects.HoldingFinalizers("PVC", f.claims[v.Name]))
 		}
 	} else if i.Pod.TokenInvalid = f.tokenInvalid(i.Name); !i.Pod.Running {
-		i.HeldBack = finalizers.Holding("Pod", f.pods[i.Name])
+		i.HeldBack = objects.HoldingFinalizers("Pod", f.pods[i.Name])
 	}
 	if account := f.ServiceAccounts[i.Name]; account != nil {
 		// A new Pod would get no valid token either.
-		held := finalizers.Holding("ServiceAccount", account)
+		held := objects.HoldingFinalizers("ServiceAccount", account)
 		i.HeldBack, i.ReplacementRefused = cmp.Or(held, i.HeldBack), cmp.Or(held, i.ReplacementRefused)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestATokenIsInvalidFromTheRecreationOfItsAccountUntilItsRenewal(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"cnmsql.co/operator/internal/rules/deletion"
+	"cnmsql.co/operator/internal/requests"
 )
 
 func TestRequestedDeletionCountsAsACordonForAShortTime(t *testing.T) {
@@ -15,7 +15,7 @@ func TestRequestedDeletionCountsAsACordonForAShortTime(t *testing.T) {
 		"soon": false,
 	} {
 		pod := aPod("c1-1")
-		pod.Annotations = map[string]string{deletion.Annotation: value}
+		pod.Annotations = map[string]string{requests.DeletionAnnotation: value}
 		got := read(start, aCluster(), pod).Snapshot().Instances[0].Pod
 		if got.Cordoned != want || got.DeletionRequested != want {
 			t.Errorf("annotated with %q: cordoned %t, deletion requested %t, want %t", value, got.Cordoned, got.DeletionRequested, want)

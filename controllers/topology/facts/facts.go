@@ -12,8 +12,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/rules/deletion"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/requests"
 	"cnmsql.co/operator/webhooks/validate"
 )
 
@@ -233,7 +233,7 @@ func (f *Facts) instance(name string, classes *storageClasses, w *timeouts) snap
 	pod := f.pods[name]
 	if pod != nil {
 		i.Pod = podFacts(pod, objects.TemplateHash(f.Cluster, name, f.Objects), w)
-		i.Pod.DeletionRequested = deletion.Requested(pod.Annotations, f.Now)
+		i.Pod.DeletionRequested = requests.DeletionRequested(pod.Annotations, f.Now)
 		i.Pod.Cordoned = f.Cordoned[pod.Spec.NodeName] || i.Pod.DeletionRequested
 		i.Pod.OtherImage = !objects.RunsWantedServer(f.Cluster, pod)
 		MarkRollout(f.Cluster, name, pod.Annotations[api.AnnotationRevision], i.Pod)

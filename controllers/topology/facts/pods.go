@@ -10,7 +10,8 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // podFacts extracts the relevant state of a Pod. template is the hash of the Pod that would be created now.
@@ -41,7 +42,7 @@ func podFacts(pod *corev1.Pod, template string, w *timeouts) *snapshot.Pod {
 		}
 	}
 	for _, s := range pod.Status.ContainerStatuses {
-		if s.Name == objects.ContainerMySQL {
+		if s.Name == podlayout.ContainerMySQL {
 			p.Running, p.EndedBoots = s.State.Running != nil, endedBoots(&s)
 		}
 	}
@@ -130,7 +131,7 @@ func waitTrouble(pod *corev1.Pod, s *corev1.ContainerStatus) (message, reason st
 	w := s.State.Waiting
 	if slices.Contains(pullFailures, w.Reason) {
 		// The kubelet's own message alternates, so it is not copied from the Pod.
-		if s.Name == objects.ContainerBootstrap {
+		if s.Name == podlayout.ContainerBootstrap {
 			return fmt.Sprintf("the operator's image %s cannot be pulled: make it available to the node, or set OPERATOR_IMAGE on the operator%s", s.Image, pullHint(w.Reason)), api.ReasonImagePull
 		}
 		return fmt.Sprintf("the image %s cannot be pulled: correct spec.imageName or the image catalog, or spec.imagePullSecrets%s", s.Image, pullHint(w.Reason)), api.ReasonImagePull

@@ -9,9 +9,9 @@ import (
 
 	"cnmsql.co/operator/api/schedule"
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/volumes/claims"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/controllers/volumes/claims"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // growsOnline reports whether a PVC is being expanded under its running Pod, with no error from the storage driver.

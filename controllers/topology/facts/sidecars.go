@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 // A sidecar is any container that is not the operator's: one of spec.sidecars, or one that a webhook has injected.
@@ -25,7 +25,7 @@ const (
 const unrouted = "the Pod is not Ready, so Services do not route to it: "
 
 func isSidecar(s *corev1.ContainerStatus) bool {
-	return s.Name != objects.ContainerMySQL && s.Name != objects.ContainerBootstrap
+	return s.Name != podlayout.ContainerMySQL && s.Name != podlayout.ContainerBootstrap
 }
 
 func containerStatuses(pod *corev1.Pod) []corev1.ContainerStatus {
@@ -37,7 +37,7 @@ func containerStatuses(pod *corev1.Pod) []corev1.ContainerStatus {
 func sidecarTrouble(pod *corev1.Pod, w *timeouts) (message, reason string) {
 	var candidates []corev1.ContainerStatus
 	serverReady := slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool {
-		return s.Name == objects.ContainerMySQL && s.Ready
+		return s.Name == podlayout.ContainerMySQL && s.Ready
 	})
 	if serverReady {
 		candidates = containerStatuses(pod)

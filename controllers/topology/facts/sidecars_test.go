@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/objects"
+	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
 func TestSidecarIsNamedWhenItIsWhyAPodIsNotReady(t *testing.T) {
@@ -19,7 +19,7 @@ func TestSidecarIsNamedWhenItIsWhyAPodIsNotReady(t *testing.T) {
 	waits := func(name, reason string) corev1.ContainerStatus {
 		return corev1.ContainerStatus{Name: name, Image: "agent:1", State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason, Message: "no key"}}}
 	}
-	server := corev1.ContainerStatus{Name: objects.ContainerMySQL, Ready: true, State: running}
+	server := corev1.ContainerStatus{Name: podlayout.ContainerMySQL, Ready: true, State: running}
 	restarted := corev1.ContainerStatus{Name: "agent", Ready: true, State: running, RestartCount: 1, LastTerminationState: exited}
 	for name, tc := range map[string]struct {
 		init, containers statuses

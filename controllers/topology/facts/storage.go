@@ -13,8 +13,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/rules/resized"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/requests"
 )
 
 const (
@@ -36,7 +36,7 @@ type volumeKind struct {
 	stored          api.AcceptedStorage
 	reached         *resource.Quantity
 	claimName       func(instance string) string
-	sizes           resized.Annotation
+	sizes           requests.ResizeAnnotation
 }
 
 // volumeKinds lists the data volumes first. Without status.storage the spec counts as accepted, whatever the PVCs are.
@@ -44,9 +44,9 @@ func (f *Facts) volumeKinds() []volumeKind {
 	c := f.Cluster
 	stored := cmp.Or(c.Status.Storage, &api.StorageStatus{})
 	data, binlog := c.Status.ReachedStorage.Sizes()
-	kinds := []volumeKind{{"spec.storage", protocol.VolumeData, &c.Spec.Storage, stored.Data, data, func(name string) string { return name }, resized.Data}}
+	kinds := []volumeKind{{"spec.storage", protocol.VolumeData, &c.Spec.Storage, stored.Data, data, func(name string) string { return name }, requests.DataVolume}}
 	if s := c.Spec.BinlogStorage; s != nil {
-		kinds = append(kinds, volumeKind{"spec.binlogStorage", protocol.VolumeBinlog, s, stored.Binlog, binlog, api.BinlogPVCName, resized.Binlog})
+		kinds = append(kinds, volumeKind{"spec.binlogStorage", protocol.VolumeBinlog, s, stored.Binlog, binlog, api.BinlogPVCName, requests.BinlogVolume})
 	}
 	if c.Status.Storage == nil {
 		for n := range kinds {

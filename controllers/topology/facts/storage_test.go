@@ -14,8 +14,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/rules/resized"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/requests"
 )
 
 // storedOnSlow has one instance with two volumes of 10Gi in the default class slow. It has 4Gi of data and 8Gi of logs.
@@ -46,7 +46,7 @@ func TestOnlyACheckedEditListsVolumesForAMove(t *testing.T) {
 		return func(f *Facts) {
 			before := f.Cluster.DeepCopy()
 			size(text)(f)
-			resized.RecordCommand(before, f.Cluster)
+			requests.RecordResizeCommand(before, f.Cluster)
 		}
 	}
 	consent := func(f *Facts) { f.Cluster.Annotations = nil }

@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/internal/pod/podlayout"
 )
 
@@ -76,7 +75,7 @@ func hasUserVolume(pod *corev1.Pod) bool {
 // unstarted reports whether the server's container has never run, and so has never failed.
 func unstarted(pod *corev1.Pod) bool {
 	for _, s := range pod.Status.ContainerStatuses {
-		if s.Name == objects.ContainerMySQL {
+		if s.Name == podlayout.ContainerMySQL {
 			return s.State.Running == nil && s.State.Terminated == nil && s.LastTerminationState.Terminated == nil && s.RestartCount == 0
 		}
 	}

@@ -12,7 +12,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/pod/podlayout"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // unstartedPod is a Pod that was created at start, with a container that has never run.
@@ -74,7 +75,7 @@ func TestServerThatHasRunIsNotReportedAsNeverStarting(t *testing.T) {
 		"runs again": {RestartCount: 1, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ContainerCreating"}}},
 	} {
 		pod := unstartedPod(scheduled)
-		state.Name = objects.ContainerMySQL
+		state.Name = podlayout.ContainerMySQL
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{state}
 		if got := podFacts(pod, "", &timeouts{now: start.Add(time.Hour)}); got.Trouble != "" {
 			t.Errorf("%s: %q", name, got.Trouble)
@@ -99,7 +100,7 @@ func TestWhatAContainerLacksIsNamedWithItsField(t *testing.T) {
 		`secret "c1-1-server-tls" not found`:                            {"create the missing object", api.ReasonSecretMissing},
 		"container has runAsNonRoot and image will run as root (pod …)": {"correct spec.podSecurityContext", api.ReasonServerDoesNotStart},
 	} {
-		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: objects.ContainerMySQL, State: corev1.ContainerState{
+		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: podlayout.ContainerMySQL, State: corev1.ContainerState{
 			Waiting: &corev1.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: text},
 		}}}
 		got := podFacts(pod, "", &timeouts{now: start})
@@ -190,7 +191,7 @@ func TestPodTrouble(t *testing.T) {
 		"name":          {waiting("InvalidImageName", ""), "spec.imageName", api.ReasonImagePull},
 		"secret":        {waiting("CreateContainerConfigError", `secret "mine" not found`), `secret "mine" not found`, api.ReasonSecretMissing},
 		"operator's image": {func(p *corev1.Pod) {
-			p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: objects.ContainerBootstrap, Image: "op:0", State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ErrImagePull"}}}}
+			p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: podlayout.ContainerBootstrap, Image: "op:0", State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ErrImagePull"}}}}
 		}, "the operator's image op:0", api.ReasonImagePull},
 		"crash": {func(p *corev1.Pod) {
 			waiting("CrashLoopBackOff", "back-off 5m0s")(p)

@@ -6,9 +6,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
+	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/controllers/semisync"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // acks models the semisync reconciler (controllers/semisync), which manages the acknowledgement count. Its memory is

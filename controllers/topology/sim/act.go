@@ -8,9 +8,8 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/controllers/topology/internal/execute"
-	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/execute"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -21,14 +20,14 @@ var errTimeout = errors.New("the request timed out")
 type execution struct {
 	o        *operator
 	read     *stored
-	decision *core.Decision
+	decision *plan.Decision
 	// live is the Cluster that the API server last returned, and committed is true once it has stored the status.
 	live      *stored
 	committed bool
 }
 
 // carryOut runs the shipped commit-before-act step, and schedules the next pass as the reconciler does.
-func (o *operator) carryOut(read *stored, d *core.Decision) {
+func (o *operator) carryOut(read *stored, d *plan.Decision) {
 	o.acting = read
 	o.postpone(read, d)
 	e := &execution{o: o, read: read, decision: d}
@@ -44,7 +43,7 @@ func (o *operator) carryOut(read *stored, d *core.Decision) {
 		}
 		o.pause = 0
 		if r.Err != nil {
-			o.rest(core.Soon)
+			o.rest(plan.Soon)
 			return
 		}
 		o.rest(d.Recheck)
@@ -93,7 +92,7 @@ func (e *execution) commit(then func(bool, error)) {
 }
 
 // doAll sends the requests of all actions at once, and waits for every answer.
-func (e *execution) doAll(actions []core.Action, then func([]error)) {
+func (e *execution) doAll(actions []plan.Action, then func([]error)) {
 	errs, left := make([]error, len(actions)), len(actions)
 	for n, a := range actions {
 		e.checkOrder(a)
@@ -117,39 +116,39 @@ func same(a, b *api.ClusterStatus) bool {
 	return reflect.DeepEqual(a, &rest)
 }
 
-func (o *operator) do(a core.Action, then func(error)) {
+func (o *operator) do(a plan.Action, then func(error)) {
 	w, i := o.w, ordinal(a.Instance)
 	call := func(serve func() bool) { o.call(serve, then) }
 	switch a.Kind {
-	case core.CreateVolumes:
+	case plan.CreateVolumes:
 		o.createClaim(i, then)
-	case core.CreatePod:
+	case plan.CreatePod:
 		from := o.acting
 		call(func() bool { return w.createPod(i, from) })
-	case core.DeletePod:
+	case plan.DeletePod:
 		o.say("deletes the Pod of %s: %s", a.Instance, a.Why)
 		why := o.deletions[i]
 		why.status = &o.acting.c.Status
 		why.due = why.due && !o.acting.c.RestartsAll() // R1 is about one instance at a time
 		call(func() bool { w.deleting(i, a.PodUID, why); w.deletePod(i, a.PodUID); return true })
-	case core.LabelPod:
+	case plan.LabelPod:
 		o.label(a, then)
 	case plan.PinServices:
 		o.pinService(a, then)
-	case core.FreeLease:
+	case plan.FreeLease:
 		call(func() bool { return w.freeLease(api.LeaseHolder(a.Instance, a.PodUID), a.Boot) })
-	case core.RecordFailover:
+	case plan.RecordFailover:
 		call(func() bool { w.api.annotate(a.Record.Annotations()); return true })
-	case core.ClearAcceptLoss:
+	case plan.ClearAcceptLoss:
 		call(func() bool { return w.api.clearAnnotation(api.AnnotationAcceptLoss, a.Value) })
-	case core.ClearForcePromotion:
+	case plan.ClearForcePromotion:
 		call(func() bool { return w.api.clearAnnotation(api.AnnotationForcePromotion, a.Value) })
-	case core.RewriteReinit:
+	case plan.RewriteReinit:
 		call(func() bool { return w.api.clearAnnotation(api.AnnotationReinit, a.Value) })
-	case core.DeleteVolume:
+	case plan.DeleteVolume:
 		o.say("deletes the PVC of %s: %s", a.Instance, a.Why)
 		call(func() bool { w.deleteClaim(i, a.VolumeUID); return true })
-	case core.DeleteUnbound:
+	case plan.DeleteUnbound:
 		// Every PVC is bound, so checkAction has already ended the run.
 		then(execute.ErrCancelled)
 	default:
@@ -173,7 +172,7 @@ func (o *operator) call(serve func() bool, then func(error)) {
 }
 
 // label sets a Pod's role labels. It adds the primary label only if no other Pod has it or could still get it.
-func (o *operator) label(a core.Action, then func(error)) {
+func (o *operator) label(a plan.Action, then func(error)) {
 	w, i := o.w, ordinal(a.Instance)
 	if pod := o.pods[i]; pod == nil || pod.uid != a.PodUID {
 		then(execute.ErrStale)

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/pace"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // A primary commits without acknowledgements if they timed out, if it does not wait for them yet, or if its server has

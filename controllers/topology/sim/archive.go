@@ -4,10 +4,11 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // archive models the binary log archive. It uploads each commit at once, which gives the largest dead branches, and it
@@ -35,7 +36,7 @@ func (w *World) disowned() gtid.Set {
 // decideWithArchive shows the rules the disowned set, and checks the decision against it.
 //
 // A1: no instance that holds a disowned transaction is elected, unless a loss was accepted.
-func (w *World) decideWithArchive(s snapshot.Snapshot) core.Decision {
+func (w *World) decideWithArchive(s snapshot.Snapshot) plan.Decision {
 	disowned := w.disowned()
 	if disowned.IsEmpty() {
 		return w.rules.Core(s)
@@ -63,10 +64,10 @@ func (w *World) decideWithArchive(s snapshot.Snapshot) core.Decision {
 // ignoreDisowned hides the dead branch from the operator: in the archive's status, and in the reports, because the
 // comparison with the primary's history is a second guard.
 func ignoreDisowned(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		a := s.Cluster.Status.ContinuousArchiving
 		if a == nil {
-			return core.Decide(s)
+			return decide.Run(s)
 		}
 		disowned, err := gtid.Parse(a.DisownedGTIDs)
 		if err != nil {
@@ -74,7 +75,7 @@ func ignoreDisowned(r *Rules) {
 		}
 		c := *s.Cluster
 		c.Status.ContinuousArchiving, s.Cluster = nil, &c
-		return core.Decide(withMySQL(s, func(m *protocol.MySQL) { m.Executed = m.Executed.Minus(disowned) }))
+		return decide.Run(withMySQL(s, func(m *protocol.MySQL) { m.Executed = m.Executed.Minus(disowned) }))
 	}
 }
 

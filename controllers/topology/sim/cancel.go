@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/pace"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/rules/cancel"
+	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // This file models an application with a query timeout, and the manager's package cancelguard. The model has no
@@ -55,8 +55,8 @@ type cancels struct {
 // cancelGuard is the state of package cancelguard for one run of a server.
 type cancelGuard struct {
 	acknowledged, unacknowledged uint64
-	stall                        cancel.Stall
-	watch                        cancel.LapseWatch
+	stall                        role.CommitStall
+	watch                        role.LapseWatch
 	// readBy is the start of the manager that has scheduled a reading, plus one; 0 for none.
 	readBy int
 	// silent counts the readings since a replica last answered or a commit was acknowledged. Only the checks read it.
@@ -146,11 +146,11 @@ func (m *manager) readCounters() bool {
 	w, s := m.w, m.srv()
 	g, found := &s.guard, s.contact()
 	before := g.stall
-	g.stall = before.Observe(cancel.Reading{
+	g.stall = before.Observe(role.LapseReading{
 		Active: s.sourceOn && !s.lapsed, Waiting: uint64(s.waiting), Replicas: uint64(s.facts().SemiSync.Clients), // #nosec G115 -- not negative
 		Acknowledged: g.acknowledged, Unacknowledged: g.unacknowledged,
 	}, found)
-	if g.silent++; found != cancel.NoContact {
+	if g.silent++; found != role.NoContact {
 		g.silent = -afterContact
 	}
 	if g.stall.Limited && !before.Limited {
@@ -182,16 +182,16 @@ const afterContact = 15
 func (g *cancelGuard) acknowledge() { g.acknowledged, g.silent = g.acknowledged+1, 0 }
 
 // contact returns what a probe of the replicas finds.
-func (s *server) contact() cancel.Contact {
-	best := cancel.NoContact
+func (s *server) contact() role.ReplicaContact {
+	best := role.NoContact
 	for _, i := range s.w.all {
 		switch r := i.srv; {
 		case !r.p.alive || !r.ready || r == s || s.w.nodes[r.n].paused || !s.w.net.both(r.n, s.n):
 		case r.p.paused && i.mgr.p.paused:
-			best = max(best, cancel.Mute)
+			best = max(best, role.Mute)
 		case r.p.paused:
 		case i.mgr.p.paused, r.sendsFrom(s) && r.replicaOn && !r.noRoom():
-			best = cancel.Answered
+			best = role.Answered
 		}
 	}
 	return best

@@ -4,7 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/role"
 )
@@ -41,7 +42,7 @@ func truncateDespiteLapse(r *Rules) {
 }
 
 func ignoreReportedLapses(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Instances = slices.Clone(s.Instances)
 		for n := range s.Instances {
 			if i := &s.Instances[n]; i.Report != nil {
@@ -49,6 +50,6 @@ func ignoreReportedLapses(r *Rules) {
 				i.Report.Lapse = nil
 			}
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }

@@ -3,9 +3,9 @@ package sim
 import (
 	"time"
 
-	"cnmsql.co/operator/instance/pace"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // closing is how a manager detects that something else made its server read-only: the manager made it writable, the

@@ -5,8 +5,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/semisync"
-	"cnmsql.co/operator/instance/pace"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // unseen is a timeout that no run lasts long enough to reach, so it needs no timer.

@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // probe is a replica's probe of the primary. The real one polls; this one is updated after every event.

@@ -5,7 +5,8 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/role"
 )
@@ -24,7 +25,7 @@ func (w *World) breach(contract, format string, args ...any) {
 }
 
 // decide makes one decision of the operator and checks its contracts.
-func (o *operator) decide(asked *answers) core.Decision {
+func (o *operator) decide(asked *answers) plan.Decision {
 	s := o.snapshot(asked)
 	d := o.w.decideWithArchive(s)
 	if d.Refresh {
@@ -45,7 +46,7 @@ func (o *operator) decide(asked *answers) core.Decision {
 // C1: the target is not marked as diverged. In a failover, it holds every transaction of the instances that were read,
 // except those marked as errant. For an instance that neverPromote excludes, see passedOver. During a partition it
 // may lack transactions that no client saw succeed.
-func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus, risk core.Risk) {
+func (w *World) chosen(s *snapshot.Snapshot, st *api.ClusterStatus, risk plan.Risk) {
 	t := st.PrimaryTransition
 	w.checkTarget(t)
 	if slices.Contains(st.DivergedInstances, t.To) {
@@ -92,12 +93,12 @@ func (w *World) onlyHolder(n, winner int) bool {
 // routed checks the labels that a decision leaves.
 //
 // C2: no Service routes to a replica that is marked as diverged.
-func (w *World) routed(s *snapshot.Snapshot, d *core.Decision) {
+func (w *World) routed(s *snapshot.Snapshot, d *plan.Decision) {
 	for _, diverged := range d.Status.DivergedInstances {
 		pod := s.Instances[ordinal(diverged)].Pod
 		routable := pod != nil && pod.Routable
 		for _, a := range slices.Concat(d.First, d.Actions) {
-			if a.Kind == core.LabelPod && a.Instance == diverged {
+			if a.Kind == plan.LabelPod && a.Instance == diverged {
 				routable = a.Routable
 			}
 		}
@@ -135,14 +136,14 @@ func (w *World) claims(f *role.Facts, t *role.Transition) {
 //
 // C4: an action follows the commit of its decision, or a live read that shows the decided status in the version that
 // was read. Decision.First and the failover record rely only on the stored status, so a live read is enough for them.
-func (e *execution) checkOrder(a core.Action) {
+func (e *execution) checkOrder(a plan.Action) {
 	d, confirmed := e.decision, e.committed
 	switch {
 	case confirmed || e.live == nil:
 	case slices.Contains(d.First, a):
-		confirmed = e.live == e.read || core.SameCourse(e.read.c, e.live.c)
+		confirmed = e.live == e.read || decide.SameCourse(e.read.c, e.live.c)
 	default:
-		confirmed = e.live == e.read && (a.Kind == core.RecordFailover || same(&e.read.c.Status, &d.Status))
+		confirmed = e.live == e.read && (a.Kind == plan.RecordFailover || same(&e.read.c.Status, &d.Status))
 	}
 	if !confirmed {
 		e.o.w.breach("C4", "the operator acts on a decision that the API server has not confirmed: %s", a)

@@ -1,7 +1,7 @@
 // Package sim checks the rules that decide which instance may accept writes, in a modelled world.
 //
 // The world has 2 to 5 instances, an API server, an operator and clients. The decisions come from shipped code:
-// core.Decide and rollout.Decide for the operator, role.Decide for the instances. The operator's commit-before-act step
+// decide.Run and rollout.Decide for the operator, role.Decide for the instances. The operator's commit-before-act step
 // is shipped code too. Everything else is modelled:
 //   - processes that can be killed or paused at any step
 //   - clocks with different rates and offsets

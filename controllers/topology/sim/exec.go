@@ -8,8 +8,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/lease"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/role/lease"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // In-place upgrades of the manager. Fault.For is how long the binary is offered to a manager that may not exec yet.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // orders returns all permutations of the numbers below n.

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // This file models relayLogFlush: background. The manager's periodic flush has no timer here. Instead a node crash keeps

@@ -3,9 +3,9 @@ package sim
 import (
 	"time"
 
-	"cnmsql.co/operator/instance/pace"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/rules/hang"
+	"cnmsql.co/operator/instance/role/hang"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // hangWatch feeds the shipped judge. The real one always samples; this one only while a fault affects the server.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // This file models package gtidhistory, which finds a GTID that names two transactions. The model compares whole binary

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/pace"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // instance is a Pod's processes and the node's kubelet.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // Violation is a violated invariant, and the time of the violation.
@@ -301,12 +301,12 @@ func (w *World) removed(a, b *api.ClusterStatus) {
 //
 // I6: see checkDiscard.
 // F2: the Pod of a fenced instance is not deleted, unless the user hibernates the Cluster.
-func (e *execution) checkAction(a core.Action) {
+func (e *execution) checkAction(a plan.Action) {
 	w := e.o.w
-	if a.Kind == core.DeleteVolume || a.Kind == core.DeleteUnbound {
+	if a.Kind == plan.DeleteVolume || a.Kind == plan.DeleteUnbound {
 		e.checkDiscard(a)
 	}
-	if a.Kind == core.DeletePod && slices.Contains(e.decision.Status.FencedInstances, a.Instance) && !e.read.c.Hibernated() {
+	if a.Kind == plan.DeletePod && slices.Contains(e.decision.Status.FencedInstances, a.Instance) && !e.read.c.Hibernated() {
 		w.violate("F2", "the operator deletes the Pod of %s, which is fenced: %s", a.Instance, a.Why)
 	}
 }

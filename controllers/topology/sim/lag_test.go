@@ -4,7 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -15,8 +16,8 @@ func TestFaultsDuringTheWaitOfASwitchoverViolateNothing(t *testing.T) {
 	for _, kind := range Kinds {
 		for a := range 3 {
 			waits, rules := false, Shipped()
-			rules.Core = func(s snapshot.Snapshot) core.Decision {
-				d := core.Decide(s)
+			rules.Core = func(s snapshot.Snapshot) plan.Decision {
+				d := decide.Run(s)
 				waits = waits || d.Code == "SwitchoverWaiting"
 				return d
 			}

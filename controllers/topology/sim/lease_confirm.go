@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/lease"
+	"cnmsql.co/operator/instance/role/lease"
 )
 
 // confirm asks every other instance to confirm the lease, in one round.

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/lease"
-	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/instance/role/lease"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // leaseHolder runs the shipped lease rules for one manager.

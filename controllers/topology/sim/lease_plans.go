@@ -5,9 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // skippedBy is when the primary skips a replica that crashed at the start of a run, and returnsAt when that one returns.
@@ -88,13 +89,13 @@ var skipMutants = []Mutant{
 }
 
 func electSkipped(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		if !s.Lease.Expired() {
-			return core.Decide(s)
+			return decide.Run(s)
 		}
 		c, known := *s.Cluster, s.Cluster.Status.PrimaryKnows
 		c.Status.PrimaryKnows, s.Cluster = nil, &c
-		d := core.Decide(s)
+		d := decide.Run(s)
 		d.Status.PrimaryKnows = known
 		return d
 	}
@@ -102,17 +103,17 @@ func electSkipped(r *Rules) {
 
 // assumeStopped takes every peer to have seen the transition, and to have no outstanding promise.
 func assumeStopped(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		t := s.Cluster.Status.PendingTransition()
 		if t == nil {
-			return core.Decide(s)
+			return decide.Run(s)
 		}
-		return core.Decide(withReports(s, func(r *protocol.Report) { r.Lease.Vouching, r.Role.Attempt = false, t.Attempt }))
+		return decide.Run(withReports(s, func(r *protocol.Report) { r.Lease.Vouching, r.Role.Attempt = false, t.Attempt }))
 	}
 }
 
 func ignorePeersID(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		return core.Decide(withReports(s, func(r *protocol.Report) { r.Lease.PeersID = s.Cluster.Status.PrimaryKnowsID }))
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		return decide.Run(withReports(s, func(r *protocol.Report) { r.Lease.PeersID = s.Cluster.Status.PrimaryKnowsID }))
 	}
 }

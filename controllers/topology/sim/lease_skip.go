@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/lease"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/role/lease"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // skipped returns the instances that the holder does not ask. Its manager has read the Cluster.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // ledger records the clients' writes and their results.
@@ -48,7 +48,7 @@ type ledger struct {
 	// missedEdits is true once the spec was two generations ahead of the status.
 	missedEdits bool
 	// writtenRisk is the risk of the operator's last committed decision, and risk that of the current transition.
-	writtenRisk, risk core.Risk
+	writtenRisk, risk plan.Risk
 }
 
 func (l *ledger) init(w *World) {

@@ -9,7 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -109,9 +110,9 @@ var limitMutants = []Mutant{
 var lostFarAhead = []Fault{{Kind: cutPeers, At: time.Second, For: 41 * time.Second}, {Kind: LoseMachine, At: 40 * time.Second}}
 
 func ignoreLimits(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Cluster = s.Cluster.DeepCopy()
 		s.Cluster.Spec.FailoverPolicy.MaxTransactionsBehind, s.Cluster.Spec.FailoverPolicy.MaxReplicationLag = nil, nil
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // strikeOut removes from the ledger what a promoted instance may lack because the election reported the possible loss.
@@ -29,9 +29,9 @@ func (w *World) strikeOut(st *api.ClusterStatus, before int, held *content) {
 }
 
 // reportedRisk is the loss that the election of the transition just completed reported, where the spec allows any.
-func (w *World) reportedRisk(st *api.ClusterStatus) core.Risk {
+func (w *World) reportedRisk(st *api.ClusterStatus) plan.Risk {
 	if t := st.PrimaryTransition; !w.cfg.Preferred || t == nil || t.Kind != api.TransitionFailover {
-		return core.Risk{}
+		return plan.Risk{}
 	}
 	return w.led.risk
 }

@@ -7,11 +7,11 @@ import (
 	"k8s.io/utils/ptr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/lease"
-	"cnmsql.co/operator/instance/pace"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/instance/role/lease"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // manager is an instance manager: its view of the Cluster, its role loop and its lease holder.

@@ -3,9 +3,9 @@ package sim
 import (
 	"time"
 
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // truncation has the position after crash recovery, and the successor's at its promotion.

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/internal/rules/oneshot"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/requests"
 )
 
 // acceptLoss is a user who runs kubectl cnmsql accept-loss for instance A, until it is not refused or the fault ends.
@@ -45,7 +45,7 @@ func (w *World) requestLoss(n int) bool {
 	if !o.p.alive || o.cluster == nil || o.lease == nil || w.net.apiDown {
 		return false
 	}
-	l, problem := core.LossOf(o.snapshot(nil), name(n))
+	l, problem := decide.LossOf(o.snapshot(nil), name(n))
 	if problem != "" {
 		return false
 	}
@@ -53,7 +53,7 @@ func (w *World) requestLoss(n int) bool {
 	if !byHand {
 		a.set = l.Lost.String()
 	}
-	text := oneshot.Loss(a.to + "=" + a.set).Renewed(&w.api.cluster.c.Status)
+	text := requests.Loss(a.to + "=" + a.set).Renewed(&w.api.cluster.c.Status)
 	if w.accepted.requests == nil {
 		w.accepted.requests, w.accepted.unaccepted = map[string]acceptance{}, map[string]content{}
 	}

@@ -4,7 +4,8 @@ import (
 	"time"
 
 	"cnmsql.co/operator/controllers/semisync"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/role"
 )
@@ -46,11 +47,11 @@ func aloneStep(f role.Facts) role.StepKind {
 
 // electPastAlone elects as if every commit had waited for a replica.
 func electPastAlone(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		c, was := *s.Cluster, s.Cluster.Status.SemiSync
 		semiSync := *was
 		semiSync.Effective, semiSync.Lapse, c.Status.SemiSync, s.Cluster = 1, nil, &semiSync, &c
-		d := core.Decide(s)
+		d := decide.Run(s)
 		d.Status.SemiSync = was
 		return d
 	}

@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"cnmsql.co/operator/instance/lease"
+	"cnmsql.co/operator/instance/role/lease"
 )
 
 func atExec(do func(*instance, *lease.Handover)) func(*Rules) {

@@ -4,7 +4,8 @@ import (
 	"time"
 
 	"cnmsql.co/operator/controllers/semisync"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -22,8 +23,8 @@ var faultyReplicaMutants = []Mutant{
 }
 
 func excludeNone(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		d.Status.NeverPromote = nil
 		return d
 	}
@@ -38,12 +39,12 @@ func neverOutnumber(r *Rules) {
 }
 
 func assumeNodesDeleted(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		for _, i := range s.Instances {
 			if i.Pod != nil {
 				i.Pod.Node, s.DeletedNodes = i.Name, append(s.DeletedNodes, i.Name)
 			}
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }

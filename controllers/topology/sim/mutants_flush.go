@@ -4,7 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/role"
 )
@@ -33,7 +34,7 @@ var flushMutants = []Mutant{
 // ignoreDebts hides RelayLogLost from the operator in the snapshots that match.
 func ignoreDebts(when func(*snapshot.Snapshot) bool) func(*Rules) {
 	return func(r *Rules) {
-		r.Core = func(s snapshot.Snapshot) core.Decision {
+		r.Core = func(s snapshot.Snapshot) plan.Decision {
 			s.Instances = slices.Clone(s.Instances)
 			for n := range s.Instances {
 				if i := &s.Instances[n]; i.Running() && when(&s) {
@@ -41,7 +42,7 @@ func ignoreDebts(when func(*snapshot.Snapshot) bool) func(*Rules) {
 					facts.RelayLogLost, report.MySQL, i.Report = false, &facts, &report
 				}
 			}
-			return core.Decide(s)
+			return decide.Run(s)
 		}
 	}
 }

@@ -5,10 +5,11 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/role"
-	"cnmsql.co/operator/internal/rules/hang"
+	"cnmsql.co/operator/instance/role/hang"
 )
 
 var hangMutants = []Mutant{
@@ -27,7 +28,7 @@ func neverKill(r *Rules) {
 }
 
 func ignorePartitions(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Instances = slices.Clone(s.Instances)
 		for n := range s.Instances {
 			if i := &s.Instances[n]; i.Report != nil {
@@ -35,7 +36,7 @@ func ignorePartitions(r *Rules) {
 				i.Report.Partition = nil
 			}
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }
 

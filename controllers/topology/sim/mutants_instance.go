@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // These mutations remove guards from the instances' decisions.

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // mariadbMutants each remove one guard that only MariaDB needs.

@@ -8,9 +8,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // moveMutants each remove one guard of moves, of primaryUpdateMethod recreate, or of accept-loss.
@@ -35,21 +36,21 @@ var (
 )
 
 // deleteVolumes adds the deletion of an instance's PVCs to a decision.
-func deleteVolumes(d *core.Decision, i *snapshot.Instance) {
+func deleteVolumes(d *plan.Decision, i *snapshot.Instance) {
 	for _, v := range i.Volumes {
-		d.Actions = append(d.Actions, core.Action{Kind: core.DeleteVolume, Instance: i.Name, Volume: v.Name, VolumeUID: v.UID})
+		d.Actions = append(d.Actions, plan.Action{Kind: plan.DeleteVolume, Instance: i.Name, Volume: v.Name, VolumeUID: v.UID})
 	}
 }
 
 func skipStoreCheck(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		return core.Decide(withReports(s, func(r *protocol.Report) { r.StoreAccess = nil }))
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		return decide.Run(withReports(s, func(r *protocol.Report) { r.StoreAccess = nil }))
 	}
 }
 
 func deleteRetiredAtOnce(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		if step := stepOf(&d.Status); step != nil && step.Retiring != "" && !slices.Contains(d.Status.InstanceNames, step.Retiring) {
 			deleteVolumes(&d, s.Instance(step.Retiring))
 		}
@@ -59,8 +60,8 @@ func deleteRetiredAtOnce(r *Rules) {
 
 // retireDiverged removes a diverged instance that has an old PVC, as if the primary were its successor.
 func retireDiverged(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		if st := &d.Status; len(st.DivergedInstances) > 0 && len(st.Storage.Data.OtherClass) > 0 {
 			i := s.Instance(st.DivergedInstances[0])
 			st.Storage.Step = &api.StorageStep{Instance: i.Name, Successor: st.CurrentPrimary, Retiring: i.Name, ClaimUIDs: st.Storage.Data.OtherClass}
@@ -72,9 +73,9 @@ func retireDiverged(r *Rules) {
 }
 
 func keepNodes(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Storage.Crowded = nil
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }
 

@@ -5,7 +5,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/role"
 )
@@ -20,10 +21,10 @@ var neverPromoteMutants = []Mutant{
 }
 
 func ignoreListing(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		c, policy := *s.Cluster, *s.Cluster.Spec.FailoverPolicy
 		policy.NeverPromote, c.Spec.FailoverPolicy, s.Cluster = nil, &policy, &c
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }
 
@@ -35,8 +36,8 @@ func acknowledgeAlways(r *Rules) {
 }
 
 func excludeAtOnce(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		for n, e := range d.Status.NeverPromote {
 			if e.State == api.NonAckerStopped {
 				d.Status.NeverPromote[n].State = api.NonAckerExcluded
@@ -48,14 +49,14 @@ func excludeAtOnce(r *Rules) {
 
 // disregardAlways hides the reports of excluded instances.
 func disregardAlways(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Instances = slices.Clone(s.Instances)
 		for n, i := range s.Instances {
 			if s.Cluster.Status.Excluded(i.Name) {
 				s.Instances[n].Report = nil
 			}
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }
 

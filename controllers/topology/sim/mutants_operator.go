@@ -6,11 +6,12 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/semisync"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // These mutations remove guards from the operator's decisions. Some also remove the instances' guard against the same
@@ -32,11 +33,11 @@ func withReports(s snapshot.Snapshot, change func(*protocol.Report)) snapshot.Sn
 // freeNext mistakes any manager of a Pod for the one that has exited.
 func freeNext(r *Rules) {
 	r.FreeNext = true
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		for _, i := range s.Instances {
 			if i.Pod != nil && len(i.Pod.EndedBoots) > 0 && s.Lease.Holder == api.LeaseHolder(i.Name, i.Pod.UID) {
-				d.First, d.FirstOnly = []core.Action{{Kind: core.FreeLease, Instance: i.Name, PodUID: i.Pod.UID}}, true
+				d.First, d.FirstOnly = []plan.Action{{Kind: plan.FreeLease, Instance: i.Name, PodUID: i.Pod.UID}}, true
 			}
 		}
 		return d
@@ -44,22 +45,22 @@ func freeNext(r *Rules) {
 }
 
 func forgetConfirmations(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		return core.Decide(withReports(s, func(r *protocol.Report) { r.Lease.Vouching = false }))
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		return decide.Run(withReports(s, func(r *protocol.Report) { r.Lease.Vouching = false }))
 	}
 }
 
 // forgetUnasked assumes that the primary knows all of its peers.
 func forgetUnasked(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		return core.Decide(withReports(s, func(r *protocol.Report) { r.Lease.Peers = nil }))
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		return decide.Run(withReports(s, func(r *protocol.Report) { r.Lease.Peers = nil }))
 	}
 }
 
 // forgetKnown does not record in the status which peers the primary queries.
 func forgetKnown(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		d.Status.PrimaryKnows = nil
 		return d
 	}
@@ -67,14 +68,14 @@ func forgetKnown(r *Rules) {
 
 // justDecided treats every transition as just started, so that no instance is ever late.
 func justDecided(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		was := s.Cluster.Status.PrimaryTransition
 		if was == nil {
-			return core.Decide(s)
+			return decide.Run(s)
 		}
 		c, t := *s.Cluster, *was
 		t.StartedAt.Time, c.Status.PrimaryTransition, s.Cluster = s.Now, &t, &c
-		d := core.Decide(s)
+		d := decide.Run(s)
 		if now := d.Status.PrimaryTransition; now != nil && now.Attempt == was.Attempt {
 			d.Status.PrimaryTransition = was
 		}
@@ -84,8 +85,8 @@ func justDecided(r *Rules) {
 
 // electAgain elects the instance that has just refused the promotion.
 func electAgain(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		was, now := s.Cluster.Status.PrimaryTransition, d.Status.PrimaryTransition
 		if was == nil || now == nil || was.To == "" || now.Attempt == was.Attempt || now.Generation != was.Generation {
 			return d
@@ -101,20 +102,20 @@ func electAgain(r *Rules) {
 }
 
 func uncordon(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		for n := range s.Instances {
 			if pod := s.Instances[n].Pod; pod != nil {
 				pod.Cordoned = false
 			}
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }
 
 // neverRecall writes no transition without a target.
 func neverRecall(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		if t := d.Status.PrimaryTransition; t != nil && t.To == "" {
 			d.Status.PrimaryTransition = nil
 		}
@@ -133,8 +134,8 @@ func withMySQL(s snapshot.Snapshot, change func(*protocol.MySQL)) snapshot.Snaps
 }
 
 func electByExecuted(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		return core.Decide(withMySQL(s, func(m *protocol.MySQL) {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		return decide.Run(withMySQL(s, func(m *protocol.MySQL) {
 			if m.Replication != nil {
 				replication := *m.Replication
 				replication.Received, m.Replication = gtid.Set{}, &replication
@@ -151,16 +152,16 @@ func executedOnly(r *Rules) {
 }
 
 func staleFacts(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Fresh = true
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 	neverCompare(r)
 }
 
 func routeAll(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		for n, a := range d.Actions {
 			d.Actions[n].Routable = a.Routable || a.Role == api.RoleReplica
 		}
@@ -169,15 +170,15 @@ func routeAll(r *Rules) {
 }
 
 func labelFirst(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		t := d.Status.PrimaryTransition
 		if t == nil {
 			return d
 		}
 		for _, i := range s.Instances {
 			if i.Name == t.To && i.Pod != nil && i.Pod.Role != api.RolePrimary {
-				d.Actions = append(d.Actions, core.Action{Kind: core.LabelPod, Instance: i.Name, PodUID: i.Pod.UID, Role: api.RolePrimary, Routable: true, Generation: s.Cluster.Status.CurrentPrimaryGeneration, Seen: i.Pod.RoleGeneration})
+				d.Actions = append(d.Actions, plan.Action{Kind: plan.LabelPod, Instance: i.Name, PodUID: i.Pod.UID, Role: api.RolePrimary, Routable: true, Generation: s.Cluster.Status.CurrentPrimaryGeneration, Seen: i.Pod.RoleGeneration})
 			}
 		}
 		return d
@@ -186,8 +187,8 @@ func labelFirst(r *Rules) {
 
 // leaveAtOnce removes the newest replica as soon as there are too many instances.
 func leaveAtOnce(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		names := d.Status.InstanceNames
 		newest := len(names) - 1
 		if newest > 0 && names[newest] == d.Status.CurrentPrimary {
@@ -203,14 +204,14 @@ func leaveAtOnce(r *Rules) {
 
 // ignoreDiverged assumes that a diverged instance holds only its errant transactions.
 func ignoreDiverged(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		if d.Refresh || len(d.Status.Divergence) == 0 {
 			return d
 		}
 		c := *s.Cluster
 		c.Status.Divergence, c.Status.DivergedInstances, s.Cluster = d.Status.Divergence, d.Status.DivergedInstances, &c
-		return core.Decide(withMySQL(s, func(m *protocol.MySQL) {
+		return decide.Run(withMySQL(s, func(m *protocol.MySQL) {
 			for _, mark := range d.Status.Divergence {
 				if m.ServerUUID == uuid[ordinal(mark.Instance)] {
 					m.Executed, m.Replication = marked(&d.Status, mark.Instance), nil
@@ -229,8 +230,8 @@ func ignoreDiverged(r *Rules) {
 
 // forgetSource hides from the operator which source each replica has received from.
 func forgetSource(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		return core.Decide(withMySQL(s, func(m *protocol.MySQL) {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		return decide.Run(withMySQL(s, func(m *protocol.MySQL) {
 			if m.Replication != nil {
 				replication := *m.Replication
 				replication.SourceUUID, m.Replication = "", &replication
@@ -303,14 +304,14 @@ func trustExternalReplicas(r *Rules) {
 
 // withLapse changes the semi-sync lapse that elections see in the status.
 func withLapse(r *Rules, change func(api.SemiSyncLapse) *api.SemiSyncLapse) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		if !lapsed(&s.Cluster.Status) {
-			return core.Decide(s)
+			return decide.Run(s)
 		}
 		c, was := *s.Cluster, s.Cluster.Status.SemiSync
 		semiSync := *was
 		semiSync.Lapse, c.Status.SemiSync, s.Cluster = change(*was.Lapse), &semiSync, &c
-		d := core.Decide(s)
+		d := decide.Run(s)
 		d.Status.SemiSync = was
 		return d
 	}
@@ -326,16 +327,16 @@ func withDurability(c *api.Cluster, d api.DataDurability) *api.Cluster {
 }
 
 func ignoreMissingAckers(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Cluster = withDurability(s.Cluster, api.DurabilityPreferred)
 		s.Cluster.Spec.FailoverPolicy = s.Cluster.Spec.FailoverPolicy.DeepCopy()
 		withLimits(s.Cluster, Config{Preferred: true})
-		return core.Decide(longAway(s))
+		return decide.Run(longAway(s))
 	}
 }
 
 func skipAckerWait(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision { return core.Decide(longAway(s)) }
+	r.Core = func(s snapshot.Snapshot) plan.Decision { return decide.Run(longAway(s)) }
 }
 
 // longAway makes every unreachable instance look long gone, so that the election does not wait for it.
@@ -347,11 +348,11 @@ func longAway(s snapshot.Snapshot) snapshot.Snapshot {
 }
 
 func ignoreFences(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		fenced := s.Cluster.Status.FencedInstances
 		c := *s.Cluster
 		c.Status.FencedInstances, s.Cluster = nil, &c
-		d := core.Decide(s)
+		d := decide.Run(s)
 		d.Status.FencedInstances = fenced
 		return d
 	}
@@ -363,20 +364,20 @@ func ignoreFences(r *Rules) {
 
 // orderReinit pretends that the user has requested a re-clone of the second instance.
 func orderReinit(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		c := *s.Cluster
 		c.Annotations, s.Cluster = map[string]string{api.AnnotationReinit: name(1)}, &c
 		for n := range s.Instances {
 			i := &s.Instances[n]
 			i.Volumes = []snapshot.Volume{{Name: i.Name, UID: "volume-of-" + i.Name, Ours: true}}
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }
 
 func neverRecheck(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		d.Recheck = 0
 		return d
 	}

@@ -4,7 +4,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -35,10 +36,10 @@ var (
 
 // withStatus decides from a changed copy of the stored status.
 func withStatus(r *Rules, change func(*snapshot.Snapshot, *api.ClusterStatus)) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Cluster = s.Cluster.DeepCopy()
 		change(&s, &s.Cluster.Status)
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }
 
@@ -82,12 +83,12 @@ func trustAllVolumes(r *Rules) {
 }
 
 func recloneDamagedPrimary(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		if i := s.Instance(s.Cluster.Status.CurrentPrimary); !d.Refresh && i.Report != nil && i.Report.Server.DamagedExits > 0 {
 			v := i.Volumes[0]
 			d.Status.Reinit = []api.ReinitStatus{{Instance: i.Name, Claims: []api.DiscardedClaim{{Name: v.Name, UID: v.UID}}, Cause: api.ReinitDamaged}}
-			d.Actions = append(d.Actions, core.Action{Kind: core.DeleteVolume, Instance: i.Name, Volume: v.Name, VolumeUID: v.UID})
+			d.Actions = append(d.Actions, plan.Action{Kind: plan.DeleteVolume, Instance: i.Name, Volume: v.Name, VolumeUID: v.UID})
 		}
 		return d
 	}

@@ -5,7 +5,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/instance/role"
 )
@@ -31,10 +32,10 @@ func killedWhenBusy(more ...Fault) []Fault {
 
 // neverResume lets every primary look as if it had just taken the role back.
 func neverResume(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Cluster = s.Cluster.DeepCopy()
 		s.Cluster.Status.PrimaryResumedAt = new(metav1.NewMicroTime(s.Now))
-		d := core.Decide(s)
+		d := decide.Run(s)
 		d.Status.PrimaryResumedAt = nil
 		return d
 	}
@@ -42,8 +43,8 @@ func neverResume(r *Rules) {
 
 // forgetResume does not record that the primary has taken the role back.
 func forgetResume(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		d.Status.PrimaryResumedAt = nil
 		return d
 	}

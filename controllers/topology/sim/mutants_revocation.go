@@ -5,10 +5,11 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 var revoking = Config{Revoking: true}
@@ -93,7 +94,7 @@ func assumeConfirmed(r *protocol.Report, id api.RevocationID) {
 
 // revokeOneLess counts one replica that has not confirmed.
 func revokeOneLess(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		if pending := s.Cluster.Status.PendingRevocation(); pending != nil {
 			spare := true
 			s = edited(s, current, func(r *protocol.Report) {
@@ -103,7 +104,7 @@ func revokeOneLess(r *Rules) {
 				}
 			})
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }
 
@@ -116,8 +117,8 @@ func confirmAtOnce(r *Rules) {
 		}
 		return d
 	}
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		return core.Decide(edited(s, current, func(r *protocol.Report) {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		return decide.Run(edited(s, current, func(r *protocol.Report) {
 			if r.Role.Revoked != "" {
 				assumeConfirmed(r, r.Role.Revoked)
 			}
@@ -138,18 +139,18 @@ func reattach(r *Rules) {
 // misreport changes the last report of an unreachable instance, and the Cluster that it is compared with.
 func misreport(change func(*protocol.Report, *api.Cluster)) func(*Rules) {
 	return func(r *Rules) {
-		r.Core = func(s snapshot.Snapshot) core.Decision {
+		r.Core = func(s snapshot.Snapshot) plan.Decision {
 			s.Cluster = s.Cluster.DeepCopy()
 			last := func(i *snapshot.Instance) **protocol.Report { return &i.LastReport }
-			return core.Decide(edited(s, last, func(r *protocol.Report) { change(r, s.Cluster) }))
+			return decide.Run(edited(s, last, func(r *protocol.Report) { change(r, s.Cluster) }))
 		}
 	}
 }
 
 // dropRevocation forgets the revocation in a second election.
 func dropRevocation(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		if was, t := s.Cluster.Status.PendingTransition(), d.Status.PendingTransition(); was != nil && was.To != "" && t != nil && t.Attempt == s.NewAttempt {
 			t.Revocation = nil
 		}

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 var rewinding = Config{Rewind: true}

@@ -4,10 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/controllers/internal/rollout"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/rollout"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // rolloutMutants each remove one guard of rollouts.
@@ -57,11 +58,11 @@ func neverAwaitStep(r *Rules) {
 		in.Cluster = c
 		return rollout.Decide(in)
 	}
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		for _, i := range s.Instances {
 			if i.Pod != nil && i.Pod.Due != "" && !i.Stopping() && i.Name != d.Status.CurrentPrimary {
-				d.Actions = append(d.Actions, core.Action{Kind: core.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: i.Pod.Due})
+				d.Actions = append(d.Actions, plan.Action{Kind: plan.DeletePod, Instance: i.Name, PodUID: i.Pod.UID, Why: i.Pod.Due})
 			}
 		}
 		return d

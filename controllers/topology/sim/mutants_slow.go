@@ -4,9 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // slowMutants each remove one guard of a planned pause.
@@ -27,14 +28,14 @@ func obstructedSwitchover(kind FaultKind) []Fault {
 }
 
 func skipPreflight(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		return core.Decide(withReports(s, func(r *protocol.Report) { r.Preflight = &protocol.Preflight{} }))
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		return decide.Run(withReports(s, func(r *protocol.Report) { r.Preflight = &protocol.Preflight{} }))
 	}
 }
 
 // trustCounts takes a backlog of a few transactions for none, until the switchover has started.
 func trustCounts(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Instances = slices.Clone(s.Instances)
 		for n, i := range s.Instances {
 			if s.Cluster.Status.PrimaryTransition == nil && i.Running() && i.Report.MySQL.Unapplied().Count() <= 10 {
@@ -42,13 +43,13 @@ func trustCounts(r *Rules) {
 				m.Executed, report.MySQL, s.Instances[n].Report = m.Held(), &m, &report
 			}
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }
 
 func neverInterrupt(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		if t := d.Status.PrimaryTransition; t != nil {
 			t.WaitingSince = nil
 		}

@@ -4,10 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 var (
@@ -104,7 +105,7 @@ func ignoreReplicaMode(r *Rules) {
 
 // coreSeesFollowing changes a copy of the report of a read-only primary.
 func coreSeesFollowing(r *Rules, change func(*protocol.Report)) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Instances = slices.Clone(s.Instances)
 		for n, i := range s.Instances {
 			if i.Report != nil && i.Report.Following != nil {
@@ -114,7 +115,7 @@ func coreSeesFollowing(r *Rules, change func(*protocol.Report)) {
 				s.Instances[n].Report = &report
 			}
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }
 
@@ -133,8 +134,8 @@ func overlookCompletion(r *Rules) {
 }
 
 func forgetPromoted(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
-		d := core.Decide(s)
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
+		d := decide.Run(s)
 		if d.Status.Replica != nil {
 			d.Status.Replica.PromotedGTIDSet = ""
 		}

@@ -5,12 +5,13 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
-	"cnmsql.co/operator/internal/sql/errno"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // flushStatus is FLUSH STATUS on every replica. Its entries have the identity of the first transaction, which every
@@ -19,8 +20,8 @@ const flushStatus FaultKind = "each replica logs an errant transaction without d
 
 var noDataMutants = []Mutant{
 	{Name: "a transaction without data is not divergence", scene: flushedWhileHealthy, change: func(r *Rules) {
-		r.Core = func(s snapshot.Snapshot) core.Decision {
-			return core.Decide(withMySQL(s, func(m *protocol.MySQL) { m.WithoutData = gtid.Set{} }))
+		r.Core = func(s snapshot.Snapshot) plan.Decision {
+			return decide.Run(withMySQL(s, func(m *protocol.MySQL) { m.WithoutData = gtid.Set{} }))
 		}
 	}},
 	{Name: "a transaction without data blocks no promotion", scene: flushedInAFailover, change: func(r *Rules) {

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // partitionProbe is a replica's probe of a primary from which it receives nothing.

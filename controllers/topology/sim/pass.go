@@ -5,10 +5,10 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
 	"cnmsql.co/operator/controllers/topology/facts"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // pass observes, decides, commits and acts.
@@ -16,7 +16,7 @@ func (o *operator) pass() {
 	o.w.passes++
 	o.began = o.w.t
 	if o.cluster == nil || o.lease == nil {
-		o.rest(core.Soon)
+		o.rest(plan.Soon)
 		return
 	}
 	read := o.cluster
@@ -33,7 +33,7 @@ func (o *operator) pass() {
 		read = o.cluster
 		d := o.decide(a)
 		if d.Refresh {
-			o.rest(core.Soon)
+			o.rest(plan.Soon)
 			return
 		}
 		o.carryOut(read, &d)

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
+	"cnmsql.co/operator/controllers/topology/primary"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -12,7 +14,7 @@ import (
 // reports nothing yet.
 func TestRulesShowOnlyDocumentedPhases(t *testing.T) {
 	phases := map[string][]string{}
-	for _, r := range core.PrimaryRules {
+	for _, r := range primary.Rules {
 		for _, p := range r.Phases {
 			phases[r.Name] = append(phases[r.Name], string(p))
 		}
@@ -20,8 +22,8 @@ func TestRulesShowOnlyDocumentedPhases(t *testing.T) {
 	sets, decided := &Sets{}, map[string]bool{}
 	for seed := range uint64(500) {
 		rules := Shipped()
-		rules.Core = func(s snapshot.Snapshot) core.Decision {
-			d := core.Decide(s)
+		rules.Core = func(s snapshot.Snapshot) plan.Decision {
+			d := decide.Run(s)
 			if now := d.Status.Phase; !d.Refresh && now != s.Cluster.Status.Phase && !slices.Contains(phases[d.Rule], string(now)) {
 				t.Errorf("seed %d: %q shows %s (%s)", seed, d.Rule, now, d.Status.PhaseReason)
 			}

@@ -4,7 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -26,7 +27,7 @@ func TestAFailoverMayWaitForNodesToBootButNotForLonger(t *testing.T) {
 
 	// It reports the same reason for waiting, and never stops.
 	endless := Shipped()
-	endless.Core = func(s snapshot.Snapshot) core.Decision {
+	endless.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Cluster = s.Cluster.DeepCopy()
 		if e := s.Cluster.Status.LastElection; e != nil {
 			e.WaitingSince = nil
@@ -34,7 +35,7 @@ func TestAFailoverMayWaitForNodesToBootButNotForLonger(t *testing.T) {
 		for n := range s.Instances {
 			s.Instances[n].Unread = min(s.Instances[n].Unread, time.Minute)
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 	if r := Run(outage(endless), &Sets{}, nil); r.Violation == nil || r.Violation.Invariant != "I7" {
 		t.Errorf("an endless wait ends with %v, excused %t", r.Violation, r.Excused)
@@ -47,10 +48,10 @@ func TestScalingDownRemovesADivergedReplica(t *testing.T) {
 		{Kind: ScaleDown, At: 10 * time.Second, For: ForGood},
 	}}
 	for p.Seed = range 10 {
-		var last core.Decision
+		var last plan.Decision
 		p.Config.Rules = Shipped()
-		p.Config.Rules.Core = func(s snapshot.Snapshot) core.Decision {
-			last = core.Decide(s)
+		p.Config.Rules.Core = func(s snapshot.Snapshot) plan.Decision {
+			last = decide.Run(s)
 			return last
 		}
 		r := Run(p, &Sets{}, nil)

@@ -9,9 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // DamageFiles keeps an instance's server from starting until it is re-cloned. It is not among Kinds, because without
@@ -144,9 +144,9 @@ func (s *server) reportDamage(r *protocol.Server) {
 // primary's, nor one with a commit that a client saw succeed and the primary lacks, even if an election reported
 // that loss or the user accepted it. The exception is a SHUTDOWN that the operator never learned of, if the
 // errant transactions were saved.
-func (e *execution) checkDiscard(a core.Action) {
+func (e *execution) checkDiscard(a plan.Action) {
 	w, n, primary := e.o.w, ordinal(a.Instance), ordinal(e.decision.Status.CurrentPrimary)
-	if a.Kind != core.DeleteVolume || w.cfg.ReinitAfter == 0 && w.moves.edits == 0 {
+	if a.Kind != plan.DeleteVolume || w.cfg.ReinitAfter == 0 && w.moves.edits == 0 {
 		w.violate("I6", "the operator deletes the PVC %s without a request: %s", a.Volume, a.Why)
 		return
 	}

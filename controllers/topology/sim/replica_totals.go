@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // ReplicaCases counts what runs reached of replica clusters and of failoverPolicy.neverPromote.

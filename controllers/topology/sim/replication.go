@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"cnmsql.co/operator/internal/sql/errno"
+	"cnmsql.co/operator/internal/mysql/errno"
 )
 
 // sendsFrom reports whether this server is connected to that source.

@@ -4,10 +4,10 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/sim/internal/errantcopy"
-	"cnmsql.co/operator/instance/pace"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/controllers/topology/sim/errantcopy"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // outline is the part of a report whose changes are sent at once.
@@ -111,7 +111,7 @@ func (m *manager) draft() protocol.Report {
 		Lease: protocol.Lease{Held: m.leaseHolder.state.InForce(m.now()), Vouching: m.leaseHolder.state.Vouching(m.startedAt, m.now())},
 	}
 	if r.Role.Name == "" {
-		r.Role.Name = role.None
+		r.Role.Name = protocol.RoleNone
 	}
 	r.PrimaryContact, r.StoreAccess = m.probe.contact(), m.storeAccess()
 	r.Volumes, r.Lapse = s.volumes(), m.reportedLapse()

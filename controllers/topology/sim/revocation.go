@@ -6,7 +6,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // Revocations counts what fencing by acknowledgements did.
@@ -15,7 +15,7 @@ type Revocations struct {
 	// them whose holder was still writable. Abandoned counts the revocations that ended without a promotion.
 	Started, TakenOver, Overlapped, Abandoned int
 	// Fallbacks counts, by cause, the schedules in which a failover waited for the lease.
-	Fallbacks map[core.FallbackCause]int
+	Fallbacks map[plan.FallbackCause]int
 }
 
 func (r *Revocations) add(more Revocations) {
@@ -28,12 +28,12 @@ func (r *Revocations) add(more Revocations) {
 	}
 }
 
-func (r *Revocations) countFallback(cause core.FallbackCause, n int) {
+func (r *Revocations) countFallback(cause plan.FallbackCause, n int) {
 	if cause == "" {
 		return
 	}
 	if r.Fallbacks == nil {
-		r.Fallbacks = map[core.FallbackCause]int{}
+		r.Fallbacks = map[plan.FallbackCause]int{}
 	}
 	r.Fallbacks[cause] = n
 }

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // rewindVolume is what a MySQL volume keeps for a rewind. After a crash, the last mariadbVolume.tail transactions of the

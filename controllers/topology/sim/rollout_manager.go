@@ -5,7 +5,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // podFiles is what a Pod keeps across container restarts. Each field is a revision.
@@ -14,7 +14,7 @@ type podFiles struct {
 	built, first, cnf string
 }
 
-// configuration is a manager's part in rollouts (instance/internal/config, instance/internal/config/reload).
+// configuration is a manager's part in rollouts (instance/config, instance/config/reload).
 type configuration struct {
 	// unanswered is set while the server that was started last has not accepted a connection.
 	unanswered             bool

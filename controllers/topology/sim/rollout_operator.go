@@ -6,15 +6,15 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/reconcile/scope"
-	"cnmsql.co/operator/controllers/internal/reconcile/status"
-	"cnmsql.co/operator/controllers/internal/rollout"
+	"cnmsql.co/operator/controllers/rollout"
+	"cnmsql.co/operator/controllers/runtime/scope"
+	"cnmsql.co/operator/controllers/runtime/status"
 )
 
 // openRecheck is how often an open rollout is decided although nothing has changed.
 const openRecheck = 10 * time.Second
 
-// wakeRollout wakes the model of controllers/internal/rollout/reconciler.
+// wakeRollout wakes the model of controllers/rollout/reconciler.
 func (o *operator) wakeRollout() {
 	if o.w.cfg.Rollouts {
 		o.rollout.wake()

@@ -4,21 +4,22 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/rollout"
+	"cnmsql.co/operator/controllers/rollout"
 	"cnmsql.co/operator/controllers/semisync"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/lease"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
-	"cnmsql.co/operator/internal/rules/hang"
+	"cnmsql.co/operator/instance/role/hang"
+	"cnmsql.co/operator/instance/role/lease"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Rules are the decision functions of a world: the shipped ones, or mutations that wrap them. Each switch removes a
 // guard from the modelled code that carries out the decisions.
 type Rules struct {
-	Core func(snapshot.Snapshot) core.Decision
+	Core func(snapshot.Snapshot) plan.Decision
 	Acks func(semisync.Facts) semisync.Decision
 	// Rollout runs only with Config.Rollouts.
 	Rollout func(rollout.Input) rollout.Decision
@@ -89,7 +90,7 @@ type Rules struct {
 // Shipped returns the rules of the product.
 func Shipped() *Rules {
 	return &Rules{
-		Core: core.Decide, Acks: semisync.Decide, Role: role.Decide, Times: lease.DefaultTimes(), Vouch: true,
+		Core: decide.Run, Acks: semisync.Decide, Role: role.Decide, Times: lease.DefaultTimes(), Vouch: true,
 		Timeline: protocol.TimelineOf, Recovery: role.DecideRecovery, Rollout: rollout.Decide, killDue: hang.KillDue,
 	}
 }

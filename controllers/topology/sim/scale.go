@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // cloning is reported by a manager that clones the primary. It is never modified.

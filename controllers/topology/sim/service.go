@@ -2,10 +2,10 @@ package sim
 
 import (
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/pin"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/runtime/apply"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // service is the -rw Service.
@@ -23,7 +23,7 @@ func (s service) selects(p *podObject) bool {
 // pinService tries once to pin -rw.
 //
 // I5 holds for the pin as for the label: its instance was made writable in the pin's generation.
-func (o *operator) pinService(a core.Action, then func(error)) {
+func (o *operator) pinService(a plan.Action, then func(error)) {
 	w, read := o.w, o.w.api.rw
 	o.call(func() bool {
 		if w.api.rw != read {
@@ -48,12 +48,12 @@ func (o *operator) releasePin(spare bool) {
 	if read.pinned == "" {
 		return
 	}
-	w.after(o.p, pin.Linger, func() {
+	w.after(o.p, apply.PinLinger, func() {
 		label := ""
 		if pod := o.pods[ordinal(read.pinned)]; pod != nil {
 			label = pod.role
 		}
-		switch needed := o.cluster == nil || pin.Needed(&o.cluster.c.Status, read.pinned, label); {
+		switch needed := o.cluster == nil || apply.PinNeeded(&o.cluster.c.Status, read.pinned, label); {
 		case w.api.rw != read:
 		case needed || !spare:
 			o.releasePin(!needed)

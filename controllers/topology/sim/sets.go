@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"strings"
 
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // MaxInstances is the maximum number of instances in a world.

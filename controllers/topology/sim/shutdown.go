@@ -6,7 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -102,12 +103,12 @@ var shutdownMutants = []Mutant{
 }
 
 func ignoreShutdown(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.PrimaryShutDown, s.Instances = false, slices.Clone(s.Instances)
 		if i := s.Instance(s.Cluster.Status.CurrentPrimary); i.Report != nil {
 			i.Report = new(*i.Report)
 			i.Report.Server.ShutDown = false
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/internal/testing/tier"
 )
 
@@ -178,7 +178,7 @@ func TestUnmodelledActionPanics(t *testing.T) {
 		}
 	}()
 	w := newWorld(Config{Instances: 2}, rand.New(rand.NewPCG(1, 1)), &Sets{}, nil)
-	w.op.do(core.Action{Kind: "something new"}, func(error) {})
+	w.op.do(plan.Action{Kind: "something new"}, func(error) {})
 }
 
 // A single instance resumes after every fault that leaves its data, both with a renewed lease and with one that it

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // sourceChannel is a server's replication channel for the source of a replica cluster. It and its relay log outlive the
@@ -41,7 +41,7 @@ var (
 // stop stops both threads.
 func (c *sourceChannel) stop() { c.receiving, c.applying, c.upstream = false, false, nil }
 
-// observeChannel is follower.Connection.Observe.
+// observeChannel is replicacluster.Connection.Observe.
 func (s *server) observeChannel() *role.Channel {
 	c := &s.channel
 	if !c.exists {
@@ -59,7 +59,7 @@ func (s *server) observeChannel() *role.Channel {
 	return o
 }
 
-// startChannel is follower.Connection.Start. MariaDB keeps the relay log only while the applier runs.
+// startChannel is replicacluster.Connection.Start. MariaDB keeps the relay log only while the applier runs.
 func (s *server) startChannel(discard bool) {
 	c, boot := &s.channel, s.pod.mgr.p.boot
 	if !c.exists || discard || s.w.cfg.MariaDB && (!c.applying || c.configuredBy != boot) {
@@ -70,7 +70,7 @@ func (s *server) startChannel(discard bool) {
 	s.runChannel()
 }
 
-// drainChannel is follower.Connection.Drain.
+// drainChannel is replicacluster.Connection.Drain.
 func (s *server) drainChannel() {
 	if c := &s.channel; c.exists {
 		if s.w.cfg.MariaDB && !c.applying {

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // externalSource is a source that is no Cluster. Its address follows its failovers.

@@ -4,12 +4,12 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pace"
-	"cnmsql.co/operator/instance/protocol"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
-// follower models package follower around the shipped role.SourceMemory.
+// follower models the instance's package replicacluster around the shipped role.SourceMemory.
 type follower struct {
 	memory role.SourceMemory
 	// engaged is true if the last observation showed the handover lock or a running channel.
@@ -185,7 +185,7 @@ func (m *manager) takeHandoverLock(done func(bool)) {
 	})
 }
 
-// withdraw is follower.Follower.Withdraw: it drops the handover lock, demotes the server and stops the source channel.
+// withdraw is replicacluster.Follower.Withdraw: it drops the handover lock, demotes the server and stops the source channel.
 func (m *manager) withdraw(demote func(done func(bool)), done func(bool)) {
 	s := m.srv()
 	run := func(needed bool, do func(), then func(bool)) {

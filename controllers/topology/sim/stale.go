@@ -5,7 +5,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // staleAfterCutOff is how long a revoked primary may serve stale reads if its only fault is a full partition.

@@ -3,8 +3,8 @@ package sim
 import (
 	"time"
 
-	"cnmsql.co/operator/instance/pace"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 // carryOut runs one step, as the agent does.

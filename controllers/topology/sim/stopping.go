@@ -6,7 +6,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 )
 
-// failoverWaits models the function of the same name in instance/agent: a stopping primary that the operator has
+// failoverWaits models the function of the same name in instance/replication: a stopping primary that the operator has
 // declared failed does not wait for a switchover.
 func failoverWaits(c *api.Cluster) bool {
 	ready := meta.FindStatusCondition(c.Status.Conditions, api.ConditionReady)

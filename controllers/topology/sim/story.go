@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // say adds a line to the story, if one is recorded.
@@ -71,11 +71,11 @@ func transitionText(s *api.ClusterStatus) string {
 	return text
 }
 
-func actions(d core.Decision) string {
+func actions(d plan.Decision) string {
 	var all []string
-	for _, a := range append(append([]core.Action{}, d.First...), d.Actions...) {
+	for _, a := range append(append([]plan.Action{}, d.First...), d.Actions...) {
 		text := string(a.Kind) + " " + a.Instance
-		if a.Kind == core.LabelPod {
+		if a.Kind == plan.LabelPod {
 			text += fmt.Sprintf(" %q routable=%t", a.Role, a.Routable)
 		}
 		all = append(all, text)

@@ -3,9 +3,9 @@ package sim
 import (
 	"time"
 
-	workqueue "cnmsql.co/operator/controllers/internal/reconcile/queue"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/controllers/topology/internal/transition"
+	workqueue "cnmsql.co/operator/controllers/runtime/queue"
+	"cnmsql.co/operator/controllers/topology/plan"
+	"cnmsql.co/operator/controllers/topology/transition"
 )
 
 // Surging returns a seed's plan in which the primary fails together with those of many other Clusters.
@@ -20,7 +20,7 @@ type surges struct{ ends, next time.Duration }
 
 // postpone holds back a status write during a surge, if the shipped rule allows that. Other Clusters decide when a surge
 // begins, so the model starts one whenever it matters.
-func (o *operator) postpone(read *stored, d *core.Decision) {
+func (o *operator) postpone(read *stored, d *plan.Decision) {
 	w := o.w
 	if !w.cfg.Surges || !transition.UrgencyOf(read.c, d).MayWait {
 		return

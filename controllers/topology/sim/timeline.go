@@ -4,8 +4,8 @@ import (
 	"reflect"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/gtid"
 	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // unresolved reads GTID text that the product wrote.

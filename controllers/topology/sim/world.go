@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/sim/internal/timed"
+	"cnmsql.co/operator/controllers/topology/sim/timed"
 )
 
 // Config is a world without its faults.

@@ -12,8 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/rules/oneshot"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/requests"
 )
 
 // Dump encodes a snapshot as JSON, with the rules' inputs and nothing else of the Cluster: no environment, parameters
@@ -64,7 +64,7 @@ func ruleInputs(c *api.Cluster) *api.Cluster {
 	kept := &api.Cluster{TypeMeta: all.TypeMeta, Status: all.Status}
 	kept.ObjectMeta = metav1.ObjectMeta{
 		Namespace: all.Namespace, Name: all.Name, UID: all.UID, Generation: all.Generation, ResourceVersion: all.ResourceVersion,
-		CreationTimestamp: all.CreationTimestamp, DeletionTimestamp: all.DeletionTimestamp, ManagedFields: oneshot.Managers(all),
+		CreationTimestamp: all.CreationTimestamp, DeletionTimestamp: all.DeletionTimestamp, ManagedFields: requests.Managers(all),
 		Finalizers: all.Finalizers,
 	}
 	for key, value := range all.Annotations {

@@ -10,9 +10,9 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/explain"
-	. "cnmsql.co/operator/controllers/topology/internal/ruletest"
+	. "cnmsql.co/operator/controllers/topology/ruletest"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // dumped is a snapshot after it was dumped and parsed.

@@ -1,6 +1,6 @@
 package snapshot
 
-import "cnmsql.co/operator/instance/gtid"
+import "cnmsql.co/operator/internal/mysql/gtid"
 
 // Resolve sets the timeline, and resolves the GTID sets of the lease and the reports on it. It copies the reports that
 // it changes, because the observer shares them.

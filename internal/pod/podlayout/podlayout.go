@@ -1,5 +1,6 @@
 // Package podlayout names the containers, volumes and paths that the operator uses in an instance's Pod, and checks
 // the user's sidecars, volumes and mounts against them. The Pod builder and admission share it. It is pure.
+// It also parses the quantities that users write.
 package podlayout
 
 // Names of the operator's containers.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // A stored Cluster must never get a default with which its my.cnf is refused, nor lose the default for a harmless setting.

@@ -5,8 +5,8 @@ package serverconfig
 
 import (
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 )
 
 // Input returns the part that the Cluster decides. To render it, add what only the Pod knows: the server's version, its

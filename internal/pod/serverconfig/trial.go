@@ -2,8 +2,8 @@ package serverconfig
 
 import (
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/mycnf"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/mycnf"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // TrialRequest returns the settings for a trial Pod, which cannot read the Cluster.

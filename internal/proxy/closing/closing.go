@@ -4,8 +4,8 @@ package closing
 import (
 	"fmt"
 
+	"cnmsql.co/operator/internal/mysql/errno"
 	"cnmsql.co/operator/internal/proxy/wire"
-	"cnmsql.co/operator/internal/sql/errno"
 )
 
 // Reason is the label of cnmsql_proxy_sessions_closed_total.

@@ -71,7 +71,7 @@ func (s *Sidecar) Complete(from Source, accounts []string) error {
 }
 
 // Inherit takes the account and the pull Secrets from the Cluster, unless they are set. user and secret are the results
-// of accountspec.Application.
+// of validate.ApplicationAccount.
 func (s *Sidecar) Inherit(from Source, user, secret string) error {
 	if s.PullSecrets == nil {
 		for _, ref := range s.Cluster.Spec.ImagePullSecrets {

@@ -1,4 +1,5 @@
 // Package rolestream defines the stream between an instance manager and a proxy, and the timing of a drain. It is pure.
+// Route is what a proxy concludes from those streams.
 //
 // Both sides send JSON objects, one to a line, over TLS without a client certificate. The proxy sends first. An empty
 // object is a heartbeat. Proxies and managers are upgraded independently, so fields are only ever added, unknown fields

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pki"
+	"cnmsql.co/operator/internal/protocol/pki"
 	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/proxy/rolestream"
-	"cnmsql.co/operator/internal/text/jsonstream"
 )
 
 var (
@@ -101,7 +101,7 @@ func (s *stream) signalProgress() {
 }
 
 func (s *stream) receive(changed func(rolestream.State)) error {
-	updates := jsonstream.NewDecoder(s.conn, rolestream.MaxUpdate)
+	updates := protocol.NewStreamDecoder(s.conn, rolestream.MaxUpdate)
 	for {
 		var u rolestream.Update
 		_ = s.conn.SetReadDeadline(time.Now().Add(rolestream.Timeout))
@@ -138,7 +138,7 @@ func (s *stream) deliver(a rolestream.Answer) {
 	}
 }
 
-// drain implements route.Drain. Values for the same drain are equal.
+// drain implements rolestream.RouteDrain. Values for the same drain are equal.
 type drain struct {
 	stream *stream
 	id     uint64

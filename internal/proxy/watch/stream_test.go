@@ -10,7 +10,6 @@ import (
 	. "github.com/onsi/gomega"
 
 	"cnmsql.co/operator/internal/proxy/rolestream"
-	"cnmsql.co/operator/internal/proxy/route"
 )
 
 func TestADrainWaitsOnlyForItsOwnProxies(t *testing.T) {
@@ -26,11 +25,11 @@ func TestADrainWaitsOnlyForItsOwnProxies(t *testing.T) {
 		w.raw("{}\n")
 		w.Expect(m.Progress().Waiting).To(Equal(1))
 		w.current().Drain.Done()
-		w.Expect(w.current().Phase).To(Equal(route.Draining))
+		w.Expect(w.current().Phase).To(Equal(rolestream.RouteDraining))
 		w.Expect(m.Progress().Left()).To(BeZero())
 		w.Expect(m.drained.Load()).To(BeEquivalentTo(1))
 		m.stop()
-		w.Expect(w.current().Phase).To(Equal(route.NoPrimary))
+		w.Expect(w.current().Phase).To(Equal(rolestream.RouteNoPrimary))
 	})
 }
 

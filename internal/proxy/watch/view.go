@@ -8,7 +8,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/internal/proxy/rolestream"
-	"cnmsql.co/operator/internal/proxy/route"
 )
 
 // evidenceLasts is how long the last state of a broken stream still rules out an older primary. By then that has fenced
@@ -30,7 +29,7 @@ type peer struct {
 	// state and address are those of the last stream.
 	state   rolestream.State
 	address netip.Addr
-	drain   route.Drain
+	drain   rolestream.RouteDrain
 	// claimedAt is when it began to claim the primary role, and lostAt when its stream broke.
 	claimedAt, lostAt time.Time
 	// problem is why it is not connected.
@@ -80,18 +79,18 @@ func (v *view) forget(now time.Time) {
 	}
 }
 
-func (v *view) route() route.Route {
+func (v *view) route() rolestream.Route {
 	for _, p := range v.sorted() {
 		if !p.claims() || v.overruled(p) {
 			continue
 		}
-		server := route.Server{Host: api.InstanceHost(v.namespace, p.name), Address: netip.AddrPortFrom(p.address, api.PortMySQL).String()}
+		server := rolestream.RouteServer{Host: api.InstanceHost(v.namespace, p.name), Address: netip.AddrPortFrom(p.address, api.PortMySQL).String()}
 		if p.state.Phase == rolestream.Draining {
-			return route.Route{Phase: route.Draining, Server: server, Pod: p.state.Pod, Drain: p.drain}
+			return rolestream.Route{Phase: rolestream.RouteDraining, Server: server, Pod: p.state.Pod, Drain: p.drain}
 		}
-		return route.Route{Phase: route.Serving, Server: server, Pod: p.state.Pod}
+		return rolestream.Route{Phase: rolestream.RouteServing, Server: server, Pod: p.state.Pod}
 	}
-	return route.Route{Phase: route.NoPrimary, Cause: v.describe(v.diagnose())}
+	return rolestream.Route{Phase: rolestream.RouteNoPrimary, Cause: v.describe(v.diagnose())}
 }
 
 // listed returns the instances that the connected managers name, with the addresses that they have seen.

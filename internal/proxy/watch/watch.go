@@ -16,7 +16,7 @@ import (
 	"github.com/go-logr/logr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/proxy/route"
+	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
 // Options configure Run.
@@ -32,17 +32,17 @@ type Options struct {
 
 type watcher struct {
 	Options
-	publish func(route.Route)
+	publish func(rolestream.Route)
 	running sync.WaitGroup
 
 	mu        sync.Mutex
 	view      view
 	followers map[string]*follower
-	published route.Route
+	published rolestream.Route
 }
 
 // Run publishes each change of the route until ctx is done, from one goroutine at a time. publish must not block.
-func Run(ctx context.Context, o Options, publish func(route.Route)) error {
+func Run(ctx context.Context, o Options, publish func(rolestream.Route)) error {
 	if o.Cluster == "" || o.Namespace == "" {
 		return errors.New("--cluster and --namespace are required")
 	}
@@ -80,7 +80,7 @@ func (w *watcher) update(ctx context.Context, change func()) {
 	if r := w.view.route(); r != w.published {
 		w.published = r
 		w.publish(r)
-		w.Log.Info("the route has changed", "primary", r.Server.Host, "draining", r.Phase == route.Draining, "cause", r.Cause)
+		w.Log.Info("the route has changed", "primary", r.Server.Host, "draining", r.Phase == rolestream.RouteDraining, "cause", r.Cause)
 	}
 }
 

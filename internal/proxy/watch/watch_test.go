@@ -7,9 +7,8 @@ import (
 
 	. "github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/pki/pkitest"
+	"cnmsql.co/operator/internal/protocol/pki/pkitest"
 	"cnmsql.co/operator/internal/proxy/rolestream"
-	"cnmsql.co/operator/internal/proxy/route"
 )
 
 func TestAFailoverNeedsNoDNSAndIgnoresTheOldPrimary(t *testing.T) {
@@ -19,7 +18,7 @@ func TestAFailoverNeedsNoDNSAndIgnoresTheOldPrimary(t *testing.T) {
 		pass(time.Minute)
 		w.Expect(w.dials.Load()).To(BeEquivalentTo(2))
 		second.Publish(state(standby, 2, 2))
-		w.Expect(w.current().Phase).To(Equal(route.NoPrimary))
+		w.Expect(w.current().Phase).To(Equal(rolestream.RouteNoPrimary))
 		second.Publish(state(serving, 2, 2))
 		w.expectServing(2)
 		second.stop()
@@ -77,7 +76,7 @@ func TestAReplacedPodIsFoundWhileDNSHasItsOldAddress(t *testing.T) {
 		s := state(standby, 1, 1)
 		s.Instances[1].Address = ip(99)
 		first.Publish(s)
-		w.Expect(w.current().Server).To(Equal(route.Server{Host: host(2), Address: "192.0.2.99:3306"}))
+		w.Expect(w.current().Server).To(Equal(rolestream.RouteServer{Host: host(2), Address: "192.0.2.99:3306"}))
 	})
 }
 
@@ -113,7 +112,7 @@ func TestTheCAIsReread(t *testing.T) {
 		w.ca = pkitest.New(w.t, "ca")
 		w.start(1, state(serving, 1, 1))
 		w.watch()
-		w.Expect(w.current().Phase).To(Equal(route.NoPrimary))
+		w.Expect(w.current().Phase).To(Equal(rolestream.RouteNoPrimary))
 		w.mount(w.ca)
 		pass(lastRetry)
 		w.expectServing(1)
@@ -142,7 +141,7 @@ func TestTheRouteNamesTheCause(t *testing.T) {
 				c.given(w)
 				w.watch()
 				pass(5 * time.Second)
-				w.Expect(w.current().Phase).To(Equal(route.NoPrimary))
+				w.Expect(w.current().Phase).To(Equal(rolestream.RouteNoPrimary))
 				pass(5 * time.Second)
 				w.Expect(w.current().Cause).To(Equal((&view{cluster: "c", namespace: "ns"}).describe(c.want, "c-1")))
 			})

@@ -18,10 +18,9 @@ import (
 
 	. "github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/pki/pkitest"
-	"cnmsql.co/operator/internal/proxy/hub"
+	"cnmsql.co/operator/instance/manager/proxies"
+	"cnmsql.co/operator/internal/protocol/pki/pkitest"
 	"cnmsql.co/operator/internal/proxy/rolestream"
-	"cnmsql.co/operator/internal/proxy/route"
 )
 
 // world is the Cluster ns/c: real hubs on an in-memory network, with a fake clock.
@@ -34,7 +33,7 @@ type world struct {
 	names, sockets   sync.Map
 	dnsDown, blocked atomic.Bool
 	dials, queries   atomic.Int64
-	route            atomic.Pointer[route.Route]
+	route            atomic.Pointer[rolestream.Route]
 }
 
 func inWorld(t *testing.T, test func(*world)) {
@@ -65,7 +64,7 @@ func (w *world) mount(ca *pkitest.Authority) {
 func (w *world) watch() {
 	go func() {
 		o := Options{Cluster: "c", Namespace: "ns", TrustDir: w.trust, Lookup: w.lookup, Dial: w.dial}
-		if err := Run(w.t.Context(), o, func(r route.Route) { w.route.Store(&r) }); err != nil {
+		if err := Run(w.t.Context(), o, func(r rolestream.Route) { w.route.Store(&r) }); err != nil {
 			w.t.Error(err)
 		}
 	}()
@@ -73,7 +72,7 @@ func (w *world) watch() {
 }
 
 // current returns the route without advancing the clock.
-func (w *world) current() route.Route {
+func (w *world) current() rolestream.Route {
 	synctest.Wait()
 	return *w.route.Load()
 }
@@ -135,7 +134,7 @@ func (l *listener) Accept() (net.Conn, error) {
 func (l *listener) Close() error { close(l.closed); return nil }
 
 type manager struct {
-	*hub.Hub
+	*proxies.Hub
 	stop    func()
 	drained atomic.Int64
 }
@@ -152,7 +151,7 @@ func (w *world) startAt(n byte, at netip.AddrPort, s rolestream.State) *manager 
 	w.Expect(err).NotTo(HaveOccurred())
 	ctx, stop := context.WithCancel(w.t.Context())
 	m := &manager{stop: stop}
-	m.Hub = hub.New(hub.Options{
+	m.Hub = proxies.NewHub(proxies.HubOptions{
 		TLS: &tls.Config{Certificates: []tls.Certificate{pair}}, Drained: func() { m.drained.Add(1) },
 		Marked: func(context.Context) (map[string]bool, error) {
 			second := w.queries.Add(1) > 1
@@ -193,7 +192,7 @@ func state(phase rolestream.Phase, primary byte, generation int64) rolestream.St
 
 func (w *world) expectServing(n byte) {
 	w.t.Helper()
-	w.Expect(w.current()).To(Equal(route.Route{Phase: route.Serving, Server: route.Server{Host: host(n), Address: ip(n).String() + ":3306"}}))
+	w.Expect(w.current()).To(Equal(rolestream.Route{Phase: rolestream.RouteServing, Server: rolestream.RouteServer{Host: host(n), Address: ip(n).String() + ":3306"}}))
 }
 
 // pair watches the primary c-1 and its replica.

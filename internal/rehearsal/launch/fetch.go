@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"time"
 
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/rehearsal"
-	"cnmsql.co/operator/internal/text/jsonstream"
 )
 
 // maxMessage bounds the memory of the caller, and what the Secrets add to etcd.
@@ -48,10 +48,10 @@ func receive(ctx context.Context, c Caller, instance string, report func(rehears
 		return none, err
 	}
 	defer func() { _ = response.Body.Close() }()
-	for stream := jsonstream.NewDecoder(response.Body, maxMessage); ; {
+	for stream := protocol.NewStreamDecoder(response.Body, maxMessage); ; {
 		var m rehearsal.Message
 		switch err := stream.Decode(&m); {
-		case errors.Is(err, jsonstream.ErrTooLarge):
+		case errors.Is(err, protocol.ErrMessageTooLarge):
 			return none, ErrTooLarge
 		case err != nil:
 			return none, err

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 // Account is a row of mysql.user. A MariaDB role has no host.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/internal/sql/sqltoken"
+	"cnmsql.co/operator/internal/mysql/sqltoken"
 )
 
 // MayBe reports whether an entry of Transaction.Restricts can mean an account of the server. The zero value can mean any.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/internal/sql/sqltoken"
+	"cnmsql.co/operator/internal/mysql/sqltoken"
 	"cnmsql.co/operator/internal/text/redact"
 )
 

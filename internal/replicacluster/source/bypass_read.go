@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"cnmsql.co/operator/internal/mysql/reserved"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/mysql/sqltoken"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
-	"cnmsql.co/operator/internal/sql/sqlconn"
-	"cnmsql.co/operator/internal/sql/sqltoken"
-	"cnmsql.co/operator/internal/sql/systemschema"
 )
 
 // bypassQueries read the grant tables, so that their number does not grow with the accounts.
@@ -149,7 +149,7 @@ func (s *session) definerPrograms(ctx context.Context, v variables, held privile
 			return nil, err
 		}
 		for _, row := range rows {
-			if !systemschema.Server().Contains(row[0]) {
+			if !reserved.ServerSchemas().Contains(row[0]) {
 				programs = append(programs, definerProgram{row[0] + "." + row[1], granteeOf(row[2])})
 			}
 		}

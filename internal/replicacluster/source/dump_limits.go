@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/sql/errno"
-	"cnmsql.co/operator/internal/sql/sqlconn"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
 

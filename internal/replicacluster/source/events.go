@@ -5,7 +5,7 @@ import (
 	"database/sql"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/internal/sql/systemschema"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/reserved"
 )
 
 // maxTables is how many tables a problem lists.
@@ -116,7 +116,7 @@ func (s *session) filters(ctx context.Context) ([]string, error) {
 
 func (s *session) otherEngines(ctx context.Context) ([]string, error) {
 	rows, err := s.rows(ctx, fmt.Sprintf("SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name FROM information_schema.TABLES"+
-		" WHERE ENGINE <> 'InnoDB' AND TABLE_SCHEMA NOT IN %s ORDER BY 1, 2 LIMIT %d", systemschema.Server().SQL(), maxTables+1))
+		" WHERE ENGINE <> 'InnoDB' AND TABLE_SCHEMA NOT IN %s ORDER BY 1, 2 LIMIT %d", reserved.ServerSchemas().SQL(), maxTables+1))
 	var tables []string
 	for _, row := range rows {
 		tables = append(tables, flavor.Identifier(row["db"])+"."+flavor.Identifier(row["name"]))

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/mycnf"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/mycnf"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
 	"cnmsql.co/operator/internal/text/shortlist"
 )

@@ -6,10 +6,10 @@ import (
 	"regexp"
 	"slices"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
-	"cnmsql.co/operator/internal/sql/errno"
-	"cnmsql.co/operator/internal/sql/sqlconn"
 )
 
 // hostedFacts are the contents of a source's schema mysql, as far as the account may read them.

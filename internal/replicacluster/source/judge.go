@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/text/shortlist"
 )
 

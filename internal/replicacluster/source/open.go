@@ -11,8 +11,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/sqlconn"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 const (

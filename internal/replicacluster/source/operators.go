@@ -4,7 +4,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
 )
 

@@ -9,9 +9,9 @@ import (
 	mysql "github.com/go-sql-driver/mysql"
 	"github.com/onsi/gomega"
 
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
-	"cnmsql.co/operator/internal/sql/errno"
 )
 
 func TestADoubtfulReadOnlyMustLast(t *testing.T) {

@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/showgrants"
-	"cnmsql.co/operator/internal/sql/systemschema"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/reserved"
+	"cnmsql.co/operator/internal/mysql/showgrants"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // privileges are those of the account on the source.
@@ -37,7 +37,7 @@ func parseGrants(user string, grants []string) privileges {
 			switch name := cmp.Or(privilegeAliases[privilege.Name], privilege.Name); {
 			case row.IsGlobal():
 				p.global = append(p.global, name)
-			case row.Kind == showgrants.PartialRevoke && !systemschema.Server().Contains(row.On.Schema):
+			case row.Kind == showgrants.PartialRevoke && !reserved.ServerSchemas().Contains(row.On.Schema):
 				p.revoked[name] = append(p.revoked[name], row.On.Schema)
 			}
 		}

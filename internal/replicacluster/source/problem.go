@@ -13,10 +13,10 @@ import (
 	mysql "github.com/go-sql-driver/mysql"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/sql/errno"
-	"cnmsql.co/operator/internal/sql/sqlconn"
+	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 var (

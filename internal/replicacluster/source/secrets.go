@@ -14,9 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/pki"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pki"
 	"cnmsql.co/operator/internal/text/savedtext"
 )
 

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/pki/pkitest"
+	"cnmsql.co/operator/internal/protocol/pki/pkitest"
 	"cnmsql.co/operator/internal/replicacluster/source"
 	"cnmsql.co/operator/internal/testing/savedtest"
 )

@@ -2,7 +2,7 @@ package source
 
 import (
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/rehearsal"
 )
 

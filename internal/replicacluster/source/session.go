@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/internal/sql/sqlconn"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/sqlconn"
 )
 
 // session is one connection. An address may route each connection to another server, so a reading uses only one.

@@ -1,6 +1,6 @@
 package source
 
-import "cnmsql.co/operator/instance/flavor"
+import "cnmsql.co/operator/internal/mysql/flavor"
 
 // effect is what a difference in a setting does.
 type effect uint8

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // tailPage is how many events one statement reads.

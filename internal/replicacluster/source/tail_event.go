@@ -4,9 +4,9 @@ import (
 	"regexp"
 	"strings"
 
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/internal/sql/sqltoken"
-	"cnmsql.co/operator/internal/sql/systemschema"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/mysql/reserved"
+	"cnmsql.co/operator/internal/mysql/sqltoken"
 )
 
 var gtidInfo = regexp.MustCompile(`GTID(?:_NEXT= '| )([\w:-]+)`)
@@ -25,7 +25,7 @@ func clientChange(kind, info string, providers func(grantee) bool) string {
 	switch kind {
 	case "Table_map":
 		_, table, _ := strings.Cut(strings.TrimSuffix(info, ")"), "(")
-		if schema, _, _ := strings.Cut(table, "."); !systemschema.Server().Contains(schema) {
+		if schema, _, _ := strings.Cut(table, "."); !reserved.ServerSchemas().Contains(schema) {
 			return "a write to " + table
 		}
 	case "Query", "Query_compressed", "Execute_load_query":
@@ -59,7 +59,7 @@ func isHousekeeping(r *sqltoken.Reader, schema string, providers func(grantee) b
 		if name, _ := r.TakeName(); r.Take(".") {
 			schema = name
 		}
-		return systemschema.Server().Contains(schema)
+		return reserved.ServerSchemas().Contains(schema)
 	}
 	return false
 }

@@ -5,9 +5,9 @@ import (
 	"database/sql"
 	"fmt"
 
-	"cnmsql.co/operator/instance/flavor"
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // ReplacesLock returns the user-level lock that the primary of a Cluster holds after a forced promotion. name is its

@@ -10,7 +10,7 @@ package hostedtest
 import (
 	"slices"
 
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 // Fixture is one service. Run each list in order on one session, as an account with all privileges. Those for MySQL need

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"cnmsql.co/operator/instance/flavor"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 const (

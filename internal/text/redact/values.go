@@ -3,7 +3,7 @@ package redact
 import (
 	"strings"
 
-	"cnmsql.co/operator/internal/sql/sqltoken"
+	"cnmsql.co/operator/internal/mysql/sqltoken"
 )
 
 // Values returns a statement without its comments, and with ? for each string and number. It cuts the statement at a

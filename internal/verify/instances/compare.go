@@ -9,8 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"cnmsql.co/operator/internal/verify/comparison"
-	"cnmsql.co/operator/internal/verify/inventory"
+	"cnmsql.co/operator/internal/verify"
 )
 
 const (
@@ -32,21 +31,21 @@ type Options struct {
 	// BytesPerSecond limits the reading of rows on each instance, unless it is 0.
 	BytesPerSecond int64
 	// Progress is called from Compare's goroutine.
-	Progress func(comparison.Progress)
+	Progress func(verify.Progress)
 }
 
 // Outcome is how one instance compares with the primary.
 type Outcome struct {
-	Instance string             `json:"instance"`
-	Verdict  comparison.Verdict `json:"verdict"`
+	Instance string         `json:"instance"`
+	Verdict  verify.Verdict `json:"verdict"`
 	// Reason is why there is no Result.
-	Reason string             `json:"reason,omitempty"`
-	Result *comparison.Result `json:"result,omitempty"`
+	Reason string         `json:"reason,omitempty"`
+	Result *verify.Result `json:"result,omitempty"`
 }
 
 // NotCompared is the outcome of an instance that took no part.
 func NotCompared(instance, reason string) Outcome {
-	return Outcome{Instance: instance, Verdict: comparison.Incomplete, Reason: reason}
+	return Outcome{Instance: instance, Verdict: verify.Incomplete, Reason: reason}
 }
 
 type coordinator struct {
@@ -75,7 +74,7 @@ func Compare(ctx context.Context, o Options) []Outcome {
 			outcomes[i] = NotCompared(s.name, s.err.Error())
 			continue
 		}
-		result := inventory.Compare(c.primary.last.Inventory, s.last.Inventory, inventory.Sides{Source: o.Primary, Copy: s.name, Peers: true})
+		result := verify.Compare(c.primary.last.Inventory, s.last.Inventory, verify.Sides{Source: o.Primary, Copy: s.name, Peers: true})
 		result.Position = c.point.GTIDs
 		outcomes[i] = Outcome{Instance: s.name, Verdict: result.Verdict(), Result: &result}
 	}
@@ -108,7 +107,7 @@ func (c *coordinator) each(streams []*stream, step func(*stream)) {
 }
 
 func (c *coordinator) list() {
-	c.Progress(comparison.Progress{Step: comparison.StepListing})
+	c.Progress(verify.Progress{Step: verify.StepListing})
 	c.each(append(c.remaining(), c.primary), (*stream).await)
 	for _, s := range c.remaining() {
 		if s.last.Format != c.primary.last.Format {
@@ -135,7 +134,7 @@ func (c *coordinator) takeSnapshots(ctx context.Context) {
 	if len(c.remaining()) == 0 {
 		return
 	}
-	c.Progress(comparison.Progress{Step: comparison.StepAligning})
+	c.Progress(verify.Progress{Step: verify.StepAligning})
 	c.each(c.remaining(), func(s *stream) {
 		defer time.AfterFunc(pauseTimeout, func() { s.stop(fmt.Errorf("its applier was still busy after %s", pauseTimeout)) }).Stop()
 		s.run(ctx, Command{ID: c.id, Action: Pause})
@@ -168,10 +167,10 @@ func (c *coordinator) read(ctx context.Context) {
 			s.percent.Store(100)
 		})
 	}()
-	tick := time.NewTicker(comparison.Period)
+	tick := time.NewTicker(verify.Period)
 	defer tick.Stop()
 	for {
-		p := comparison.Progress{Step: comparison.StepReading, Percent: 100}
+		p := verify.Progress{Step: verify.StepReading, Percent: 100}
 		for _, s := range reading {
 			p.Percent = min(p.Percent, s.percent.Load())
 		}

@@ -3,12 +3,11 @@
 package instances
 
 import (
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/internal/verify/comparison"
-	"cnmsql.co/operator/internal/verify/inventory"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/verify"
 )
 
-// Path takes a POST with a Request, and responds with one Message a line, at least every comparison.Period. The first
+// Path takes a POST with a Request, and responds with one Message a line, at least every verify.Period. The first
 // Reply means that the instance is ready. Each PUT with a Command then causes another. The instance's part ends when the
 // client of the POST disconnects.
 const Path = "/v1/inventory"
@@ -61,10 +60,10 @@ type Point struct {
 
 // Message has exactly one field set.
 type Message struct {
-	Progress *comparison.Progress `json:"progress,omitempty"`
+	Progress *verify.Progress `json:"progress,omitempty"`
 	// Objects is a part of the inventory of the next Reply.
-	Objects []*inventory.Object `json:"objects,omitempty"`
-	Reply   *Reply              `json:"reply,omitempty"`
+	Objects []*verify.Object `json:"objects,omitempty"`
+	Reply   *Reply           `json:"reply,omitempty"`
 	// Error ends the instance's part.
 	Error string `json:"error,omitempty"`
 }
@@ -76,6 +75,6 @@ type Reply struct {
 	// Blocking is set if a group's primary blocks commits, until Release or for a few seconds.
 	Blocking bool `json:"blocking,omitempty"`
 	// Point is where the applier has stopped, or the position of the snapshot.
-	Point     Point               `json:"point,omitzero"`
-	Inventory inventory.Inventory `json:"inventory,omitzero"`
+	Point     Point            `json:"point,omitzero"`
+	Inventory verify.Inventory `json:"inventory,omitzero"`
 }

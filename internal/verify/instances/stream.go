@@ -9,13 +9,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cnmsql.co/operator/internal/text/jsonstream"
-	"cnmsql.co/operator/internal/verify/comparison"
-	"cnmsql.co/operator/internal/verify/inventory"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/verify"
 )
 
 // silenceTimeout is how long an instance may send no message.
-const silenceTimeout = 30 * comparison.Period
+const silenceTimeout = 30 * verify.Period
 
 var errSilent = fmt.Errorf("no response for %s", silenceTimeout)
 
@@ -67,8 +66,8 @@ func (s *stream) receive(ctx context.Context, q Request) error {
 		return err
 	}
 	defer func() { _ = response.Body.Close() }()
-	var objects []*inventory.Object
-	for decoder := jsonstream.NewDecoder(response.Body, 256<<20); ; silence.Reset(silenceTimeout) {
+	var objects []*verify.Object
+	for decoder := protocol.NewStreamDecoder(response.Body, 256<<20); ; silence.Reset(silenceTimeout) {
 		var m Message
 		switch err := decoder.Decode(&m); {
 		case err != nil:

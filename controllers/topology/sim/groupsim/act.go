@@ -9,9 +9,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/controllers/topology/internal/execute"
-	"cnmsql.co/operator/controllers/topology/internal/plan"
+	"cnmsql.co/operator/controllers/topology/execute"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -37,14 +36,14 @@ func (o *operator) request(serve func() bool, then func(error)) {
 }
 
 // carryOut runs the shipped commit-before-act step. A pass that fails is retried soon.
-func (o *operator) carryOut(read *api.Cluster, d *core.Decision) {
+func (o *operator) carryOut(read *api.Cluster, d *plan.Decision) {
 	execute.Run(execute.Requests{
 		Get:    o.get,
 		Commit: func(then func(bool, error)) { o.commit(read, d, then) },
-		Do:     func(actions []core.Action, then func([]error)) { o.doAll(read, actions, then) },
+		Do:     func(actions []plan.Action, then func([]error)) { o.doAll(read, actions, then) },
 	}, read, d, func(r execute.Result) {
 		if r.Err != nil || len(r.Failures) > 0 {
-			o.rest(core.Soon)
+			o.rest(plan.Soon)
 			return
 		}
 		o.rest(d.Recheck)
@@ -57,7 +56,7 @@ func (o *operator) get(then func(*api.Cluster, error)) {
 }
 
 // commit writes the decided status, if it has changed.
-func (o *operator) commit(read *api.Cluster, d *core.Decision, then func(bool, error)) {
+func (o *operator) commit(read *api.Cluster, d *plan.Decision, then func(bool, error)) {
 	if reflect.DeepEqual(&read.Status, &d.Status) {
 		then(false, nil)
 		return
@@ -81,7 +80,7 @@ func (o *operator) commit(read *api.Cluster, d *core.Decision, then func(bool, e
 }
 
 // doAll sends the requests of all actions at once, and waits for every answer.
-func (o *operator) doAll(read *api.Cluster, actions []core.Action, then func([]error)) {
+func (o *operator) doAll(read *api.Cluster, actions []plan.Action, then func([]error)) {
 	errs, left := make([]error, len(actions)), len(actions)
 	for n := range actions {
 		o.do(read, &actions[n], func(err error) {
@@ -93,14 +92,14 @@ func (o *operator) doAll(read *api.Cluster, actions []core.Action, then func([]e
 	}
 }
 
-func (o *operator) do(read *api.Cluster, a *core.Action, then func(error)) {
+func (o *operator) do(read *api.Cluster, a *plan.Action, then func(error)) {
 	w := o.w
 	if a.Kind == plan.PinServices {
 		o.pinService(a, then)
 		return
 	}
 	send := func() { o.request(func() bool { return w.do(read, a) }, then) }
-	if a.Kind != core.LabelPod || a.Role != api.RolePrimary {
+	if a.Kind != plan.LabelPod || a.Role != api.RolePrimary {
 		send()
 		return
 	}
@@ -119,12 +118,12 @@ func (o *operator) do(read *api.Cluster, a *core.Action, then func(error)) {
 }
 
 // annotationOf is the annotation that each of these actions rewrites.
-var annotationOf = map[core.ActionKind]string{
-	core.ClearAcceptLoss: api.AnnotationAcceptLoss, core.RewriteReinit: api.AnnotationReinit, core.ClearGroupRecover: api.AnnotationGroupRecover,
+var annotationOf = map[plan.ActionKind]string{
+	plan.ClearAcceptLoss: api.AnnotationAcceptLoss, plan.RewriteReinit: api.AnnotationReinit, plan.ClearGroupRecover: api.AnnotationGroupRecover,
 }
 
 // do is an action as the API server serves it. It reports whether that succeeds.
-func (w *world) do(read *api.Cluster, a *core.Action) bool {
+func (w *world) do(read *api.Cluster, a *plan.Action) bool {
 	w.say("operator", "%s", a)
 	w.ledger.wrote(w, "the operator's action: "+string(a.Kind))
 	if key, ok := annotationOf[a.Kind]; ok {
@@ -134,7 +133,7 @@ func (w *world) do(read *api.Cluster, a *core.Action) bool {
 		w.api.annotate(key, a.Next)
 		return true
 	}
-	if a.Kind == core.RecordFailover {
+	if a.Kind == plan.RecordFailover {
 		record := a.Record.Annotations()
 		for _, key := range []string{api.AnnotationLastFailover, api.AnnotationLastFailoverTarget, api.AnnotationLastFailoverGeneration} {
 			value := ""
@@ -148,31 +147,31 @@ func (w *world) do(read *api.Cluster, a *core.Action) bool {
 	return w.instance(a.Instance).do(read, a)
 }
 
-func (i *instance) do(read *api.Cluster, a *core.Action) bool {
+func (i *instance) do(read *api.Cluster, a *plan.Action) bool {
 	w := i.w
 	samePod := i.pod != nil && i.pod.UID == a.PodUID
 	switch a.Kind {
-	case core.CreateVolumes:
+	case plan.CreateVolumes:
 		if i.claim == nil {
 			i.newVolume()
 			w.api.putClaim(i, &snapshot.Volume{Name: i.name, UID: "claim-" + strconv.Itoa(w.next()), Ours: true})
 		}
-	case core.CreatePod:
+	case plan.CreatePod:
 		if i.pod == nil {
 			w.api.putPod(i, &snapshot.Pod{UID: "pod-" + strconv.Itoa(w.next()), RestartOrder: read.Annotations[api.AnnotationRestart]})
 		}
-	case core.DeletePod:
+	case plan.DeletePod:
 		if grace := int64(a.Grace.Seconds()); samePod && grace > 0 {
 			w.api.deletePod(i, grace)
 		} else if samePod {
 			w.api.deletePod(i, podGrace)
 		}
-	case core.DeleteVolume:
+	case plan.DeleteVolume:
 		if i.claim != nil && i.claim.UID == a.VolumeUID {
 			w.checkDiscard(read, i)
 			w.api.deleteClaim(i)
 		}
-	case core.LabelPod:
+	case plan.LabelPod:
 		if !samePod || i.pod.RoleGeneration != a.Seen {
 			return false
 		}

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/gtid"
+	"cnmsql.co/operator/internal/mysql/gtid"
 )
 
 // The checks, by the codes that a Violation prints.
@@ -262,7 +262,7 @@ func newlyExcluded(old, s *api.ClusterStatus) []string {
 }
 
 // checkDecision checks a decision that excludes instances against the snapshot that it was made from.
-func (w *world) checkDecision(s *snapshot.Snapshot, d *core.Decision) {
+func (w *world) checkDecision(s *snapshot.Snapshot, d *plan.Decision) {
 	excluded := newlyExcluded(&s.Cluster.Status, &d.Status)
 	if len(excluded) == 0 || s.Cluster.Annotations[api.AnnotationAcceptLoss] != "" {
 		return

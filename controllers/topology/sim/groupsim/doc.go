@@ -1,6 +1,6 @@
 // Package groupsim checks the rules of Group Replication against a modelled world.
 //
-// The decisions are shipped code: core.Decide for the operator and member.Decide for the instance managers. So is the
+// The decisions are shipped code: decide.Run for the operator and member.Decide for the instance managers. So is the
 // operator's commit-before-act step. Everything else is modelled: the API server, kubelets, volumes, the network, the
 // loops around the decisions, and the group itself. The group has views, expulsion, elections and one ordered log that
 // needs a majority; it does not run Paxos.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // The timeouts of the Group Replication plugin, as the operator configures it.

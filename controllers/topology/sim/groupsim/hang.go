@@ -1,9 +1,9 @@
 package groupsim
 
 import (
-	"cnmsql.co/operator/instance/pace"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/rules/hang"
+	"cnmsql.co/operator/instance/role/hang"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 var hungVolume = []protocol.Volume{{Name: "data", Hangs: true}}

@@ -5,21 +5,22 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/member"
+	"cnmsql.co/operator/instance/role/member"
 )
 
 // Rules are the decisions of a world: the shipped functions, or wrappers that change their input.
 type Rules struct {
-	Core   func(snapshot.Snapshot) core.Decision
+	Core   func(snapshot.Snapshot) plan.Decision
 	Member func(*member.Memory, member.Facts, member.Intent) member.Decision
 	// sparesHung turns off the kill of a hung mysqld.
 	sparesHung bool
 }
 
 // Shipped returns the rules of the product.
-func Shipped() *Rules { return &Rules{Core: core.Decide, Member: member.Decide} }
+func Shipped() *Rules { return &Rules{Core: decide.Run, Member: member.Decide} }
 
 // Mutant is the rules with one guard removed.
 type Mutant struct {
@@ -102,13 +103,13 @@ func replaceOnlyNamed(r *Rules) {
 
 // awaitDeleted assumes that the manager of a deleted Pod knows of the deletion.
 func awaitDeleted(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		s.Instances = slices.Clone(s.Instances)
 		if i := s.Instance(s.Cluster.Status.CurrentPrimary); i.Stopping() && i.Report != nil {
 			i.Report = new(*i.Report)
 			i.Report.Stopping = true
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }
 
@@ -130,15 +131,15 @@ func forgetHistory(r *Rules) {
 
 // ignoreSilent restarts the group without waiting for unreachable instances.
 func ignoreSilent(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		if transitionOf(&s.Cluster.Status).Kind != api.TransitionBootstrap || s.Cluster.Status.CurrentPrimary == "" {
-			return core.Decide(s)
+			return decide.Run(s)
 		}
 		admitted := s.Cluster.Status.GroupReplication.Admitted
 		s.Cluster = s.Cluster.DeepCopy()
 		g := s.Cluster.Status.GroupReplication
 		g.Admitted = slices.DeleteFunc(g.Admitted, func(name string) bool { return !s.Instance(name).Running() })
-		d := core.Decide(s)
+		d := decide.Run(s)
 		if !d.Refresh {
 			d.Status.GroupReplication.Admitted = admitted
 		}
@@ -148,12 +149,12 @@ func ignoreSilent(r *Rules) {
 
 // trustOneReport believes an instance that calls itself the new primary, whatever the others report.
 func trustOneReport(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		n := slices.IndexFunc(s.Instances, func(i snapshot.Instance) bool {
 			return i.Name != s.Cluster.Status.CurrentPrimary && i.Report != nil && i.Report.Role.Name == member.Primary
 		})
 		if n < 0 {
-			return core.Decide(s)
+			return decide.Run(s)
 		}
 		trusted := s.Instances[n].Report.Group()
 		s.Instances = slices.Clone(s.Instances)
@@ -163,14 +164,14 @@ func trustOneReport(r *Rules) {
 				facts.Group, report.MySQL, s.Instances[n].Report = trusted, &facts, &report
 			}
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }
 
 // compareWithPrimary readmits an excluded instance if the live primary has all of its GTIDs.
 func compareWithPrimary(r *Rules) {
 	forgetHistory(r) // which is a second guard
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		if primary := s.Instance(s.Cluster.Status.CurrentPrimary); primary.Running() && primary.Report.Group().Serves() {
 			s.Cluster = s.Cluster.DeepCopy()
 			excluded := groupStatus(&s.Cluster.Status).Excluded
@@ -178,6 +179,6 @@ func compareWithPrimary(r *Rules) {
 				excluded[n].GTIDSet = primary.Report.MySQL.Held().String()
 			}
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }

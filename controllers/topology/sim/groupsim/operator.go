@@ -7,9 +7,9 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // operator is one process of the topology reconciler: its caches, its report streams, and one pass at a time.
@@ -165,11 +165,11 @@ func (o *operator) pass() {
 			o.carryOut(read, d)
 			return
 		}
-		o.rest(core.Soon)
+		o.rest(plan.Soon)
 	})
 }
 
-func (o *operator) decide(read *api.Cluster, a *answers) *core.Decision {
+func (o *operator) decide(read *api.Cluster, a *answers) *plan.Decision {
 	s := o.snapshot(read, a)
 	d := o.w.rules.Core(s)
 	o.w.result.Passes++

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/member"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/role/member"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // The states of an incomplete data directory.

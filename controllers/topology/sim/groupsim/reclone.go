@@ -7,7 +7,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -33,7 +34,7 @@ func (w *world) checkAutomatic(read *api.Cluster, i *instance) {
 
 // recloneExcluded re-clones a diverged instance although the rules have refused that.
 func recloneExcluded(r *Rules) {
-	r.Core = func(s snapshot.Snapshot) core.Decision {
+	r.Core = func(s snapshot.Snapshot) plan.Decision {
 		for _, repair := range s.Cluster.Status.Repairs() {
 			if repair.State == api.RepairRefused {
 				s.Cluster = s.Cluster.DeepCopy()
@@ -41,6 +42,6 @@ func recloneExcluded(r *Rules) {
 				break
 			}
 		}
-		return core.Decide(s)
+		return decide.Run(s)
 	}
 }

@@ -1,9 +1,9 @@
 package groupsim
 
 import (
-	"cnmsql.co/operator/controllers/topology/sim/internal/errantcopy"
-	"cnmsql.co/operator/instance/member"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/controllers/topology/sim/errantcopy"
+	"cnmsql.co/operator/instance/role/member"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // shape is the part of a report that is sent at once, and causes a pass of the operator, when it changes.
@@ -81,10 +81,10 @@ func (m *manager) report() *protocol.Report {
 	switch {
 	case g.Serves() && g.Primary() == r.Instance:
 		r.Role.Name = member.Primary
-	case (d.Role == member.Leaving || d.Role == member.None) && !g.Joined():
+	case (d.Role == protocol.RoleLeaving || d.Role == protocol.RoleNone) && !g.Joined():
 		r.Role.Name = d.Role
 	case g == nil:
-		r.Role.Name = member.None
+		r.Role.Name = protocol.RoleNone
 	}
 	return r
 }

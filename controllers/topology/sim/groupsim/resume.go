@@ -5,8 +5,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/internal/lifecycle"
-	"cnmsql.co/operator/instance/pace"
+	"cnmsql.co/operator/controllers/topology/lifecycle"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/internal/switchover"
+	"cnmsql.co/operator/controllers/topology/switchover"
 )
 
 // Bounds of a run.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/protocol"
-	"cnmsql.co/operator/internal/rules/hang"
+	"cnmsql.co/operator/instance/role/hang"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 const (

@@ -2,8 +2,8 @@ package groupsim
 
 import (
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/internal/pin"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/runtime/apply"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
 
@@ -32,7 +32,7 @@ func (w *world) selectInstance(read service, i *instance) bool {
 }
 
 // pinService tries once to pin -rw.
-func (o *operator) pinService(a *core.Action, then func(error)) {
+func (o *operator) pinService(a *plan.Action, then func(error)) {
 	w, read := o.w, o.w.api.rw
 	w.say("operator", "%s", a)
 	o.request(func() bool { return w.selectInstance(read, w.instance(a.Instance)) }, func(error) {
@@ -47,12 +47,12 @@ func (o *operator) releasePin(spare bool) {
 	if read.pinned == nil {
 		return
 	}
-	w.after(o.p, pin.Linger, func() {
+	w.after(o.p, apply.PinLinger, func() {
 		label := ""
 		if pod := o.sights[read.pinned.ordinal].pod; pod != nil {
 			label = pod.Role
 		}
-		switch needed := o.cached == nil || pin.Needed(&o.cached.Status, read.pinned.name, label); {
+		switch needed := o.cached == nil || apply.PinNeeded(&o.cached.Status, read.pinned.name, label); {
 		case w.api.rw != read:
 		case needed || !spare:
 			o.releasePin(!needed)

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/instance/member"
-	"cnmsql.co/operator/instance/pace"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/instance/role/member"
+	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/protocol/pace"
 )
 
 var errStep = errors.New("the step failed")

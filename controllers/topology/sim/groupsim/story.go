@@ -6,7 +6,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 )
 
 // Tell runs a plan and returns its story: the plan, then one line for each thing that happened.
@@ -20,7 +20,7 @@ func Tell(p Plan) (story string, r Result) {
 }
 
 // tellDecision adds the changes of a committed decision to the story.
-func (w *world) tellDecision(old *api.ClusterStatus, d *core.Decision) {
+func (w *world) tellDecision(old *api.ClusterStatus, d *plan.Decision) {
 	if w.tell == nil {
 		return
 	}

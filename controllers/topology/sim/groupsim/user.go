@@ -6,8 +6,8 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/topology/core"
-	"cnmsql.co/operator/internal/rules/oneshot"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/internal/requests"
 )
 
 // The user's actions.
@@ -76,7 +76,7 @@ func (w *world) fence(i *instance, on bool) {
 
 func (w *world) reinit(i *instance) {
 	w.ledger.reinits = append(w.ledger.reinits, i)
-	w.api.annotate(api.AnnotationReinit, oneshot.WithReinit(w.api.cluster, i.name))
+	w.api.annotate(api.AnnotationReinit, requests.WithReinit(w.api.cluster, i.name))
 }
 
 // writeErrant stops Group Replication, makes the server writable and writes under the server's own UUID.
@@ -201,8 +201,8 @@ func (w *world) acceptLoss(sources []*volume) bool {
 	}
 	s := w.op.snapshot(w.api.cluster, nil)
 	s.Fresh = true
-	loss, problem := core.LossOf(s, best.owner.name)
+	loss, problem := decide.LossOf(s, best.owner.name)
 	w.say("user", "accepts the loss %q for %s %s", loss.Lost, best.owner.name, problem)
-	w.api.annotate(api.AnnotationAcceptLoss, oneshot.Loss(best.owner.name+"="+loss.Lost.String()).Renewed(&w.api.cluster.Status))
+	w.api.annotate(api.AnnotationAcceptLoss, requests.Loss(best.owner.name+"="+loss.Lost.String()).Renewed(&w.api.cluster.Status))
 	return true
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
-	"cnmsql.co/operator/instance/gtid"
-	"cnmsql.co/operator/instance/protocol"
+	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // transaction identifies one write. Its GTID does not: a group that restarts from an earlier state reuses GTIDs.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"cnmsql.co/operator/controllers/topology/sim/internal/timed"
+	"cnmsql.co/operator/controllers/topology/sim/timed"
 )
 
 const (

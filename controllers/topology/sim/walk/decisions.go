@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"io"
 
-	"cnmsql.co/operator/controllers/internal/rollout"
+	"cnmsql.co/operator/controllers/rollout"
 	"cnmsql.co/operator/controllers/semisync"
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/sim"
 	"cnmsql.co/operator/controllers/topology/sim/groupsim"
 	"cnmsql.co/operator/controllers/topology/snapshot"
@@ -46,8 +46,8 @@ func recorded[In, Out any](to *json.Encoder, decide func(In) Out) func(In) Out {
 }
 
 // recordedCore omits the rest of a decision that asks for fresh reports, because the reconciler ignores it.
-func recordedCore(to *json.Encoder, decide func(snapshot.Snapshot) core.Decision) func(snapshot.Snapshot) core.Decision {
-	return func(s snapshot.Snapshot) core.Decision {
+func recordedCore(to *json.Encoder, decide func(snapshot.Snapshot) plan.Decision) func(snapshot.Snapshot) plan.Decision {
+	return func(s snapshot.Snapshot) plan.Decision {
 		d := decide(s)
 		record(to, &s.Now)
 		if d.Refresh {

@@ -4,7 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"cnmsql.co/operator/controllers/topology/core"
+	"cnmsql.co/operator/controllers/topology/decide"
+	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/sim"
 	"cnmsql.co/operator/controllers/topology/sim/groupsim"
 	"cnmsql.co/operator/controllers/topology/snapshot"
@@ -24,10 +25,10 @@ func TestHashesRepeatWithAnyNumberOfWorkers(t *testing.T) {
 }
 
 func TestAMutantChangesTheHashOfBothSimulators(t *testing.T) {
-	hashes := func(change func(*core.Decision)) (async, group string) {
+	hashes := func(change func(*plan.Decision)) (async, group string) {
 		a, g := sim.Shipped(), groupsim.Shipped()
-		a.Core = func(s snapshot.Snapshot) core.Decision {
-			d := core.Decide(s)
+		a.Core = func(s snapshot.Snapshot) plan.Decision {
+			d := decide.Run(s)
 			change(&d)
 			return d
 		}
@@ -39,13 +40,13 @@ func TestAMutantChangesTheHashOfBothSimulators(t *testing.T) {
 			return p
 		}))
 	}
-	async, group := hashes(func(*core.Decision) {})
-	for name, change := range map[string]func(*core.Decision){
-		"rule":    func(d *core.Decision) { d.Rule += "." },
-		"status":  func(d *core.Decision) { d.Status.PhaseReason = "changed" },
-		"event":   func(d *core.Decision) { d.Events = append(d.Events, core.Event{}) },
-		"action":  func(d *core.Decision) { d.Actions = append(d.Actions, core.Action{Kind: core.RecordFailover}) },
-		"recheck": func(d *core.Decision) { d.Recheck *= 2 },
+	async, group := hashes(func(*plan.Decision) {})
+	for name, change := range map[string]func(*plan.Decision){
+		"rule":    func(d *plan.Decision) { d.Rule += "." },
+		"status":  func(d *plan.Decision) { d.Status.PhaseReason = "changed" },
+		"event":   func(d *plan.Decision) { d.Events = append(d.Events, plan.Event{}) },
+		"action":  func(d *plan.Decision) { d.Actions = append(d.Actions, plan.Action{Kind: plan.RecordFailover}) },
+		"recheck": func(d *plan.Decision) { d.Recheck *= 2 },
 	} {
 		if a, g := hashes(change); a == async || g == group {
 			t.Errorf("another %s changes the async hash: %t, the group hash: %t", name, a != async, g != group)

@@ -1,4 +1,0 @@
-// Package stores turns a backup store in a spec into what a Job or an instance needs to reach it.
-//
-// The operator never connects to a store. Errors name the field, the Secret and the key, never a secret value.
-package stores

@@ -1,0 +1,41 @@
+package report
+
+import (
+	"testing"
+	"time"
+
+	"github.com/go-logr/logr"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/instance/control/kube"
+	"cnmsql.co/operator/instance/role"
+	"cnmsql.co/operator/instance/testing/agenttest"
+	"cnmsql.co/operator/internal/protocol"
+)
+
+func TestBlockedMeansNoAcknowledgementForAWhile(t *testing.T) {
+	for name, tc := range map[string]struct {
+		fencing         api.FencingMethod
+		after           time.Duration
+		done            uint64
+		fences, reports bool
+	}{
+		"for a moment":            {api.FencingAcknowledgements, time.Second, 0, false, false},
+		"for the failure timeout": {api.FencingAcknowledgements, api.DefaultFailureTimeout, 0, true, false},
+		"for long":                {api.FencingAcknowledgements, protocol.BlockedAfter, 0, true, true},
+		"commits complete":        {api.FencingAcknowledgements, time.Minute, 1, false, false},
+		"fencing by lease":        {api.FencingLease, api.DefaultFailureTimeout, 0, false, false},
+	} {
+		now, c := agenttest.NewClock(), &api.Cluster{}
+		c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
+		c.Spec.FailoverPolicy = &api.FailoverPolicy{Fencing: tc.fencing}
+		w := kube.NewWatcher(nil, now, nil, func() {}, logr.Discard())
+		w.Accept(c, 0)
+		r := New(Options{Watcher: w, Clock: now})
+		r.Publish(&protocol.MySQL{SemiSync: protocol.SemiSync{Waiting: 1}}, time.Hour, role.Decision{})
+		r.Publish(&protocol.MySQL{SemiSync: protocol.SemiSync{Waiting: 1, Done: tc.done}}, time.Hour+tc.after, role.Decision{})
+		if fences, reports := r.Blocked(), r.withBlocked(r.facts).SemiSync.Blocked; fences != tc.fences || reports != tc.reports {
+			t.Errorf("%s: for the lease %t, in the report %t", name, fences, reports)
+		}
+	}
+}

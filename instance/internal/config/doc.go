@@ -1,5 +1,0 @@
-// Package config writes my.cnf before each start of mysqld, and reports whether the running server has the configuration
-// that the Cluster asks for.
-//
-// Package mycnf renders the text. The packages below this one change and inspect the running server.
-package config

@@ -1,6 +1,0 @@
-// Package accountspec translates Databases, DatabaseUsers and managed roles into what the primary is sent, and validates
-// them. Admission and the reconciler both use it, because an object may have been stored while the webhook was absent.
-//
-// The package is pure. The rules for names and privileges are those of instance/grants, which the instance manager
-// applies again.
-package accountspec
