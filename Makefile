@@ -36,8 +36,8 @@ demo-down: $(if $(CONTEXT),demo-program,lab-down) ## Stop the lab; with CONTEXT,
 .PHONY: test lint ci fmt generate manifests
 test: ## Run the tests that need no lab and no root; SLOW=1 adds the slow ones
 	@.ci/preflight test
-	@$(MAKE) bin/testall
-	@CNMSQL_TEST_FAST=$(if $(filter 1,$(SLOW)),,1) bin/testall quick
+	@$(MAKE) bin/testrun
+	@CNMSQL_TEST_FAST=$(if $(filter 1,$(SLOW)),,1) bin/testrun quick
 
 lint: ## Run drift, gofmt and golangci-lint
 	@$(MAKE) drift

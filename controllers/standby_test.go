@@ -87,7 +87,7 @@ func sum(g Gomega, name, label string) float64 {
 // The test plays the other operator by writing the Lease.
 func TestOperatorAlternatesBetweenStandbyAndLeader(t *testing.T) {
 	if os.Getenv("CNMSQL_TEST_ALL") == "" {
-		t.Skip("runs in make test-all: CNMSQL_TEST_ALL is not set")
+		t.Skip("runs in make slice: CNMSQL_TEST_ALL is not set")
 	}
 	s, g := apitest.Start(t), NewWithT(t)
 	g.SetDefaultEventuallyTimeout(time.Minute)

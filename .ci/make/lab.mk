@@ -78,7 +78,7 @@ chaos: build image bin/kubectl ## Inject random faults while clients read and wr
 test-lab-end: ## Check that a stopped or crashed lab leaves nothing behind
 	@if $(LAB) status >/dev/null 2>&1; then echo "this check starts its own lab: run make lab-down first" >&2; exit 1; else e2e/lab/check.sh leftovers; fi
 
-test-cgroup2: ## Run a lab node on cgroup v2 under qemu (not in test-all)
+test-cgroup2: ## Run a lab node on cgroup v2 under qemu (in no slice)
 	@e2e/lab/vm/run.sh
 
 ##@ Variables

@@ -3,7 +3,7 @@
 # make sim and make chaos.
 SEED     ?= 1
 DURATION ?= 10m
-# make test-all and make e2e: one of FEATURES, or empty for all.
+# make e2e: one of FEATURES, or empty for all.
 FEATURE  ?=
 FEATURES := cluster failover maintenance security operator backup mariadb operations group replica
 ifneq ($(filter-out $(FEATURES),$(FEATURE))$(word 2,$(FEATURE)),)
@@ -40,7 +40,7 @@ TOOL    := go tool -modfile=go.tools.mod
 # The compiler is faster if it collects garbage only near a limit.
 GO_COMPILE := env GOGC=$(or $(GOGC),off) GOMEMLIMIT=$(or $(GOMEMLIMIT),1GiB) go
 GO_BUILD   := $(GO_COMPILE) build
-# make test and make test-all replace this with a program that records the results.
+# make test, make gate and make slice replace this with a program that records the results.
 GO_TEST := go test
 TELL    := "$(CURDIR)"/.ci/tell
 KUBECTL ?= $(if $(filter-out Linux,$(host))$(shell command -v kubectl),kubectl,bin/kubectl)

@@ -1,4 +1,4 @@
-# The tests that need no lab, and make test-all. make help-tests lists them; docs/internals/testing.md describes them.
+# The tests that need no lab, and make gate. make help-tests lists them; docs/internals/testing.md describes them.
 
 # make sim.
 SCHEDULES ?= 1000000
@@ -15,10 +15,13 @@ SOURCE_VERSION ?=
 # make test-proxy, which also takes SEED and FLAVOR. SESSION repeats one session.
 SESSIONS ?= 10000
 SESSION  := -1
-# make test-all, and make test-all-carry for FROM and REPEAT; from the command line only. See docs/internals/testing.md.
-STEPS  :=
-FROM   :=
-REPEAT :=
+# make test-mysql and test-race: the packages to run, and those to leave out. Both are patterns such as ./instance/backup/%,
+# separated by commas. Without PACKAGES, test-mysql leaves out the backups.
+PACKAGES :=
+EXCEPT   :=
+# make gate: further lab tests, separated by spaces. make slice: its name; by default the date chooses one.
+TESTS :=
+SLICE :=
 # make fuzz: the time for each fuzz test, and the number of draws for each property test.
 FUZZTIME  ?= 1m
 CHECKS    ?= 20000
@@ -31,23 +34,16 @@ with-api-server = $(shell grep -rl --include='*_test.go' 'controllers/testing/ap
 concurrent      = $(shell grep -rlE --include='*.go' --exclude='*_test.go' '^\s+go [a-z]|\.Go\b|"sync(/atomic)?"' \
   ./cmd ./controllers ./instance ./internal ./plugin ./webhooks --exclude-dir=sim | xargs -n1 dirname | sort -u)
 
-# The packages of instance whose tests start a server or use random input; test-unit runs the latter with fewer draws, and all
-# other packages in full. The slowest packages start first.
-real    = $(shell grep -rlE --include='*_test.go' 'mysqltest\.(Start|New|Root|Extended)\b|CNMSQL_MYSQL_ROOT|storetest\.MinIO|rapid\.Check' ./instance | xargs -n1 dirname | sort -u)
-longest = $(addprefix ./instance/,manager provision mycnf mysql)
-# The packages of FEATURE. Backups and groups have packages of their own; the other features share the rest.
-backups = ./instance/backup/% ./instance/replicacluster/archivefeed ./internal/mysql/binlog ./instance/backup/job ./instance/backup/job ./instance/backup/job
-groups  = ./instance/replication/group/% ./instance/role/member
+# The packages of the instance whose tests start a server or use random input; test-unit runs the latter with fewer draws, and
+# all other packages in full. The slowest packages start first.
+real    = $(shell grep -rlE --include='*_test.go' --exclude-dir=testdata 'mysqltest\.(Start|New|Root|Extended)\b|CNMSQL_MYSQL_ROOT|storetest\.MinIO|rapid\.Check' \
+  ./instance ./internal/mysql ./internal/protocol | xargs -n1 dirname | sort -u)
+longest = ./instance/manager ./instance/provision ./internal/mysql/mycnf ./instance/server/mysql
 ordered = $(longest) $(filter-out $(longest),$(real))
-of-backup = $(filter-out $(groups),$(filter $(backups) ./instance/manager ./instance/provision,$(ordered)))
-of-group  = $(filter $(groups) ./instance/manager ./instance/provision ./internal/mysql/mycnf,$(ordered))
-# PART divides the same packages among the steps of test-all, without overlap.
-PART :=
-part-core   = ./instance/manager ./instance/provision ./internal/mysql/mycnf
-part-backup = $(filter $(backups),$(ordered))
-part-group  = $(filter $(groups),$(ordered))
-part-other  = $(filter-out $(part-core) $(backups) $(groups),$(ordered))
-chosen  = $(or $(part-$(PART)),$(of-$(FEATURE)),$(filter-out $(if $(filter-out mariadb,$(FEATURE)),$(backups)),$(ordered)))
+backups = ./instance/backup/% ./instance/replicacluster/archivefeed ./internal/mysql/binlog
+comma  := ,
+select  = $(filter-out $(subst $(comma), ,$(EXCEPT)),$(filter $(subst $(comma), ,$(or $(PACKAGES),%)),$(1)))
+chosen  = $(filter-out $(if $(PACKAGES),,$(backups)),$(call select,$(ordered)))
 
 envtest-assets = $(or $(KUBEBUILDER_ASSETS),$$($(LAB) envtest))
 toolkit     = $(if $(shell grep -sx ID=debian /etc/os-release),$(LAB) percona-toolkit,true)
@@ -144,7 +140,7 @@ vulncheck: ## Check the programs for known vulnerabilities; needs a network
 # finds missing synchronization on one thread too.
 test-race: ## Run the concurrent packages under the race detector; needs gcc
 	@CGO_ENABLED=1 GOGC=$(or $(GOGC),400) $(TELL) "compiling with the race detector; the first run takes several minutes" \
-	  $(GO_TEST) $(race-flags) -cpu 1 -short -timeout 1h $(concurrent)
+	  $(GO_TEST) $(race-flags) -cpu 1 -short -timeout 1h $(call select,$(concurrent))
 
 test-mariadb: ## Run test-mysql on MariaDB 11.8 and 10.11
 	@for v in 11.8 10.11; do $(MAKE) test-mysql FLAVOR=mariadb MARIADB_VERSION=$$v; done
@@ -190,30 +186,28 @@ fuzz: ## Run the fuzz and property tests longer (FUZZTIME= CHECKS=)
 	@status=0; .ci/fuzz $(FUZZTIME) || status=1; \
 	  go test -count=1 -timeout 0 $$(grep -rl --include='*_test.go' 'rapid.Check' . | xargs -n1 dirname | sort -u) -rapid.checks=$(CHECKS) && exit $$status
 
-##@ All tests, with the lab
-.PHONY: test-all test-all-list test-all-summary test-all-carry bin/testall
-# The steps are in e2e/testall/plan.go. A step's name must always mean the same tests, so these variables are refused.
-overridden = $(strip $(foreach v,FLAVOR MARIADB_VERSION MYSQL_VERSION MODE RACE E2E PART,$(if $(filter command environment,$(origin $v)),$v)))
-testall    = bin/testall -steps '$(STEPS)' -feature '$(FEATURE)'
+##@ The gate and the slices, with the lab
+.PHONY: gate slice slices bin/testrun
+# The steps are in e2e/testrun/suites.go. A step's name must always mean the same tests, so these variables are refused.
+overridden = $(strip $(foreach v,FLAVOR MARIADB_VERSION MYSQL_VERSION MODE RACE E2E FEATURE PACKAGES EXCEPT,$(if $(filter command environment,$(origin $v)),$v)))
+testrun    = $(if $(overridden),$(error make $@ does not take $(overridden): use make e2e or make test-mysql))GOGC=$(or $(GOGC),300) \
+  bin/testrun $(if $(filter command,$(origin SEED)),-seed $(SEED)) -tests '$(TESTS)'
 
-test-all: bin/testall ## Run or resume all tests, including the slow ones (FEATURE= STEPS=)
-	$(if $(overridden),$(error make test-all does not take $(overridden): select STEPS, or use make e2e or make test-mysql))
-	@GOGC=$(or $(GOGC),300) $(testall) run
+gate: bin/testrun ## Run what must pass before a release (TESTS= SEED=)
+	@$(testrun) run gate
 
-test-all-list: bin/testall ## List the steps of test-all
-	@$(testall) list
+slice: bin/testrun ## Run one slice of the other tests (SLICE=)
+	@$(testrun) run $(SLICE)
 
-test-all-summary: bin/testall ## Show what passed, failed and was skipped on this commit
-	@$(testall) summary
+slices: bin/testrun ## List the steps of the gate and of each slice
+	@$(testrun) list
 
-test-all-carry: bin/testall ## Keep an earlier commit's results (FROM= REPEAT=)
-	@bin/testall -from '$(FROM)' -repeat '$(REPEAT)' carry
-
-bin/testall:
-	@$(GO_COMPILE) -C e2e build -ldflags '-s -w' -o ../$@ ./testall
+bin/testrun:
+	@$(GO_COMPILE) -C e2e build -ldflags '-s -w' -o ../$@ ./testrun
 
 ##@ Variables
 ## FLAVOR=mariadb         for test-mysql and sim
+## PACKAGES=./instance/backup/%  for test-mysql and test-race
 ## MARIADB_VERSION=10.11  for test-mysql
 ## MYSQL_VERSION=8.4      or 8.0; for test-mysql
 ## MODE=groupReplication  for sim

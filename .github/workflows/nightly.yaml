@@ -11,14 +11,10 @@ jobs:
       fail-fast: false
       matrix:
         include:
-        - name: without-lab
-          command: make test-all STEPS='no-lab scaffold envtest'
-        - name: e2e
-          command: make test-all STEPS='e2e-*'
-        - name: demo-and-release
-          command: make test-all STEPS='demo on-mysql-8.4 release up lab-end'
-        - name: e2e-mariadb
-          command: make test-all STEPS='on-mariadb-*'
+        - name: gate
+          command: make gate
+        - name: slice-of-the-day
+          command: make slice
         - name: oldest-kubernetes
           command: make test-lab KUBERNETES_VERSION=1.33
         - name: chaos

@@ -73,7 +73,7 @@ func TestAPrimaryIsSnapshottedOnlyIfThatBlocksNoWriters(t *testing.T) {
 
 func TestSnapshotBackups(t *testing.T) {
 	if os.Getenv("CNMSQL_TEST_ALL") == "" {
-		t.Skip("runs in make test-all: CNMSQL_TEST_ALL is not set")
+		t.Skip("runs in make slice: CNMSQL_TEST_ALL is not set")
 	}
 	server := apitest.Start(t)
 	t.Run("missing CRDs are named, and noticed once they are installed", func(t *testing.T) {

@@ -12,7 +12,7 @@ type tier labtest.Tier
 // quick is the tier of a main path through a feature: it runs in make ci.
 func quick(f feature) tier { return tier{Feature: f, Quick: true} }
 
-// extended is the tier of every other test: it runs in make test-all and make e2e.
+// extended is the tier of every other test: it runs in make slice and make e2e.
 func extended(f feature) tier { return tier(labtest.Extended(f)) }
 
 func (r tier) selected() bool { return labtest.Tier(r).Selected() }

@@ -23,7 +23,7 @@ const (
 )
 
 // sweep is a series of mistakes on one Cluster. Once a mistake is corrected, the Cluster must equal a twin that never met
-// it. Give each sweep a top-level test, because make test-all resumes at those.
+// it. Give each sweep a top-level test, because a slice selects those.
 type sweep struct {
 	// name is part of the namespaces' names.
 	name      string

@@ -25,14 +25,19 @@ type goPackage struct {
 	Deps       []string
 }
 
+// runServers are the folders that run mysqld or serve for it.
+var runServers = []string{
+	"instance/replication", "instance/server/mysql", "instance/server/mysqld", "instance/provision", "instance/control", "instance/monitoring", "instance/manager",
+}
+
 // borders list the packages of this module that a package never imports, directly or through others.
 var borders = []struct{ from, never []string }{
-	{[]string{"api"}, []string{"controllers", "instance", "plugin", "webhooks", "cmd"}},
+	{[]string{"api"}, []string{"controllers", "instance", "plugin", "webhooks", "cmd", "internal/mysql", "internal/protocol"}},
 	{[]string{"internal/mysql/gtid", "internal/mysql/flavor"}, []string{"api", "controllers", "plugin", "webhooks", "cmd"}},
 	{[]string{"instance", "internal"}, []string{"controllers", "plugin", "webhooks", "cmd"}},
-	{[]string{"controllers"}, []string{"instance/replication", "instance/server/mysql", "instance/server/mysqld", "instance/provision", "instance/control", "instance/monitoring", "instance/manager", "plugin", "cmd"}},
-	{[]string{"webhooks"}, []string{"controllers", "instance/replication", "instance/server/mysql", "instance/server/mysqld", "instance/provision", "instance/control", "instance/monitoring", "instance/manager", "plugin", "cmd"}},
-	{[]string{"plugin"}, []string{"instance/replication", "instance/server/mysql", "instance/server/mysqld", "instance/provision", "instance/control", "instance/monitoring", "instance/manager", "cmd"}},
+	{[]string{"controllers"}, append([]string{"plugin", "cmd"}, runServers...)},
+	{[]string{"webhooks"}, append([]string{"controllers", "plugin", "cmd"}, runServers...)},
+	{[]string{"plugin"}, append([]string{"cmd"}, runServers...)},
 }
 
 func TestGTIDKnowsOnlyTheStandardLibrary(t *testing.T) {

@@ -1,55 +1,62 @@
 package doccheck
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// layers are the trees that create and configure an instance's data, lowest first. Among them, a tree imports only
-// itself and lower layers, directly or through others.
-var layers = [][]string{
-	{"instance/server/tempserver", "instance/storage/volume", "internal/mysql/binlog"},
-	{"instance/backup", "instance/config"},
-	{"instance/provision"},
-}
-
-// layerOf returns the tree that has a package and its index in layers, or "" if there is none.
-func layerOf(path string) (tree string, layer int) {
-	for i, trees := range layers {
-		for _, tree := range trees {
-			if within(path, module+tree) {
-				return tree, i
-			}
-		}
+// subjects returns the folders of instance in the order of architecture.md.
+func subjects(t *testing.T) (names []string) {
+	t.Helper()
+	_, passage, _ := strings.Cut(read(t, "internals/architecture.md"), "\n### The instance manager\n")
+	passage, _, _ = strings.Cut(passage, "\n#")
+	for _, row := range regexp.MustCompile(`(?m)^\| \[(\w+)\]`).FindAllStringSubmatch(passage, -1) {
+		names = append(names, row[1])
 	}
-	return "", 0
+	return names
 }
 
-func TestTheTreesOfAnInstanceImportInOneDirection(t *testing.T) {
-	found := map[string]bool{}
+// subjectOf returns the folder of instance that has a package, or "".
+func subjectOf(path string) string {
+	rest, _ := strings.CutPrefix(path, module+"instance/")
+	if subject, _, _ := strings.Cut(rest, "/"); rest != path {
+		return subject
+	}
+	return ""
+}
+
+func TestTheSubjectsOfTheInstanceImportInOneDirection(t *testing.T) {
+	order := append(subjects(t), "testing")
 	for path, p := range list(t) {
-		from, own := layerOf(path)
+		from := subjectOf(path)
 		if from == "" {
 			continue
 		}
-		found[from] = true
-		for _, d := range p.Deps {
-			if to, layer := layerOf(d); to != "" && to != from && layer >= own {
-				t.Errorf("%s reaches %s", path, d)
+		if !slices.Contains(order, from) {
+			t.Errorf("architecture.md lacks the subject of %s", path)
+		}
+		for _, i := range p.Imports {
+			if to := subjectOf(i); slices.Index(order, to) > slices.Index(order, from) || from == "backup" && to == "config" {
+				t.Errorf("%s imports %s", path, i)
 			}
 		}
 	}
-	for _, tree := range slices.Concat(layers...) {
-		if !found[tree] {
-			t.Errorf("%s has no package", tree)
+}
+
+func TestNoComponentHasAnInternalFolder(t *testing.T) {
+	for path := range list(t) {
+		folders := strings.Split(strings.TrimPrefix(path, module), "/")
+		if slices.Contains([]string{"controllers", "instance", "plugin", "webhooks"}, folders[0]) && slices.Contains(folders, "internal") {
+			t.Errorf("%s: move it to its subject, or to the top-level internal", path)
 		}
 	}
 }
 
 // The operator and the plugin use the top-level internal too, so it must not bring them an instance's processes.
 func TestSharedPackagesImportOnlyPurePackagesOfTheInstance(t *testing.T) {
-	allowed := append(purePackages(t), "internal/protocol/pki")
+	allowed := purePackages(t)
 	for path, p := range list(t) {
 		if !within(path, module+"internal") {
 			continue

@@ -15,8 +15,11 @@ import (
 
 const (
 	reconcilerPackage = "controllers/topology"
-	ruleTree          = reconcilerPackage + "/internal/"
+	ruleTree          = reconcilerPackage + "/"
 )
+
+// aroundRules build or describe a decision's input, and decide nothing.
+var aroundRules = []string{ruleTree + "facts", ruleTree + "snapshot", ruleTree + "explain"}
 
 // transitionFields are written only by package transition, like the fields of the transition itself.
 var transitionFields = []string{
@@ -81,7 +84,7 @@ func typedRules(t *testing.T, fset *token.FileSet) map[string]typedPackage {
 	config := types.Config{Importer: importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })}
 	all := map[string]typedPackage{}
 	for path := range exports {
-		if name := strings.TrimPrefix(path, module); name == reconcilerPackage || strings.HasPrefix(name, ruleTree) {
+		if name := strings.TrimPrefix(path, module); within(name, reconcilerPackage) && !slices.Contains(aroundRules, name) {
 			p := typedPackage{parseSources(t, fset, name), map[*ast.SelectorExpr]*types.Selection{}}
 			if _, err := config.Check(path, fset, p.files, &types.Info{Selections: p.selections}); err != nil {
 				t.Fatal(err)

@@ -100,7 +100,7 @@ func TestTheFluxHealthCheckFollowsTheStatus(t *testing.T) {
 
 func TestTheArgoCDHealthCheckFollowsTheStatus(t *testing.T) {
 	if os.Getenv("CNMSQL_TEST_ALL") == "" {
-		t.Skip("runs in make test-all: it installs Lua, and CNMSQL_TEST_ALL is not set")
+		t.Skip("runs in make slice: it installs Lua, and CNMSQL_TEST_ALL is not set")
 	}
 	install := exec.CommandContext(t.Context(), "../../.ci/tool", "lua5.1")
 	install.Stderr = t.Output()

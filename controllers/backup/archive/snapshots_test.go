@@ -22,7 +22,7 @@ import (
 
 func TestSnapshotsOnAnAPIServer(t *testing.T) {
 	if os.Getenv("CNMSQL_TEST_ALL") == "" {
-		t.Skip("runs in make test-all: CNMSQL_TEST_ALL is not set")
+		t.Skip("runs in make slice: CNMSQL_TEST_ALL is not set")
 	}
 	s := apitest.Start(t)
 	s.InstallSnapshots(t)

@@ -55,7 +55,7 @@ var modeReaders = strings.Fields(`
 func TestFewFilesReadTheReplicationMode(t *testing.T) {
 	reads := regexp.MustCompile(`\.(UsesGroup|UsesLease|Replication\.Mode)\b`)
 	root := os.DirFS("../../..")
-	for _, dir := range []string{"api", "cmd", "controllers", "instance", "plugin", "webhooks"} {
+	for _, dir := range []string{"api", "cmd", "controllers", "instance", "internal", "plugin", "webhooks"} {
 		err := fs.WalkDir(root, dir, func(path string, _ fs.DirEntry, err error) error {
 			support := strings.HasPrefix(path, "controllers/topology/sim/") || strings.HasPrefix(path, "controllers/topology/ruletest/")
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || support {

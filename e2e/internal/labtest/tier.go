@@ -29,7 +29,7 @@ type Tier struct {
 	Quick bool
 }
 
-// Extended is the tier of the tests that only make test-all and make e2e run.
+// Extended is the tier of the tests that only make gate, make slice and make e2e run.
 func Extended(f Feature) Tier { return Tier{Feature: f} }
 
 // Selected reports whether this run includes the tier.
@@ -42,7 +42,7 @@ func (r Tier) Selected() bool {
 func (r Tier) Require(t *testing.T) {
 	t.Helper()
 	if !r.Selected() {
-		t.Skipf("runs in make test-all: FEATURE=%s", r.Feature)
+		t.Skipf("runs in make e2e: FEATURE=%s", r.Feature)
 	}
 }
 

@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-// Extended skips a slow test unless CNMSQL_TEST_ALL is 1, as it is in make test-all.
+// Extended skips a slow test unless CNMSQL_TEST_ALL is 1, as it is in make slice.
 func Extended(t testing.TB) {
 	t.Helper()
 	if os.Getenv("CNMSQL_TEST_ALL") != "1" {
-		t.Skip("runs in make test-all: CNMSQL_TEST_ALL is not 1")
+		t.Skip("runs in make slice: CNMSQL_TEST_ALL is not 1")
 	}
 }

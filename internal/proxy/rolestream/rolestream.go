@@ -1,4 +1,4 @@
-// Package rolestream defines the stream between an instance manager and a proxy, and the timing of a drain. It is pure.
+// Package rolestream defines the stream between an instance manager and a proxy, and the timing of a drain.
 // Route is what a proxy concludes from those streams.
 //
 // Both sides send JSON objects, one to a line, over TLS without a client certificate. The proxy sends first. An empty

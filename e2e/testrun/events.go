@@ -33,7 +33,6 @@ func (e event) slow() bool { return e.Elapsed >= 1 }
 type packageRun struct {
 	running    map[string][]string // the output of each test that has not ended
 	output     []string            // the output outside of tests
-	anyPassed  bool
 	anyFailed  bool
 	mainFailed bool
 }
@@ -72,7 +71,7 @@ func (p *packageRun) endTest(e event) (_ []record, text string) {
 	case actionSkip:
 		r.Outcome, r.Reason = skipped, skipReason(log)
 	default:
-		r.Outcome, p.anyPassed = passed, true
+		r.Outcome = passed
 		if e.slow() {
 			text = fmt.Sprintf("--- PASS: %s (%.0fs)", e.Test, e.Elapsed)
 		}
@@ -95,9 +94,6 @@ func (p *packageRun) end(e event) (records []record, text string) {
 		r.Reason = "does not build"
 	case p.mainFailed || !p.anyFailed && len(p.running) == 0:
 		r.Reason = "failed outside its tests, such as in TestMain"
-		if p.anyPassed { // Any of them may be the cause.
-			records = append(records, record{subject: e.subject, Outcome: discarded})
-		}
 	}
 	return append(records, r), text + strings.Join(p.output, "")
 }

@@ -20,7 +20,7 @@ func quick(ctx context.Context, layers []layer) error {
 	// The layers have process groups of their own, which only this program can stop.
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	s, err := emptyQuickStore()
+	s, err := emptyStore("test")
 	if err != nil {
 		return err
 	}
@@ -45,21 +45,6 @@ func quick(ctx context.Context, layers []layer) error {
 		return context.Cause(ctx)
 	}
 	return errors.Join(reportLayers(s, layers), err)
-}
-
-func emptyQuickStore() (store, error) {
-	root, err := os.Getwd()
-	if err != nil {
-		return store{}, err
-	}
-	s := quickStore(root)
-	if err := os.MkdirAll(s.path(""), 0o755); err != nil {
-		return store{}, err
-	}
-	if err := s.lock(plan{{name: "test"}}); err != nil {
-		return store{}, err
-	}
-	return s, errors.Join(os.RemoveAll(s.path("")), os.Mkdir(s.path(""), 0o755))
 }
 
 // runLayers continues after a layer that fails, and prints its failures at once.
@@ -90,7 +75,7 @@ func runLayers(ctx context.Context, s store, display *progress.Display, layers [
 
 // runLayer returns how many tests passed, as text.
 func runLayer(ctx context.Context, s store, l layer) (string, error) {
-	self, err := os.Executable()
+	goTest, err := goTestOf(s, choices{}, l.step)
 	if err != nil {
 		return "", err
 	}
@@ -99,7 +84,6 @@ func runLayer(ctx context.Context, s store, l layer) (string, error) {
 		return "", err
 	}
 	defer log.Close()
-	goTest := fmt.Sprintf("'%s' -quick '%s' -steps %s --", self, s.root, l.name)
 	if l.background {
 		goTest = "nice " + goTest
 	}

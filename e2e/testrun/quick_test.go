@@ -12,7 +12,7 @@ var (
 	debian        = platform{linux: true, amd64: true, debian: true}
 	fixtureLayers = []layer{
 		{
-			step: step{name: "a", make: "tests PACKAGE=./a MORE=-skip=TestFlavor/excepted"}, title: "first", background: true,
+			step: step{name: "a", make: "tests PACKAGE=./a"}, title: "first", background: true,
 			needs: []progress.Target{{Title: "install", Args: "plain NAME=install"}},
 		},
 		{step: step{name: "sim", make: "plain NAME=sim", plain: true}, title: "second", background: true},

@@ -9,21 +9,21 @@ import (
 	"strings"
 )
 
-// report prints the summary, and fails unless every selected step has passed.
-func report(s store, all, selected plan) error {
-	byStep, err := s.loadAll(all)
+// report prints the summary, and fails unless every step has passed.
+func report(s store, title string, steps plan) error {
+	byStep, err := s.loadAll(steps)
 	if err != nil {
 		return err
 	}
-	done := selected.filter(func(st step) bool { return byStep[st.name].step().Outcome == passed })
-	carried := done.filter(func(st step) bool { return !slices.Equal(byStep[st.name].commits(), []string{s.commit}) })
-	verdict := fmt.Sprintf("%s: %d of %d selected steps passed", s.commit, len(done), len(selected))
-	if len(carried) > 0 {
-		verdict += fmt.Sprintf(", %d of them with results from other commits", len(carried))
+	done := 0
+	for _, st := range steps {
+		if byStep[st.name].step().Outcome == passed {
+			done++
+		}
 	}
-	say(section("Skipped, and passed in no other step", skips(selected, byStep)) + section("Failed", failures(selected, byStep)) +
-		"\n" + table(selected, byStep) + "\n" + verdict + ". Logs: " + s.path(""))
-	if len(done) < len(selected) {
+	say(section("Skipped, and passed in no other step", skips(steps, byStep)) + section("Failed", failures(steps, byStep)) +
+		fmt.Sprintf("\n%s\n%s: %d of %d steps passed. Logs: %s", table(steps, byStep), title, done, len(steps), s.dir))
+	if done < len(steps) {
 		return errors.New("not all steps have passed")
 	}
 	return nil
@@ -37,11 +37,11 @@ func section(title string, lines []string) string {
 }
 
 func table(steps plan, byStep map[string]results) string {
-	text := fmt.Sprintf("%-23s %-10s %6s %6s %8s  %s\n", "STEP", "RESULT", "PASSED", "FAILED", "LAST RUN", "COMMITS")
+	text := fmt.Sprintf("%-23s %-10s %6s %6s %8s\n", "STEP", "RESULT", "PASSED", "FAILED", "TIME")
 	for _, st := range steps {
 		r := byStep[st.name]
-		text += fmt.Sprintf("%-23s %-10s %6d %6d %6.0f s  %s\n", st.name, cmp.Or(r.step().Outcome, "not run"),
-			r.count(passed), r.count(failed), r.step().Seconds, strings.Join(r.commits(), " "))
+		text += fmt.Sprintf("%-23s %-10s %6d %6d %6.0f s\n", st.name, cmp.Or(r.step().Outcome, "not run"),
+			r.count(passed), r.count(failed), r.step().Seconds)
 	}
 	return text
 }
