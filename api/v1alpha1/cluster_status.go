@@ -26,6 +26,7 @@ type ClusterStatus struct {
 	// ManagerProtocol is the lowest protocol version of the instance managers. A default that needs a newer manager takes
 	// effect once they have all been restarted or upgraded.
 	// +optional
+	// +cnmsql:private
 	ManagerProtocol int32 `json:"managerProtocol,omitempty"`
 
 	// Instances is the number of instances that exist. The API server defaults it to 0, so that it is always shown and
@@ -46,10 +47,12 @@ type ClusterStatus struct {
 	// downInstances is removed until it returns. Absent: all instances.
 	// +optional
 	// +listType=set
+	// +cnmsql:private
 	PrimaryKnows []string `json:"primaryKnows,omitempty"`
 	// PrimaryKnowsID changes whenever the primary may stop asking another replica that is down. Only a report with this
 	// ID adds an instance to primaryKnows. Absent: the primary asks every instance.
 	// +optional
+	// +cnmsql:private
 	PrimaryKnowsID int64 `json:"primaryKnowsID,omitempty"`
 	// InstanceNames are the instances that exist, by ordinal.
 	// +optional
@@ -60,6 +63,7 @@ type ClusterStatus struct {
 	LeavingInstance string `json:"leavingInstance,omitempty"`
 	// LatestGeneratedNode is the highest ordinal ever assigned to an instance.
 	// +optional
+	// +cnmsql:private
 	LatestGeneratedNode int32 `json:"latestGeneratedNode,omitempty"`
 
 	// CurrentPrimary is the instance that has the primary role. The promoted instance writes it, in one update with the
@@ -75,10 +79,16 @@ type ClusterStatus struct {
 	CurrentPrimaryGeneration int64 `json:"currentPrimaryGeneration,omitempty"`
 	// PromotionGTIDExecuted is the primary's gtid_executed at its promotion.
 	// +optional
+	// +cnmsql:private
 	PromotionGTIDExecuted string `json:"promotionGTIDExecuted,omitempty"`
 	// CurrentPrimaryServerUUID is the server_uuid (MariaDB: server_id) in the GTIDs that the current primary commits.
 	// +optional
+	// +cnmsql:private
 	CurrentPrimaryServerUUID string `json:"currentPrimaryServerUUID,omitempty"`
+	// FormerPrimary is the instance that the last completed promotion replaced.
+	// +optional
+	// +cnmsql:private
+	FormerPrimary *FormerPrimary `json:"formerPrimary,omitempty"`
 	// MariaDBTimeline lists the primaries of a MariaDB Cluster, oldest first. A MariaDB GTID position names only the
 	// server of its last transaction, so the operator needs this history to detect errant transactions.
 	// +listType=atomic
@@ -119,6 +129,7 @@ type ClusterStatus struct {
 	// PrimaryOpening is the mysqld process last observed on a failed primary. Each new process gets its own timeout to
 	// become writable. It is cleared with primaryFailingSince.
 	// +optional
+	// +cnmsql:private
 	PrimaryOpening *PrimaryOpening `json:"primaryOpening,omitempty"`
 	// PrimaryResumedAt is when the current primary last took the role back from an elected replica. For 10 minutes, it
 	// does that again only on request.
@@ -131,6 +142,7 @@ type ClusterStatus struct {
 	// PrimaryUnroutedSince is when -rw stopped routing to a running primary, because its Pod is not Ready or never got
 	// the primary label.
 	// +optional
+	// +cnmsql:private
 	PrimaryUnroutedSince *metav1.MicroTime `json:"primaryUnroutedSince,omitempty"`
 	// PrimaryHealthySince is since when the current primary has been continuously healthy.
 	// +optional
@@ -144,10 +156,12 @@ type ClusterStatus struct {
 	LastFailoverTarget string `json:"lastFailoverTarget,omitempty"`
 	// LastFailoverGeneration is the primary generation that the last failover started.
 	// +optional
+	// +cnmsql:private
 	LastFailoverGeneration int64 `json:"lastFailoverGeneration,omitempty"`
 	// LastFailoverSettled is when the last failover settled (failoverPolicy.primaryStabilityWindow). It is recorded
 	// only if the primary became unhealthy afterwards, which resets primaryHealthySince.
 	// +optional
+	// +cnmsql:private
 	LastFailoverSettled *metav1.Time `json:"lastFailoverSettled,omitempty"`
 	// LastElection lists the candidates for the last automatic promotion, and why each was or was not chosen.
 	// +optional
@@ -203,6 +217,7 @@ type ClusterStatus struct {
 	// Placements are the nodes of the instances' Pods, in the mode async. A deleted Pod is listed until the next one runs.
 	// +listType=atomic
 	// +optional
+	// +cnmsql:private
 	Placements []Placement `json:"placements,omitempty"`
 	// StoppedInstances are the fenced instances whose mysqld is reported to have exited, so nothing changes their
 	// files.
@@ -217,6 +232,7 @@ type ClusterStatus struct {
 	Reinit []ReinitStatus `json:"reinit,omitempty"`
 	// FollowedRequests numbers the reinit and accept-loss requests, so that none is followed twice.
 	// +optional
+	// +cnmsql:private
 	FollowedRequests map[string]int64 `json:"followedRequests,omitempty"`
 	// AutoReinit is the state of automatic re-clones; absent without failoverPolicy.autoReinit.
 	// +optional
@@ -254,10 +270,12 @@ type ClusterStatus struct {
 	GTIDExecutedByInstance map[string]string `json:"gtidExecutedByInstance,omitempty"`
 	// GTIDExecutedUpdatedAt is when gtidExecutedByInstance was last refreshed.
 	// +optional
+	// +cnmsql:private
 	GTIDExecutedUpdatedAt *metav1.Time `json:"gtidExecutedUpdatedAt,omitempty"`
 	// GTIDsWithoutData has, by instance, the statements such as FLUSH that a replica logged without changing data. An
 	// entry stays until the primary has these GTIDs or, on MariaDB, for a minute after the replica has removed them.
 	// +optional
+	// +cnmsql:private
 	GTIDsWithoutData map[string]string `json:"gtidsWithoutData,omitempty"`
 
 	// ReplicationLagByInstance is the last observed heartbeat lag of each replica, in milliseconds; 0 means too small

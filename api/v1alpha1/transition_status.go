@@ -187,8 +187,31 @@ type PrimaryOpening struct {
 	// Server identifies the mysqld process; empty while none is running.
 	// +optional
 	Server string `json:"server,omitempty"`
-	// Since is when this process was first observed.
+	// Expansion is how far the expansion of its full volume has got.
+	// +optional
+	Expansion ExpansionStage `json:"expansion,omitempty"`
+	// Busy is true while the server is known to be busy, which does not count towards the shorter timeouts.
+	// +optional
+	Busy bool `json:"busy,omitempty"`
+	// Since is when the other fields last changed.
 	Since metav1.MicroTime `json:"since"`
+}
+
+// ExpansionStage is a stage of the expansion of a primary's full volume.
+type ExpansionStage string
+
+// The stages.
+const (
+	ExpansionRunning  ExpansionStage = "Running"
+	ExpansionFinished ExpansionStage = "Finished"
+)
+
+// FormerPrimary is the instance that a completed promotion has replaced.
+type FormerPrimary struct {
+	// Instance was the primary until that promotion.
+	Instance string `json:"instance"`
+	// Successor is the generation that the promotion started.
+	Successor int64 `json:"successor"`
 }
 
 // FailbackStatus is an automatic switchover that was aborted.

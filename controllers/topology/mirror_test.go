@@ -33,7 +33,7 @@ func groupDecision(t *testing.T, read *api.Cluster, view protocol.ViewID, primar
 	for n, name := range []string{"c1-1", "c1-2"} {
 		if primary != "" {
 			g.State, g.View = api.MemberOnline, view
-			g.Members = append(g.Members, protocol.GroupMember{Instance: name, State: api.MemberOnline, Primary: name == primary})
+			g.Members = append(g.Members, protocol.GroupMember{Instance: name, ServerUUID: "uuid-of-" + name, State: api.MemberOnline, Primary: name == primary})
 		}
 		s.Instances = append(s.Instances, snapshot.Instance{
 			Name: name, Ordinal: int32(n + 1), Asked: true, Pod: &snapshot.Pod{Running: true}, Volumes: []snapshot.Volume{{Name: name, Ours: true}},

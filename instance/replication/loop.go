@@ -97,7 +97,6 @@ type Loop struct {
 	handover      clock.Since // a fenced primary is read-only and has released the lease
 	leaving       clock.Since // scaling down takes this instance out
 	refetch       clock.Since // the relay log keeps this replica from acknowledging a new primary
-	succession    role.Succession
 	attempt       attempt     // of the current primary transition
 	acks          clock.Stall // commits wait for acknowledgements
 	applier       applierStall

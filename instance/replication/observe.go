@@ -50,8 +50,6 @@ func (l *Loop) observe(ctx context.Context) moment {
 		l.stillWritable.Track(role.Unclosed(f, m.intent), now)-age >= pace.CloseBound(f.NoRoom)
 	f.HandoverOverdue = l.handover.Track(role.HandingOver(f, m.intent), now) >= pace.HandoffBound
 	f.LeavingOverdue = l.leaving.Track(m.intent.Leaving, now) >= pace.LeaveBound
-	l.succession = l.succession.Observe(l.o.Name, m.intent)
-	f.Succession = l.succession
 	f.OfflineFor = l.offline.Track(f.MySQL.Writable() && f.MySQL.Offline, now)
 	f.LetGo = int64(now) < l.releaseUntil.Load()
 	f.TransitionKnown = l.attempt.known(m.intent.Transition, now)

@@ -33,21 +33,6 @@ type Acker struct {
 	Predecessor, Down bool
 }
 
-// Succession is the last transition that a manager has seen. The status may forget the former primary before its
-// successor is writable.
-type Succession struct {
-	Generation int64
-	From       string
-}
-
-// Observe returns the succession after the Cluster was read as i.
-func (s Succession) Observe(instance string, i Intent) Succession {
-	if t := i.Transition; t != nil && t.To == instance {
-		return Succession{Generation: t.Generation, From: t.From}
-	}
-	return s
-}
-
 // AckersOf returns the ackers of an instance. It returns nil unless that is the primary, has replicas, and its commits have
 // waited for acknowledgements.
 func AckersOf(c *api.Cluster, instance string) *Ackers {
@@ -70,20 +55,14 @@ func AckersOf(c *api.Cluster, instance string) *Ackers {
 	return ackers
 }
 
-// predecessor returns the primary of the previous generation, or "" if the status does not name it.
+// predecessor returns the primary of the previous generation, or "" if the status does not name it. The operator
+// records it in the write that removes the transition.
 func predecessor(s *api.ClusterStatus) string {
 	if t := s.PrimaryTransition; t != nil && t.Generation == s.CurrentPrimaryGeneration {
 		return t.From
 	}
-	for _, p := range s.Promotions {
-		if p.Generation == s.CurrentPrimaryGeneration-1 {
-			return p.Instance
-		}
-	}
-	for _, e := range s.MariaDBTimeline {
-		if e.Generation == s.CurrentPrimaryGeneration-1 {
-			return e.Instance
-		}
+	if f := s.FormerPrimary; f != nil && f.Successor == s.CurrentPrimaryGeneration {
+		return f.Instance
 	}
 	return ""
 }
@@ -95,8 +74,7 @@ func (a Acker) holds(f Facts, i Intent) bool {
 	// A set that does not parse is empty, and proves nothing.
 	held, _ := i.Timeline.Parse(a.Executed)
 	errant, _ := i.Timeline.Parse(a.Errant)
-	preceded := a.Predecessor || f.Succession == Succession{Generation: i.Generation, From: a.Instance}
-	if preceded && i.PromotionExecuted != nil {
+	if a.Predecessor && i.PromotionExecuted != nil {
 		held = held.Union(*i.PromotionExecuted)
 	}
 	if p, answered := f.Peers.find(a.Instance); answered && !p.NonAcker {

@@ -18,7 +18,7 @@ const (
 func ackedCluster() *api.Cluster {
 	c := &api.Cluster{Status: api.ClusterStatus{
 		InstanceNames: []string{"a", "b", "c"}, CurrentPrimary: "b", CurrentPrimaryGeneration: 4,
-		SemiSync: &api.SemiSyncStatus{Effective: 1}, Promotions: []api.Promotion{{Generation: 3, Instance: "a"}},
+		SemiSync: &api.SemiSyncStatus{Effective: 1}, FormerPrimary: &api.FormerPrimary{Instance: "a", Successor: 4},
 		GTIDExecutedByInstance: map[string]string{"a": uuidA + ":1-90", "c": uuidA + ":1-90"},
 	}}
 	c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true), DataDurability: api.DurabilityRequired}
@@ -58,10 +58,10 @@ func TestClientsAreAdmittedOnceAckersHoldWhatTheyCouldRead(t *testing.T) {
 		}},
 		{"all came from the former primary", true, func(s *scenario, _ *api.Cluster) { justPromoted(s) }},
 		{"all came from the former primary, and two must hold it", false, func(s *scenario, _ *api.Cluster) { justPromoted(s); s.i.AckCount = 2 }},
-		{"the status has forgotten the former primary", false, func(s *scenario, c *api.Cluster) { justPromoted(s); c.Status.Promotions = nil }},
-		{"the manager remembers the former primary", true, func(s *scenario, c *api.Cluster) {
+		{"the status has forgotten the former primary", false, func(s *scenario, c *api.Cluster) { justPromoted(s); c.Status.FormerPrimary = nil }},
+		{"the former primary is that of an earlier promotion", false, func(s *scenario, c *api.Cluster) {
 			justPromoted(s)
-			s.f.Succession, c.Status.Promotions = s.f.Succession.Observe("b", s.i), nil
+			c.Status.FormerPrimary.Successor--
 		}},
 		{"the primary has succeeded itself", false, func(s *scenario, c *api.Cluster) {
 			justPromoted(s)

@@ -66,8 +66,6 @@ type Facts struct {
 	Proxies rolestream.Progress `json:",omitzero"`
 	// AcksOverdue is true if commits have waited for acknowledgements for longer than Intent.AckTimeoutMillis.
 	AcksOverdue bool
-	// Succession is the last transition to this instance that its manager has seen.
-	Succession Succession `json:",omitzero"`
 	// OfflineFor is how long the server has been writable while it refuses clients.
 	OfflineFor time.Duration `json:",omitzero"`
 	// Closed is set if this manager made the running server writable and something else then made it read-only.

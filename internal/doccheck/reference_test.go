@@ -82,7 +82,11 @@ type reference struct {
 	comments map[string]string
 }
 
-// fieldComments maps Type and Type.Field to their doc comments, without markers.
+// privateMarker marks a status field that only the operator and its instances rely on.
+const privateMarker = "+cnmsql:private"
+
+// fieldComments maps Type and Type.Field to their doc comments, without markers. For a private field, it also maps that
+// name with privateMarker to the start of its description.
 func fieldComments(t *testing.T) map[string]string {
 	t.Helper()
 	comments, marker, owner := map[string]string{}, regexp.MustCompile(`(?m)^\+.*`), ""
@@ -99,6 +103,9 @@ func fieldComments(t *testing.T) map[string]string {
 			case *ast.Field:
 				if n.Tag != nil && len(n.Names) == 1 {
 					comments[owner+"."+n.Names[0].Name] = text(n.Doc)
+					if strings.Contains(n.Doc.Text(), privateMarker) {
+						comments[owner+"."+n.Names[0].Name+privateMarker] = "**Private.** "
+					}
 				}
 			}
 		}
@@ -122,6 +129,7 @@ func (r *reference) fields(path string, of reflect.Type, schema apiextensions.JS
 		if properties.Description == "" && strings.HasPrefix(path, "status.") {
 			properties.Description = cmp.Or(r.comments[of.Name()+"."+field.Name], r.comments[field.Type.Name()])
 		}
+		properties.Description = r.comments[of.Name()+"."+field.Name+privateMarker] + properties.Description
 		r.field(path+"."+name, field.Type, properties)
 	}
 }

@@ -42,7 +42,7 @@ func TestReleasedNamesStillExist(t *testing.T) {
 	}
 }
 
-// shown returns the names whose last part is a word in the manual.
+// shown returns the names whose last part is a word in the manual, except for the fields that it marks as private.
 func (s surface) shown(t *testing.T) []string {
 	t.Helper()
 	words, word := map[string]bool{}, regexp.MustCompile(`[\w-]+`)
@@ -57,9 +57,15 @@ func (s surface) shown(t *testing.T) []string {
 			}
 		}
 	}
+	reference, err := os.ReadFile(root + "docs/reference/api.md")
+	must(t, err)
+	private := regexp.MustCompile("(?m)^\\| `(status\\.\\w+).*\\*\\*Private\\.").FindAllStringSubmatch(string(reference), -1)
 	return slices.DeleteFunc(slices.Collect(maps.Keys(s)), func(name string) bool {
 		parts := word.FindAllString(name, -1)
-		return !words[parts[len(parts)-1]]
+		marked := func(row []string) bool {
+			return len(parts) > 4 && parts[2] == "Cluster" && parts[3]+"."+parts[4] == row[1]
+		}
+		return !words[parts[len(parts)-1]] || slices.ContainsFunc(private, marked)
 	})
 }
 

@@ -37,6 +37,7 @@ var Fields = map[string]string{
 	"primaryFailingSince":        `"2026-01-02T03:30:00.000000Z"`,
 	"demotionWait":               `{since: "2026-01-02T03:30:00.000000Z"}`,
 	"primaryOpening":             `{since: "2026-01-02T03:30:00.000000Z"}`,
+	"formerPrimary":              `{instance: c1-3, successor: 4}`,
 	"primaryResumedAt":           `"2026-01-02T03:30:00.000000Z"`,
 	"primaryShutdown":            `{generation: 4}`,
 	"primaryUnroutedSince":       `"2026-01-02T03:30:00.000000Z"`,

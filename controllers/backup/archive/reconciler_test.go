@@ -254,9 +254,14 @@ func volumeSource(w *world) {
 	w.Expect(w.get(d.Name, d)).To(BeFalse())
 }
 
+func withoutBase(r *protocol.Report) {
+	r.Archive.State.Bases = 0
+	r.Archive.Check.NeedsBackup, r.Archive.Check.Failure = true, &protocol.Failure{Cause: protocol.CauseBackupNotFound}
+}
+
 func automatic(w *world) {
 	w.establish()
-	w.report("c1-1", func(r *protocol.Report) { r.Archive.State.Recoverable, r.Archive.State.Bases = false, 0 })
+	w.report("c1-1", withoutBase)
 	w.settle()
 	w.Expect(w.backups()).To(ConsistOf(HavePrefix("c1-auto-")))
 	w.Expect(w.emitted()).To(ConsistOf("Normal Archiving", "Normal NoBaseBackup", "Normal AutomaticBackup"))
@@ -397,7 +402,7 @@ func orphansKeepArchive(w *world) {
 func underAManager(w *world) {
 	w.addClaim("backups")
 	w.establish()
-	w.report("c1-1", func(r *protocol.Report) { r.Archive.State.Recoverable, r.Archive.State.Bases = false, 0 })
+	w.report("c1-1", withoutBase)
 	w.Run(w.t, func(mgr ctrl.Manager) error {
 		secrets, err := scope.Secrets(mgr, w.cluster.Namespace)
 		w.Expect(err).To(Succeed())

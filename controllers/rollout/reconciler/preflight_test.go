@@ -200,7 +200,7 @@ func TestARolloutStopsNoServerWhoseReplacementWouldFail(t *testing.T) {
 		blocked string
 	}{
 		{"beyond the quota", quota, memory("2Gi"), api.ReasonPodRefused},
-		{"within the quota once the present Pod is gone", quota, memory("1536Mi"), ""},
+		{"within the quota once the present Pod is gone", quota, func(c *api.Cluster) { memory("1536Mi")(c); onNode("n1")(c) }, ""},
 		{"beyond a quota that cannot be listed", func(s *served) { quota(s); s.r.live = withoutQuotas{s.r.live} }, memory("2Gi"), api.ReasonPodRefused},
 		{"beyond the LimitRange", (*served).limitRange, memory("4Gi"), api.ReasonPodRefused},
 		{"the default of a LimitRange is beyond the quota", func(s *served) { s.limitRange(); quota(s) }, func(c *api.Cluster) { c.Spec.Resources.Limits = nil }, api.ReasonPodRefused},

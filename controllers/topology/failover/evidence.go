@@ -52,7 +52,7 @@ func PrimaryStorageFailed(p *plan.Plan) bool {
 // writable. Otherwise a primary that took long to come back would be stopped for being late, again and again.
 func TrackServerStarts(p *plan.Plan) {
 	i := p.Primary()
-	run := ""
+	next := api.PrimaryOpening{Busy: health.Busy(p.View)}
 	switch {
 	case p.Status.CurrentPrimary == "" || i.Leads(p.Status) && i.StorageProblem() == "":
 		p.Status.PrimaryOpening = nil
@@ -64,18 +64,18 @@ func TrackServerStarts(p *plan.Plan) {
 		// An unreachable manager reveals nothing about the server.
 		return
 	case i.Report.Server.State == protocol.ServerRunning:
-		run = i.Pod.UID + " " + i.Report.Boot + " " + i.Report.Server.Since.UTC().Format(time.RFC3339Nano)
-		run += expansionStage(p.Status.PrimaryOpening, run, i)
-	}
-	if health.Busy(p.View) {
-		run += " busy" // that time does not count towards the shorter timeouts
+		next.Server = i.Pod.UID + " " + i.Report.Boot + " " + i.Report.Server.Since.UTC().Format(time.RFC3339Nano)
+		next.Expansion = expansionStage(p.Status.PrimaryOpening, next.Server, i)
 	}
 	switch o := p.Status.PrimaryOpening; {
 	case o == nil:
-		p.Status.PrimaryOpening = &api.PrimaryOpening{Server: run, Since: *p.Status.PrimaryFailingSince}
-	case o.Server != run:
-		p.Status.PrimaryOpening = &api.PrimaryOpening{Server: run, Since: p.Now()}
+		next.Since = *p.Status.PrimaryFailingSince
+	case o.Server != next.Server || o.Expansion != next.Expansion || o.Busy != next.Busy:
+		next.Since = p.Now()
+	default:
+		return
 	}
+	p.Status.PrimaryOpening = &next
 }
 
 // MarkFailing starts the failure timer, unless it is already running.

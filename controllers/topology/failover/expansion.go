@@ -2,7 +2,6 @@ package failover
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -19,27 +18,20 @@ const (
 	resumeTimeout = 75 * time.Second
 )
 
-// The stages of an expansion. Each is a suffix of status.primaryOpening.server, so it restarts the failure timer, and
-// primaryOpening.since is when it began. After an expansion, that gives the manager time to report the new space.
-const (
-	stageExpanding = " expanding"
-	stageExpanded  = " after expansion"
-)
-
 // expansionStage returns the stage that the primary's server process is in, or "" if no expansion was seen. A stage never
 // recurs during one failure, so a storage driver that fails and retries cannot postpone the failover for ever.
-func expansionStage(last *api.PrimaryOpening, process string, i *snapshot.Instance) string {
-	stage := ""
-	if last != nil && (last.Server == process+stageExpanding || last.Server == process+stageExpanded) {
-		stage = strings.TrimPrefix(last.Server, process)
+// Each stage restarts the failure timer. After an expansion, that gives the manager time to report the new space.
+func expansionStage(last *api.PrimaryOpening, process string, i *snapshot.Instance) (stage api.ExpansionStage) {
+	if last != nil && last.Server == process {
+		stage = last.Expansion
 	}
 	switch {
-	case stage == stageExpanded, i.Stopping():
+	case stage == api.ExpansionFinished, i.Stopping():
 		return stage
 	case fullVolumesGrow(i):
-		return stageExpanding
-	case stage == stageExpanding:
-		return stageExpanded
+		return api.ExpansionRunning
+	case stage == api.ExpansionRunning:
+		return api.ExpansionFinished
 	}
 	return ""
 }
@@ -52,9 +44,9 @@ func expansionWait(p *plan.Plan, i *snapshot.Instance) (why string, left time.Du
 	}
 	elapsed := p.Snapshot.Now.Sub(o.Since.Time)
 	switch {
-	case strings.HasSuffix(o.Server, stageExpanding):
+	case o.Expansion == api.ExpansionRunning:
 		return "a failover waits up to " + expansionTimeout.String() + " for the volume's expansion", expansionTimeout - elapsed
-	case strings.HasSuffix(o.Server, stageExpanded) && onlyStalled(i):
+	case o.Expansion == api.ExpansionFinished && onlyStalled(i):
 		return "a failover waits up to " + resumeTimeout.String() + " for that, because the volume was expanded", resumeTimeout - elapsed
 	}
 	return "", 0

@@ -145,7 +145,7 @@ func keepPrimary(p *plan.Plan, e election.Result) {
 	transition.Abort(p)
 	if o := p.Status.PrimaryOpening; o != nil {
 		// It could not become writable during the transition, so its time for that starts now.
-		p.Status.PrimaryOpening = &api.PrimaryOpening{Server: o.Server, Since: p.Now()}
+		p.Status.PrimaryOpening = &api.PrimaryOpening{Server: o.Server, Expansion: o.Expansion, Busy: o.Busy, Since: p.Now()}
 	}
 	p.Event(api.EventPrimaryRecovered, "%s came back and resumes as primary: %s", e.Winner, e.Verdict)
 	p.SetOutcome(api.PhaseFailingOver, api.ReasonFailingOver, "%s came back and resumes as primary", e.Winner)

@@ -29,7 +29,10 @@ func CompleteTransition(p *plan.Plan) {
 		p.Status.Failback = nil // but see pauseFailback
 	}
 	// The target recorded its promotion on the Cluster as it was then, so it knows all instances created so far.
-	p.Status.PrimaryKnows = slices.Clone(p.Status.InstanceNames)
+	p.Status.PrimaryKnows, p.Status.FormerPrimary = slices.Clone(p.Status.InstanceNames), nil
+	if t.From != "" {
+		p.Status.FormerPrimary = &api.FormerPrimary{Instance: t.From, Successor: t.Generation}
+	}
 	from := t.StartedAt.Time
 	if since := p.Status.PrimaryFailingSince; since != nil && t.Kind == api.TransitionFailover {
 		from = since.Time

@@ -68,8 +68,7 @@ type manager struct {
 	// killedAt is the time since which a killed server has not exited.
 	killedAt time.Duration
 	// offlineAt is the time since which a writable server has refused clients.
-	offlineAt  time.Duration
-	succession role.Succession
+	offlineAt time.Duration
 	// leavingAt is when it learned that it is being removed. waitsAt is the time since which commits have waited
 	// without any completing, and ended is how many had completed by then.
 	leavingAt, waitsAt time.Duration
@@ -262,8 +261,6 @@ func (m *manager) moment(facts *protocol.MySQL) moment {
 	f.HandoverOverdue = lasts(&m.steppedAt, role.HandingOver(f, mo.intent), now) >= pace.HandoffBound
 	f.LeavingOverdue = lasts(&m.leavingAt, mo.intent.Leaving, now) >= pace.LeaveBound
 	f.RefetchDue = lasts(&m.refetchAt, role.MayRefetch(f, mo.intent), now) >= role.RefetchAfter
-	m.succession = m.succession.Observe(m.me(), mo.intent)
-	f.Succession = m.succession
 	f.OfflineFor = lasts(&m.offlineAt, facts.Writable() && facts.Offline, now)
 	f.AcksOverdue = m.acksOverdue(facts, mo.intent.AckTimeoutMillis, now)
 	if mo.intent.MayRouteTo(m.me()) {

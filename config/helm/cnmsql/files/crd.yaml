@@ -6462,6 +6462,21 @@ spec:
                 description: FollowedRequests numbers the reinit and accept-loss requests,
                   so that none is followed twice.
                 type: object
+              formerPrimary:
+                description: FormerPrimary is the instance that the last completed
+                  promotion replaced.
+                properties:
+                  instance:
+                    description: Instance was the primary until that promotion.
+                    type: string
+                  successor:
+                    description: Successor is the generation that the promotion started.
+                    format: int64
+                    type: integer
+                required:
+                - instance
+                - successor
+                type: object
               groupReplication:
                 description: GroupReplication is the state of the group, in the mode
                   groupReplication.
@@ -7039,12 +7054,20 @@ spec:
                   PrimaryOpening is the mysqld process last observed on a failed primary. Each new process gets its own timeout to
                   become writable. It is cleared with primaryFailingSince.
                 properties:
+                  busy:
+                    description: Busy is true while the server is known to be busy,
+                      which does not count towards the shorter timeouts.
+                    type: boolean
+                  expansion:
+                    description: Expansion is how far the expansion of its full volume
+                      has got.
+                    type: string
                   server:
                     description: Server identifies the mysqld process; empty while
                       none is running.
                     type: string
                   since:
-                    description: Since is when this process was first observed.
+                    description: Since is when the other fields last changed.
                     format: date-time
                     type: string
                 required:
