@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/dump/schema"
 	"cnmsql.co/operator/internal/mysql/errno"
 	"cnmsql.co/operator/internal/mysql/flavor"
-	"cnmsql.co/operator/internal/mysql/showgrants"
+	"cnmsql.co/operator/internal/mysql/grants"
 	"cnmsql.co/operator/internal/mysql/sqlconn"
 	"cnmsql.co/operator/internal/mysql/sqltoken"
 )
@@ -62,7 +62,7 @@ func (c *accountCopier) GrantSteps(ctx context.Context, accounts []storedAccount
 // grantEach grants as much of a statement as the target accepts, and reports the rest.
 func (c *accountCopier) grantEach(ctx context.Context, a storedAccount, statement string) error {
 	statements := []string{statement}
-	if row := showgrants.Parse(statement); len(row.Items) > 0 {
+	if row := grants.ParseRow(statement); len(row.Items) > 0 {
 		statements = nil
 		for _, item := range row.Items {
 			if next := successors[item]; next != nil && c.grant(ctx, "GRANT "+strings.Join(next, ", ")+row.Tail) == nil {
@@ -113,9 +113,9 @@ func (c *accountCopier) Finish(ctx context.Context, a storedAccount) error {
 func (c *accountCopier) revokeReadOnlyBypass(ctx context.Context, a storedAccount) error {
 	privilege := c.Dialect.ReadOnlyBypass
 	has := func(statement string) bool {
-		row := showgrants.Parse(statement)
+		row := grants.ParseRow(statement)
 		return row.IsGlobal() &&
-			slices.ContainsFunc(row.Privileges, func(p showgrants.Privilege) bool { return p.Name == privilege || p.Name == "ALL PRIVILEGES" })
+			slices.ContainsFunc(row.Privileges, func(p grants.RowPrivilege) bool { return p.Name == privilege || p.Name == "ALL PRIVILEGES" })
 	}
 	if privilege == "" || !slices.ContainsFunc(a.grants, has) {
 		return nil

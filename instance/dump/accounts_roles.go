@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/dump/schema"
 	"cnmsql.co/operator/instance/dump/session"
 	"cnmsql.co/operator/internal/mysql/flavor"
-	"cnmsql.co/operator/internal/mysql/showgrants"
+	"cnmsql.co/operator/internal/mysql/grants"
 	"cnmsql.co/operator/internal/mysql/sqltoken"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
 )
@@ -31,7 +31,7 @@ func (c *accountCopier) withhold(ctx context.Context, a storedAccount) error {
 		return err
 	}
 	for _, shown := range slices.Concat(rows...) {
-		row := showgrants.Parse(shown)
+		row := grants.ParseRow(shown)
 		for _, p := range row.Privileges {
 			if !row.IsGlobal() || !slices.Contains(hosted.Withheld(), p.Name) {
 				continue
@@ -56,8 +56,8 @@ func (c *accountCopier) grantByDatabase(ctx context.Context, a storedAccount) er
 		if !isRevoke(shown) {
 			continue
 		}
-		row := showgrants.Parse(shown)
-		if row.Kind != showgrants.PartialRevoke {
+		row := grants.ParseRow(shown)
+		if row.Kind != grants.PartialRevoke {
 			return fmt.Errorf("it has the partial revoke %s; set partial_revokes to ON in spec.mysql.parameters", shown)
 		}
 		privileges, excluded[row.On.Schema] = append(privileges, row.Items...), row.Items
@@ -169,7 +169,7 @@ func (c *accountCopier) grantAll(ctx context.Context, statements []string) error
 
 func (a storedAccount) grantedRoles() (roles []string) {
 	for _, shown := range a.grants {
-		if row := showgrants.Parse(shown); row.Kind == showgrants.Roles {
+		if row := grants.ParseRow(shown); row.Kind == grants.Roles {
 			roles = append(roles, row.Items...)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cnmsql.co/operator/internal/clock"
 	"cnmsql.co/operator/internal/mysql/errno"
 	"cnmsql.co/operator/internal/proxy/closing"
 	"cnmsql.co/operator/internal/proxy/rolestream"
@@ -46,7 +47,7 @@ func (b *backend) close() {
 // client has been sent at that point, so a failed attempt can be repeated.
 func (s *session) connect(ctx context.Context, setUp func(context.Context, *backend) error) error {
 	began := time.Now()
-	for pause := firstRetry; ; pause = min(2*pause, lastRetry) {
+	for pauses := clock.Backoff(firstRetry, lastRetry); ; {
 		b, view := &backend{}, s.proxy.router.current.Load()
 		err := s.attempt(ctx, b, setUp)
 		if err == nil {
@@ -64,7 +65,7 @@ func (s *session) connect(ctx context.Context, setUp func(context.Context, *back
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-view.replaced:
-		case <-time.After(pause):
+		case <-time.After(pauses.Step()):
 		}
 	}
 }

@@ -4,12 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/text/termtext"
 )
 
 // Slow reduces a log with timestamps to the slow queries and the reports of dropped ones, as readable lines. It omits
@@ -88,14 +87,6 @@ func describeDropped(d protocol.DroppedQueries) string {
 }
 
 // oneLine escapes line breaks, and whatever else a terminal would interpret.
-func oneLine(text string) string {
-	var b strings.Builder
-	for _, r := range text {
-		if unicode.IsGraphic(r) {
-			b.WriteRune(r)
-		} else {
-			b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
-		}
-	}
-	return b.String()
-}
+func oneLine(text string) string { return termtext.Escape(breaks.Replace(text)) }
+
+var breaks = strings.NewReplacer("\n", `\n`, "\r", `\r`, "\t", `\t`)

@@ -2,7 +2,6 @@ package top
 
 import (
 	"fmt"
-	"io"
 	"math"
 	"strings"
 
@@ -16,11 +15,7 @@ const unknown = "-"
 var oneLine = strings.NewReplacer("\n", " ", "\t", " ")
 
 // escaped returns a text as one line that a terminal does not interpret.
-func escaped(text string) string {
-	var b strings.Builder
-	_, _ = io.WriteString(termtext.NewWriter(&b), oneLine.Replace(text))
-	return b.String()
-}
+func escaped(text string) string { return termtext.Escape(oneLine.Replace(text)) }
 
 // compact reduces white space to single spaces.
 func compact(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -3,9 +3,9 @@ package search
 import (
 	"slices"
 	"strings"
-	"unicode"
 
 	"cnmsql.co/operator/internal/protocol"
+	"cnmsql.co/operator/internal/text/termtext"
 )
 
 // maxShown is how much of a statement a match holds, in bytes.
@@ -61,10 +61,5 @@ func printable(text string) string {
 	if len(text) > maxShown {
 		text = strings.ToValidUTF8(text[:maxShown], "?") + "..."
 	}
-	return strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return '?'
-		}
-		return r
-	}, strings.Join(strings.Fields(text), " "))
+	return termtext.Escape(strings.Join(strings.Fields(text), " "))
 }

@@ -47,7 +47,7 @@ func TestAStoredProgramMatchesOnlyAFilterForItsDatabase(t *testing.T) {
 }
 
 func TestStatementsAreShortAndSafeToPrint(t *testing.T) {
-	if got := printable("a\x1b[2J\n\tb\u202e"); got != "a?[2J b?" {
+	if got := printable("a\x1b[2J\n\tb\u202e"); got != `a\u001b[2J b\u202e` {
 		t.Errorf("%q", got)
 	}
 	if got := printable("x" + strings.Repeat("é", maxShown)); len(got) > maxShown+3 || !strings.HasSuffix(got, "é?...") {

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/internal/mysql/errno"
-	"cnmsql.co/operator/internal/mysql/showgrants"
+	"cnmsql.co/operator/internal/mysql/grants"
 	"cnmsql.co/operator/internal/mysql/sqlconn"
 	"cnmsql.co/operator/internal/verify"
 )
@@ -80,9 +80,9 @@ func (c *catalog) readServer(ctx context.Context) error {
 	if c.Dialect.IsMariaDB() { // it shows constraints only with another privilege than SELECT
 		c.hidden[verify.KindForeignKey], c.hidden[verify.KindCheck] = "TRIGGER", "TRIGGER"
 	}
-	grants, err := sqlconn.Rows(ctx, c.conn, "SHOW GRANTS")
-	for _, r := range grants {
-		if grant := showgrants.Parse(r[0]); grant.IsGlobal() {
+	granted, err := sqlconn.Rows(ctx, c.conn, "SHOW GRANTS")
+	for _, r := range granted {
+		if grant := grants.ParseRow(r[0]); grant.IsGlobal() {
 			for _, p := range grant.Privileges {
 				maps.DeleteFunc(c.hidden, func(_ verify.Kind, needed string) bool { return p.Name == needed || p.Name == "ALL PRIVILEGES" })
 			}

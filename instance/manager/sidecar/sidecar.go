@@ -15,6 +15,8 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"cnmsql.co/operator/internal/clock"
 )
 
 // Times are the supervisor's timeouts.
@@ -47,21 +49,21 @@ func Run(command []string, times Times, signals <-chan os.Signal, log io.Writer)
 	signal.Notify(children, syscall.SIGCHLD)
 	defer signal.Stop(children)
 	s := supervisor{times: times, signals: signals, children: children, log: log}
-	proven, pause := false, times.FirstPause
+	proven, pauses := false, clock.Backoff(times.FirstPause, times.LongestPause)
 	for {
 		began := time.Now()
 		status, stopped := s.run(command)
 		if time.Since(began) >= times.Started {
-			proven, pause = true, times.FirstPause
+			proven, pauses = true, clock.Backoff(times.FirstPause, times.LongestPause)
 		}
 		if stopped || !proven {
 			return status
 		}
+		pause := pauses.Step()
 		s.logf("%s exited with status %d; restarting it in %s", command[0], status, pause)
 		if !s.sleep(pause) {
 			return 0
 		}
-		pause = min(2*pause, times.LongestPause)
 	}
 }
 

@@ -18,28 +18,28 @@ var statusSizes = map[uint64]uint64{0: 4, 1: 8, 3: 4, 4: 6, 7: 2, 8: 2, 9: 8, 10
 // it is logged, and commits afterwards.
 func IsAtomicDDL(query []byte) bool {
 	const beforeStatus, tooManyDatabases = 11, 254
-	d := decoder{data: query}
-	d.bytes(beforeStatus)
-	d.data = d.bytes(d.fixed(2))
-	for len(d.data) > 0 {
-		switch code := d.fixed(1); code {
+	d := newDecoder(query)
+	d.Bytes(beforeStatus)
+	d.Rest = d.Bytes(d.Fixed(2))
+	for len(d.Rest) > 0 {
+		switch code := d.Fixed(1); code {
 		case statusDDLXID:
 			return true
 		case statusTimeZone, statusCatalog:
-			d.bytes(d.fixed(1))
+			d.Bytes(d.Fixed(1))
 		case statusInvoker:
-			d.bytes(d.fixed(1))
-			d.bytes(d.fixed(1))
+			d.Bytes(d.Fixed(1))
+			d.Bytes(d.Fixed(1))
 		case statusDatabases:
-			for n := d.fixed(1); n > 0 && n != tooManyDatabases; n-- {
-				_, d.data, _ = bytes.Cut(d.data, []byte{0})
+			for n := d.Fixed(1); n > 0 && n != tooManyDatabases; n-- {
+				_, d.Rest, _ = bytes.Cut(d.Rest, []byte{0})
 			}
 		default:
 			size, known := statusSizes[code]
 			if !known {
 				return false
 			}
-			d.bytes(size)
+			d.Bytes(size)
 		}
 	}
 	return false

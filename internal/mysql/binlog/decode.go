@@ -8,54 +8,22 @@ import (
 	"time"
 
 	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/mysql/packet"
 )
 
-// decoder reads the body of an event. After reading past the end it returns zeros and sets short.
-type decoder struct {
-	data  []byte
-	short bool
-}
+// decoder reads the body of an event.
+type decoder struct{ packet.Decoder }
 
-func (d *decoder) bytes(n uint64) []byte {
-	if n > uint64(len(d.data)) {
-		d.data, d.short = nil, true
-		return nil
-	}
-	b := d.data[:n]
-	d.data = d.data[n:]
-	return b
-}
-
-// fixed reads a little-endian integer of n bytes.
-func (d *decoder) fixed(n int) (v uint64) {
-	for i, b := range d.bytes(uint64(n)) {
-		v |= uint64(b) << (8 * i)
-	}
-	return v
-}
-
-// packed reads a length-encoded integer of the client protocol.
-func (d *decoder) packed() uint64 {
-	switch first := d.fixed(1); first {
-	case 0xfc:
-		return d.fixed(2)
-	case 0xfd:
-		return d.fixed(3)
-	case 0xfe:
-		return d.fixed(8)
-	default:
-		return first
-	}
-}
+func newDecoder(body []byte) decoder { return decoder{packet.Decoder{Rest: body}} }
 
 // varint reads an integer of MySQL's serialization library: the low one bits of the first byte count the further bytes.
 func (d *decoder) varint() uint64 {
-	first := d.fixed(1)
+	first := d.Fixed(1)
 	more := bits.TrailingZeros64(^first)
 	if more == 8 {
-		return d.fixed(8)
+		return d.Fixed(8)
 	}
-	return (first | d.fixed(more)<<8) >> (more + 1)
+	return (first | d.Fixed(more)<<8) >> (more + 1)
 }
 
 // signed reads a varint whose lowest bit is the sign.
@@ -66,10 +34,10 @@ func (d *decoder) signed() int64 {
 
 // tag reads a GTID tag, which may be empty.
 func (d *decoder) tag() string {
-	tag := string(d.bytes(d.varint()))
+	tag := string(d.Bytes(d.varint()))
 	// Separators or a leading digit would change the meaning of the set's text.
 	if strings.ContainsAny(tag, ":,- \t\r\n") || tag != "" && tag[0] <= '9' {
-		d.short = true
+		d.Short = true
 	}
 	return tag
 }
@@ -84,14 +52,14 @@ type gtidFields struct {
 
 func (d *decoder) untagged() (f gtidFields) {
 	const hasOriginal = 1 << 55
-	d.bytes(1) // flags
-	f.source, f.number = d.bytes(16), int64(d.fixed(8))
-	d.bytes(1) // type of the logical clock
-	f.lastCommitted, f.sequenceNumber = int64(d.fixed(8)), int64(d.fixed(8))
-	if f.commitMicros = d.fixed(7); f.commitMicros&hasOriginal != 0 {
-		f.commitMicros = d.fixed(7)
+	d.Bytes(1) // flags
+	f.source, f.number = d.Bytes(16), int64(d.Fixed(8))
+	d.Bytes(1) // type of the logical clock
+	f.lastCommitted, f.sequenceNumber = int64(d.Fixed(8)), int64(d.Fixed(8))
+	if f.commitMicros = d.Fixed(7); f.commitMicros&hasOriginal != 0 {
+		f.commitMicros = d.Fixed(7)
 	}
-	f.length = d.packed()
+	f.length = d.Number()
 	return f
 }
 
@@ -100,7 +68,7 @@ func (d *decoder) tagged() (f gtidFields) {
 	for range 3 { // format version, size, last field that must be understood
 		d.varint()
 	}
-	for !d.short {
+	for !d.Short {
 		switch d.varint() {
 		case 0: // flags
 			d.varint()
@@ -123,7 +91,7 @@ func (d *decoder) tagged() (f gtidFields) {
 			f.length = d.varint()
 			return f
 		default:
-			d.short = true
+			d.Short = true
 		}
 	}
 	return f
@@ -131,14 +99,14 @@ func (d *decoder) tagged() (f gtidFields) {
 
 // decodeGTID decodes the body of a GTID event.
 func decodeGTID(h Header, body []byte) (Transaction, error) {
-	d := decoder{data: body}
+	d := newDecoder(body)
 	var f gtidFields
 	if h.Type == TaggedGTIDEvent {
 		f = d.tagged()
 	} else {
 		f = d.untagged()
 	}
-	if d.short || f.source == nil || f.number < 1 || int64(f.length) < int64(h.Size) {
+	if d.Short || f.source == nil || f.number < 1 || int64(f.length) < int64(h.Size) {
 		return Transaction{}, malformed("a GTID event is incomplete or invalid")
 	}
 	text := appendSource(make([]byte, 0, 96), f.source, f.tag)
@@ -154,34 +122,34 @@ func decodeGTID(h Header, body []byte) (Transaction, error) {
 
 // decodeSet decodes the body of a Previous_gtids event.
 func decodeSet(body []byte) (gtid.Set, error) {
-	d := decoder{data: body}
-	sources := d.fixed(8)
+	d := newDecoder(body)
+	sources := d.Fixed(8)
 	// A set with tags has the format number 1 in the first and last byte of the count.
 	tags := sources>>56 == 1
 	if tags {
 		sources = sources << 8 >> 16
 	}
 	var text []byte
-	for ; sources > 0 && !d.short; sources-- {
-		source, tag := d.bytes(16), ""
+	for ; sources > 0 && !d.Short; sources-- {
+		source, tag := d.Bytes(16), ""
 		if tags {
 			tag = d.tag()
 		}
-		intervals := d.fixed(8)
-		if d.short || intervals == 0 {
+		intervals := d.Fixed(8)
+		if d.Short || intervals == 0 {
 			continue
 		}
 		if len(text) > 0 {
 			text = append(text, ',')
 		}
 		text = appendSource(text, source, tag)
-		for ; intervals > 0 && !d.short; intervals-- {
-			text = strconv.AppendUint(append(text, ':'), d.fixed(8), 10)
-			text = strconv.AppendUint(append(text, '-'), d.fixed(8)-1, 10)
+		for ; intervals > 0 && !d.Short; intervals-- {
+			text = strconv.AppendUint(append(text, ':'), d.Fixed(8), 10)
+			text = strconv.AppendUint(append(text, '-'), d.Fixed(8)-1, 10)
 		}
 	}
 	set, err := gtid.Parse(string(text))
-	if d.short || err != nil {
+	if d.Short || err != nil {
 		return gtid.Set{}, malformed("the Previous_gtids event is incomplete or invalid")
 	}
 	return set, nil

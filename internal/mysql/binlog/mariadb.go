@@ -70,19 +70,19 @@ func ParseMariaDBGTID(event []byte, checksummed bool) (MariaDBGTID, error) {
 	if err != nil {
 		return MariaDBGTID{}, err
 	}
-	d := decoder{data: fields}
-	g := MariaDBGTID{ServerID: h.ServerID, Sequence: d.fixed(8), Domain: uint32(d.fixed(4))}
-	flags := d.fixed(1)
+	d := newDecoder(fields)
+	g := MariaDBGTID{ServerID: h.ServerID, Sequence: d.Fixed(8), Domain: uint32(d.Fixed(4))}
+	flags := d.Fixed(1)
 	g.Standalone, g.Transactional = flags&flagStandalone != 0, flags&(flagStandalone|flagTransactional|flagDDL) == flagTransactional
 	if flags&flagCommitID != 0 {
-		g.CommitID = d.fixed(8)
+		g.CommitID = d.Fixed(8)
 	}
 	if g.XA = XAStep(flags) & (XAPrepare | XADecision); g.XA != NotXA {
-		format, gtrid, bqual := d.fixed(4), d.fixed(1), d.fixed(1)
-		g.XID = XID{Format: uint32(format), GTRID: string(d.bytes(gtrid)), BQual: string(d.bytes(bqual))}
+		format, gtrid, bqual := d.Fixed(4), d.Fixed(1), d.Fixed(1)
+		g.XID = XID{Format: uint32(format), GTRID: string(d.Bytes(gtrid)), BQual: string(d.Bytes(bqual))}
 	}
 	g.Position, err = gtid.ParseMariaDB(g.String())
-	if err != nil || d.short || h.Type != MariaDBGTIDEvent || g.Sequence == 0 {
+	if err != nil || d.Short || h.Type != MariaDBGTIDEvent || g.Sequence == 0 {
 		return MariaDBGTID{}, malformed("a GTID event is incomplete or invalid")
 	}
 	return g, nil
@@ -132,10 +132,10 @@ func SplitQuery(b []byte) (database, statement []byte, ok bool) {
 // in a domain; under gtid_strict_mode the highest number is the latest.
 func decodeGTIDList(body []byte) (gtid.Set, error) {
 	const countMask = 1<<28 - 1 // The other bits are flags.
-	d := decoder{data: body}
+	d := newDecoder(body)
 	latest := map[uint32]MariaDBGTID{}
-	for n := d.fixed(4) & countMask; n > 0 && !d.short; n-- {
-		g := MariaDBGTID{Domain: uint32(d.fixed(4)), ServerID: uint32(d.fixed(4)), Sequence: d.fixed(8)}
+	for n := d.Fixed(4) & countMask; n > 0 && !d.Short; n-- {
+		g := MariaDBGTID{Domain: uint32(d.Fixed(4)), ServerID: uint32(d.Fixed(4)), Sequence: d.Fixed(8)}
 		if g.Sequence >= latest[g.Domain].Sequence {
 			latest[g.Domain] = g
 		}
@@ -145,7 +145,7 @@ func decodeGTIDList(body []byte) (gtid.Set, error) {
 		elements = append(elements, g.String())
 	}
 	position, err := gtid.ParseMariaDB(strings.Join(elements, ","))
-	if d.short || err != nil {
+	if d.Short || err != nil {
 		return gtid.Set{}, malformed("the Gtid_list event is incomplete or invalid")
 	}
 	return position, nil

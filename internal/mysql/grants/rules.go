@@ -8,7 +8,6 @@ import (
 
 	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/mysql/grantsql"
-	"cnmsql.co/operator/internal/mysql/showgrants"
 	"cnmsql.co/operator/internal/mysql/sqltoken"
 	"cnmsql.co/operator/internal/protocol"
 )
@@ -93,7 +92,7 @@ func Reads(privileges []string) bool {
 // ParseTarget parses *.*, schema.* or schema.table. Names may be in backticks.
 func ParseTarget(text string) (grantsql.Target, error) {
 	r := sqltoken.Mode{}.Reader(text)
-	t, ok := showgrants.TakeTarget(r)
+	t, ok := TakeTarget(r)
 	if !ok || !r.Done() || r.AfterComment {
 		return t, errors.New("must be *.*, schema.* or schema.table: put a name with other characters than letters, digits, _ and $ in backticks")
 	}

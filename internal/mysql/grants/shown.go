@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/internal/mysql/grantsql"
-	"cnmsql.co/operator/internal/mysql/showgrants"
 )
 
 // Shown is what SHOW GRANTS lists for an account. ALL is not expanded.
@@ -22,32 +21,32 @@ type Shown struct {
 func ParseShown(d *grantsql.Dialect, rows []string) (Shown, error) {
 	shown := Shown{Grants: Set{}, Revokes: Set{}, Columns: Set{}, Grantable: Set{}}
 	for i, row := range rows {
-		if !shown.add(d, showgrants.Parse(row)) {
+		if !shown.add(d, ParseRow(row)) {
 			return Shown{}, fmt.Errorf("cannot parse row %d of SHOW GRANTS", i+1)
 		}
 	}
 	return shown, nil
 }
 
-func (h *Shown) add(d *grantsql.Dialect, row showgrants.Row) bool {
+func (h *Shown) add(d *grantsql.Dialect, row Row) bool {
 	switch row.Kind {
-	case showgrants.Unknown:
+	case Unknown:
 		return false
-	case showgrants.Privileges:
+	case Privileges:
 		h.addPrivileges(d, row)
-	case showgrants.PartialRevoke:
+	case PartialRevoke:
 		privileges, _, _ := privilegeNames(d, row)
 		h.Revokes.Add(row.On, privileges...)
-	case showgrants.Roles:
+	case Roles:
 		h.Roles = append(h.Roles, row.Accounts...)
-	case showgrants.Proxy:
+	case Proxy:
 		h.Proxies = append(h.Proxies, row.Accounts...)
-	case showgrants.DefaultRole:
+	case DefaultRole:
 	}
 	return true
 }
 
-func (h *Shown) addPrivileges(d *grantsql.Dialect, row showgrants.Row) {
+func (h *Shown) addPrivileges(d *grantsql.Dialect, row Row) {
 	privileges, columns, dynamic := privilegeNames(d, row)
 	h.Grants.Add(row.On, privileges...)
 	h.Columns.Add(row.On, columns...)
@@ -62,7 +61,7 @@ func (h *Shown) addPrivileges(d *grantsql.Dialect, row showgrants.Row) {
 
 // privilegeNames spells the privileges of a row as the dialect does, and keeps the names that it does not know. The
 // server never mixes dynamic and static privileges in a row.
-func privilegeNames(d *grantsql.Dialect, row showgrants.Row) (privileges, columns []string, dynamic bool) {
+func privilegeNames(d *grantsql.Dialect, row Row) (privileges, columns []string, dynamic bool) {
 	for _, shown := range row.Privileges {
 		name := shown.Name
 		if p, known := d.Privilege(name); known {

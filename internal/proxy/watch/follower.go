@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cnmsql.co/operator/internal/clock"
 	"cnmsql.co/operator/internal/proxy/rolestream"
 )
 
@@ -35,15 +36,15 @@ type follower struct {
 }
 
 func (f *follower) run(ctx context.Context) {
-	for pause := firstRetry; ctx.Err() == nil; pause = min(2*pause, lastRetry) {
+	for pauses := clock.Backoff(firstRetry, lastRetry); ctx.Err() == nil; {
 		f.resolve(ctx)
 		a := f.connect(ctx)
 		if a.stream == nil {
 			f.update(func() { f.peer.problem = f.explain(a.problem) })
 		} else if f.read(ctx, a) > rolestream.Heartbeat {
-			pause = firstRetry
+			pauses = clock.Backoff(firstRetry, lastRetry)
 		}
-		sleep(ctx, pause, f.moved)
+		sleep(ctx, pauses.Step(), f.moved)
 	}
 }
 

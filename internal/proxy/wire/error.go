@@ -33,13 +33,13 @@ func CodeOf(err error) Code {
 
 // ParseError reads as much of an ERR packet as there is.
 func ParseError(payload []byte) *Error {
-	d := decoder{rest: payload}
-	d.take(1)
-	e := &Error{Code: Code(d.fixed(2))}
-	if len(d.rest) >= len("#HY000") && d.rest[0] == '#' {
-		e.State = string(d.take(len("#HY000"))[1:])
+	d := newDecoder(payload)
+	d.Bytes(1)
+	e := &Error{Code: Code(d.Fixed(2))}
+	if len(d.Rest) >= len("#HY000") && d.Rest[0] == '#' {
+		e.State = string(d.Bytes(uint64(len("#HY000")))[1:])
 	}
-	e.Message = string(d.rest)
+	e.Message = string(d.Rest)
 	return e
 }
 

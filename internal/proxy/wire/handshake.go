@@ -27,20 +27,20 @@ const nonceSize = 20
 
 // ParseGreeting reads a greeting, or returns the *Error that the server sent instead.
 func ParseGreeting(payload []byte) (Greeting, error) {
-	d, g := decoder{rest: payload}, Greeting{payload: payload}
-	if d.fixed(1) == MarkError {
+	d, g := newDecoder(payload), Greeting{payload: payload}
+	if d.Fixed(1) == MarkError {
 		return g, ParseError(payload)
 	}
-	g.Version, g.ConnectionID = d.text(), uint32(d.fixed(4))
-	nonce := d.take(8)
-	d.take(1)
-	g.Capabilities = Capability(d.fixed(2))
-	d.take(3) // collation, status
-	g.Capabilities |= Capability(d.fixed(2)) << 16
-	d.take(11) // nonce length, filler, MariaDB's capabilities
-	g.Challenge.Nonce = slices.Concat(nonce, d.take(nonceSize-8))
-	d.take(1)
-	g.Challenge.Plugin = d.text()
+	g.Version, g.ConnectionID = d.Text(), uint32(d.Fixed(4))
+	nonce := d.Bytes(8)
+	d.Bytes(1)
+	g.Capabilities = Capability(d.Fixed(2))
+	d.Bytes(3) // collation, status
+	g.Capabilities |= Capability(d.Fixed(2)) << 16
+	d.Bytes(11) // nonce length, filler, MariaDB's capabilities
+	g.Challenge.Nonce = slices.Concat(nonce, d.Bytes(nonceSize-8))
+	d.Bytes(1)
+	g.Challenge.Plugin = d.Text()
 	return g, d.check("the greeting")
 }
 
@@ -60,10 +60,10 @@ func (g Greeting) Relayed(connectionID uint32) []byte {
 
 // ParseAuthSwitch reads a server's request for another plugin.
 func ParseAuthSwitch(payload []byte) Challenge {
-	d := decoder{rest: payload}
-	d.take(1)
-	plugin := d.text()
-	return Challenge{Plugin: plugin, Nonce: d.take(min(len(d.rest), nonceSize))}
+	d := newDecoder(payload)
+	d.Bytes(1)
+	plugin := d.Text()
+	return Challenge{Plugin: plugin, Nonce: d.Bytes(uint64(min(len(d.Rest), nonceSize)))}
 }
 
 // Login is a client's handshake response.
@@ -88,27 +88,27 @@ func IsTLSRequest(payload []byte) bool {
 
 // ParseLogin reads a handshake response. It drops the capabilities that the client was not offered.
 func ParseLogin(payload []byte) (Login, error) {
-	d := decoder{rest: payload}
-	wanted := Capability(d.fixed(4))
-	l := Login{Capabilities: wanted & relayed, maxPacket: uint32(d.fixed(4)), collation: uint16(d.fixed(1))}
+	d := newDecoder(payload)
+	wanted := Capability(d.Fixed(4))
+	l := Login{Capabilities: wanted & relayed, maxPacket: uint32(d.Fixed(4)), collation: uint16(d.Fixed(1))}
 	if l.Capabilities&protocol41 == 0 {
 		return l, fmt.Errorf("%w: the client must speak protocol 4.1", ErrMalformed)
 	}
 	l.WantsCompression = wanted&(compress|compressZstd) != 0
-	d.take(19)
-	l.mariaDB, l.User = uint32(d.fixed(4))&relayedMariaDB, d.text()
+	d.Bytes(19)
+	l.mariaDB, l.User = uint32(d.Fixed(4))&relayedMariaDB, d.Text()
 	if l.Capabilities&longAuthData != 0 {
-		l.Proof = d.take(int(d.number()))
+		l.Proof = d.Bytes(d.Number())
 	} else {
-		l.Proof = d.take(int(d.fixed(1)))
+		l.Proof = d.Bytes(d.Fixed(1))
 	}
 	if l.Capabilities&connectWithSchema != 0 {
-		l.Schema = d.text()
+		l.Schema = d.Text()
 	}
 	if l.Capabilities&pluginAuth != 0 {
-		l.Plugin = d.text()
+		l.Plugin = d.Text()
 	}
-	l.attributes = d.rest
+	l.attributes = d.Rest
 	return l, d.check("the handshake response")
 }
 
@@ -146,19 +146,19 @@ func (l Login) Payload() []byte {
 
 // ParseChangeUser returns the login that a COM_CHANGE_USER makes of this one.
 func (l Login) ParseChangeUser(payload []byte) (Login, error) {
-	d := decoder{rest: payload}
-	d.take(1)
-	l.User = d.text()
-	l.Proof = d.take(int(d.fixed(1)))
-	l.Schema = d.text()
-	if len(d.rest) > 0 {
-		l.collation = uint16(d.fixed(2))
+	d := newDecoder(payload)
+	d.Bytes(1)
+	l.User = d.Text()
+	l.Proof = d.Bytes(d.Fixed(1))
+	l.Schema = d.Text()
+	if len(d.Rest) > 0 {
+		l.collation = uint16(d.Fixed(2))
 	}
 	if l.Capabilities&pluginAuth != 0 {
-		l.Plugin = d.text()
+		l.Plugin = d.Text()
 	}
-	if len(d.rest) > 0 {
-		l.attributes = d.rest
+	if len(d.Rest) > 0 {
+		l.attributes = d.Rest
 	}
 	return l, d.check("COM_CHANGE_USER")
 }

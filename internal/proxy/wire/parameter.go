@@ -26,19 +26,19 @@ var integerSizes = map[byte]int{typeTiny: 1, typeShort: 2, typeLong: 4, typeLong
 // ParseUint32 returns the value of a parameter of COM_STMT_EXECUTE, given the two bytes of its type. It reports false
 // unless that is a whole number in range.
 func ParseUint32(kind, flags byte, value []byte) (uint32, bool) {
-	d, text := decoder{rest: value}, ""
+	d, text := newDecoder(value), ""
 	switch kind {
 	case typeTiny, typeShort, typeLong, typeLongLong:
 		size := integerSizes[kind]
-		n := d.fixed(size)
+		n := d.Fixed(size)
 		if negative := flags&flagUnsigned == 0 && n>>(8*size-1) != 0; !negative {
 			text = strconv.FormatUint(n, 10)
 		}
 	case typeDouble:
-		text = strconv.FormatFloat(math.Float64frombits(d.fixed(8)), 'f', -1, 64)
+		text = strconv.FormatFloat(math.Float64frombits(d.Fixed(8)), 'f', -1, 64)
 	case typeVarchar, typeNewDecimal, typeBlob, typeVarString, typeString:
-		text = string(d.take(int(d.number())))
+		text = string(d.Bytes(d.Number()))
 	}
 	n, err := strconv.ParseUint(text, 10, 32)
-	return uint32(n), err == nil && !d.short
+	return uint32(n), err == nil && !d.Short
 }

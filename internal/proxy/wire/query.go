@@ -86,13 +86,13 @@ func (c *Conn) receiveResult(command []byte) (Result, error) {
 }
 
 func parseRow(payload []byte) ([]Value, error) {
-	d, row := decoder{rest: payload}, make([]Value, 0, 2)
-	for len(d.rest) > 0 {
-		if d.rest[0] == markNull {
-			d.take(1)
+	d, row := newDecoder(payload), make([]Value, 0, 2)
+	for len(d.Rest) > 0 {
+		if d.Rest[0] == markNull {
+			d.Bytes(1)
 			row = append(row, Value{Null: true})
 		} else {
-			row = append(row, Value{Text: string(d.take(int(d.number())))})
+			row = append(row, Value{Text: string(d.Bytes(d.Number()))})
 		}
 	}
 	return row, d.check("a row")

@@ -91,7 +91,7 @@ func (r *Response) Next(h Head) (Part, error) {
 		r.Err, r.stage = ParseError(h.Data), done
 		return Other, nil
 	}
-	d, part := decoder{rest: h.Data}, Other
+	d, part := newDecoder(h.Data), Other
 	switch r.stage {
 	case result:
 		part = r.beginResult(&d)
@@ -126,13 +126,13 @@ func zeroOrNull(row []byte) bool {
 }
 
 func (r *Response) beginResult(d *decoder) Part {
-	switch d.rest[0] {
+	switch d.Rest[0] {
 	case MarkOK, markEOF:
 		r.endResult(d)
 	case markUpload:
 		return Upload
 	default:
-		r.stage, r.left, r.Negative = columns, d.number(), true
+		r.stage, r.left, r.Negative = columns, d.Number(), true
 	}
 	return Other
 }
@@ -161,21 +161,21 @@ func (r *Response) endResult(d *decoder) {
 func (r *Response) readStatus(d *decoder) {
 	const eofSize = 5 // an OK packet is longer
 	r.HasStatus = true
-	isEOF := len(d.rest) == eofSize
-	d.take(1)
+	isEOF := len(d.Rest) == eofSize
+	d.Bytes(1)
 	if isEOF {
-		r.Warnings, r.Status = uint16(d.fixed(2)), Status(d.fixed(2))
+		r.Warnings, r.Status = uint16(d.Fixed(2)), Status(d.Fixed(2))
 		return
 	}
-	d.number() // affected rows
-	d.number() // insert ID
-	r.Status, r.Warnings = Status(d.fixed(2)), uint16(d.fixed(2))
+	d.Number() // affected rows
+	d.Number() // insert ID
+	r.Status, r.Warnings = Status(d.Fixed(2)), uint16(d.Fixed(2))
 }
 
 func (r *Response) readPrepared(d *decoder) {
-	d.take(1)
-	r.StatementID = uint32(d.fixed(4))
-	fields, parameters := d.fixed(2), d.fixed(2)
+	d.Bytes(1)
+	r.StatementID = uint32(d.Fixed(4))
+	fields, parameters := d.Fixed(2), d.Fixed(2)
 	r.Parameters, r.left = int(parameters), fields+parameters
 	if !r.okEnds {
 		r.left += min(fields, 1) + min(parameters, 1)

@@ -7,8 +7,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/grants"
 	"cnmsql.co/operator/internal/mysql/reserved"
-	"cnmsql.co/operator/internal/mysql/showgrants"
 	"cnmsql.co/operator/internal/protocol"
 )
 
@@ -27,17 +27,17 @@ type privileges struct {
 var privilegeAliases = map[string]string{"BINLOG MONITOR": "REPLICATION CLIENT", "REPLICA MONITOR": "SLAVE MONITOR"}
 
 // parseGrants reads the results of CURRENT_USER() and SHOW GRANTS.
-func parseGrants(user string, grants []string) privileges {
+func parseGrants(user string, shown []string) privileges {
 	at := max(strings.LastIndex(user, "@"), 0)
 	p := privileges{account: flavor.Account(user[:at], strings.TrimPrefix(user[at:], "@")), revoked: map[string][]string{}}
-	for _, line := range grants {
-		row := showgrants.Parse(line)
-		p.hasRoles = p.hasRoles || row.Kind == showgrants.Roles
+	for _, line := range shown {
+		row := grants.ParseRow(line)
+		p.hasRoles = p.hasRoles || row.Kind == grants.Roles
 		for _, privilege := range row.Privileges {
 			switch name := cmp.Or(privilegeAliases[privilege.Name], privilege.Name); {
 			case row.IsGlobal():
 				p.global = append(p.global, name)
-			case row.Kind == showgrants.PartialRevoke && !reserved.ServerSchemas().Contains(row.On.Schema):
+			case row.Kind == grants.PartialRevoke && !reserved.ServerSchemas().Contains(row.On.Schema):
 				p.revoked[name] = append(p.revoked[name], row.On.Schema)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"unicode"
 	"unicode/utf8"
@@ -46,6 +47,13 @@ func (w *Writer) Write(p []byte) (int, error) {
 		return 0, err
 	}
 	return len(p), nil
+}
+
+// Escape returns a text as a Writer writes it.
+func Escape(text string) string {
+	var b strings.Builder
+	_, _ = io.WriteString(NewWriter(&b), text) // a Builder never fails
+	return b.String()
 }
 
 // Unfiltered returns the destination of a Writer, or else w. It is for the program's own escape sequences, and for data.

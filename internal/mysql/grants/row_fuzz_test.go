@@ -1,4 +1,4 @@
-package showgrants
+package grants
 
 import (
 	"strings"
@@ -11,14 +11,14 @@ func FuzzAQuotedNameStaysAName(f *testing.F) {
 	f.Add("a`.b, TO @c")
 	f.Add("GRANT SELECT (a), INSERT ON *.* TO a@b")
 	f.Fuzz(func(t *testing.T, text string) {
-		if row := Parse(text); !strings.HasSuffix(text, row.Tail) {
+		if row := ParseRow(text); !strings.HasSuffix(text, row.Tail) {
 			t.Fatalf("got %+v", row)
 		}
 		if text == "" || !utf8.ValidString(text) {
 			return
 		}
 		quoted := "`" + strings.ReplaceAll(text, "`", "``") + "`"
-		if row := Parse("GRANT SELECT ON `d`." + quoted + " TO `u`@`%`"); row.Kind != Privileges || row.On.Object != text || row.GrantOption {
+		if row := ParseRow("GRANT SELECT ON `d`." + quoted + " TO `u`@`%`"); row.Kind != Privileges || row.On.Object != text || row.GrantOption {
 			t.Fatalf("got %+v", row)
 		}
 	})

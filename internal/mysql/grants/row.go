@@ -1,6 +1,4 @@
-// Package showgrants parses the rows of SHOW GRANTS of MySQL and MariaDB. It knows their grammar, but not which
-// privileges exist. The package is pure, accepts any text and never panics.
-package showgrants
+package grants
 
 import (
 	"strings"
@@ -9,23 +7,26 @@ import (
 	"cnmsql.co/operator/internal/mysql/sqltoken"
 )
 
-// Kind is what a row does.
-type Kind int
+// This file parses the rows of SHOW GRANTS of MySQL and MariaDB. It knows their grammar, but not which
+// privileges exist. The package is pure, accepts any text and never panics.
+
+// RowKind is what a row does.
+type RowKind int
 
 // The kinds of rows.
 const (
-	Unknown       Kind = iota // the row cannot be parsed
-	Privileges                // GRANT privileges ON target
-	PartialRevoke             // REVOKE privileges ON target
-	Roles                     // GRANT roles
-	Proxy                     // GRANT PROXY ON account
-	DefaultRole               // MariaDB's SET DEFAULT ROLE
+	Unknown       RowKind = iota // the row cannot be parsed
+	Privileges                   // GRANT privileges ON target
+	PartialRevoke                // REVOKE privileges ON target
+	Roles                        // GRANT roles
+	Proxy                        // GRANT PROXY ON account
+	DefaultRole                  // MariaDB's SET DEFAULT ROLE
 )
 
 // Row is a row of SHOW GRANTS.
 type Row struct {
-	Kind       Kind
-	Privileges []Privilege
+	Kind       RowKind
+	Privileges []RowPrivilege
 	On         grantsql.Target
 	// GrantOption is whether the Privileges can be passed on.
 	GrantOption bool
@@ -36,8 +37,8 @@ type Row struct {
 	Tail  string
 }
 
-// Privilege is a privilege on the row's target, or on some of its columns.
-type Privilege struct {
+// RowPrivilege is a privilege on the row's target, or on some of its columns.
+type RowPrivilege struct {
 	// Name is in upper case.
 	Name    string
 	Columns []string
@@ -49,9 +50,9 @@ func (r Row) IsGlobal() bool { return r.Kind == Privileges && r.On == grantsql.T
 // mode fits every session: SHOW GRANTS uses double quotes only for names, and does not escape backslashes.
 var mode = sqltoken.Mode{ANSIQuotes: true, NoBackslashEscapes: true}
 
-// Parse parses a row. It returns the zero Row if it cannot.
-func Parse(text string) Row {
-	switch p := (parser{*mode.Reader(text), text}); {
+// ParseRow parses a row. It returns the zero Row if it cannot.
+func ParseRow(text string) Row {
+	switch p := (rowParser{*mode.Reader(text), text}); {
 	case p.Take("SET", "DEFAULT", "ROLE"):
 		return Row{Kind: DefaultRole}
 	case p.Take("REVOKE"):
@@ -70,12 +71,12 @@ func Parse(text string) Row {
 	return Row{}
 }
 
-type parser struct {
+type rowParser struct {
 	sqltoken.Reader
 	row string
 }
 
-func (p *parser) roles() Row {
+func (p *rowParser) roles() Row {
 	row := Row{Kind: Roles}
 	for more := true; more; more = p.Take(",") {
 		start := p.Start
@@ -92,7 +93,7 @@ func (p *parser) roles() Row {
 }
 
 // privileges reads the rest of a row whose account follows the preposition.
-func (p *parser) privileges(kind Kind, preposition string) Row {
+func (p *rowParser) privileges(kind RowKind, preposition string) Row {
 	row := Row{Kind: kind}
 	for more := true; more; more = p.Take(",") {
 		start := p.Start
@@ -119,12 +120,12 @@ func (p *parser) privileges(kind Kind, preposition string) Row {
 	return row
 }
 
-func (p *parser) privilege() (Privilege, bool) {
+func (p *rowParser) privilege() (RowPrivilege, bool) {
 	var words []string
 	for ; p.Kind == sqltoken.Word && !p.Is("ON"); p.Advance() {
 		words = append(words, strings.ToUpper(p.Text))
 	}
-	privilege := Privilege{Name: strings.Join(words, " ")}
+	privilege := RowPrivilege{Name: strings.Join(words, " ")}
 	if len(words) == 0 || !p.Take("(") {
 		return privilege, len(words) > 0
 	}
@@ -139,7 +140,7 @@ func (p *parser) privilege() (Privilege, bool) {
 }
 
 // column reads a column's name. A server that does not quote it may print several tokens, as in first-name.
-func (p *parser) column() (string, bool) {
+func (p *rowParser) column() (string, bool) {
 	if p.Kind == sqltoken.QuotedName {
 		return p.TakeName()
 	}
@@ -151,7 +152,7 @@ func (p *parser) column() (string, bool) {
 }
 
 // routineKind reads the keyword before the name of a routine, but not a schema that is named like one.
-func (p *parser) routineKind() string {
+func (p *rowParser) routineKind() string {
 	for _, kind := range []string{"PROCEDURE", "FUNCTION", "LIBRARY", "PACKAGE BODY", "PACKAGE"} {
 		if try := *p; try.Take(strings.Fields(kind)...) && !try.Is(".") {
 			*p = try
@@ -162,14 +163,14 @@ func (p *parser) routineKind() string {
 }
 
 // account reads user@host, or a role without a host.
-func (p *parser) account() (n grantsql.Name, ok bool) {
+func (p *rowParser) account() (n grantsql.Name, ok bool) {
 	if n.User, ok = p.nameOrString(); ok && p.Take("@") {
 		n.Host, ok = p.nameOrString()
 	}
 	return n, ok
 }
 
-func (p *parser) nameOrString() (string, bool) {
+func (p *rowParser) nameOrString() (string, bool) {
 	if t := p.Token; t.Kind == sqltoken.String {
 		p.Advance()
 		return t.Value(), !t.Unclosed
