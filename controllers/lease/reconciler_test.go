@@ -328,7 +328,7 @@ func TestInstanceRoleHasLeastPrivilege(t *testing.T) {
 	// Each verb matches a call in instance/control/kube/client.go. No other verb is granted.
 	want := []rbacv1.PolicyRule{
 		{APIGroups: []string{"mysql.cnmsql.co"}, Resources: []string{"clusters"}, ResourceNames: []string{"c1"}, Verbs: []string{"get", "watch"}},
-		{APIGroups: []string{"mysql.cnmsql.co"}, Resources: []string{"clusters/status"}, ResourceNames: []string{"c1"}, Verbs: []string{"patch", "update"}},
+		{APIGroups: []string{"mysql.cnmsql.co"}, Resources: []string{"clusters/status"}, ResourceNames: []string{"c1"}, Verbs: []string{"patch"}},
 		{APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, ResourceNames: []string{"c1-primary"}, Verbs: []string{"get", "update", "watch"}},
 		{APIGroups: []string{""}, Resources: []string{"pods"}, ResourceNames: []string{"c1-2"}, Verbs: []string{"get"}},
 	}

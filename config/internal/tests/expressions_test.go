@@ -45,7 +45,7 @@ func knownMetrics(t *testing.T) metricSet {
 			all[found[1]] = strings.FieldsFunc(found[2], func(r rune) bool { return r == ',' })
 		}
 	}
-	own := strings.Fields(string(read(t, "../instance/exporter/testdata/names.txt")))
+	own := strings.Fields(string(read(t, "../instance/monitoring/testdata/names.txt")))
 	for _, name := range append(own, elsewhere...) {
 		all[name] = nil
 	}

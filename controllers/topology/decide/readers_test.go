@@ -33,6 +33,10 @@ var modeReaders = strings.Fields(`
 	controllers/topology/observe.go
 	controllers/topology/postpone.go
 	instance/config/input.go
+	instance/role/hang/kill.go
+	instance/role/hang/pause.go
+	internal/pod/serverconfig/input.go
+	internal/pod/serverconfig/trial.go
 	internal/protocol/executable.go
 	plugin/cmd/accept_loss.go
 	plugin/cmd/create.go

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/internal/protocol"
 )
 
-func TestACopyNeedsTheReplicationPasswordUnlessTheOperatorsJobsSendNone(t *testing.T) {
+func TestACopyNeedsTheReplicationPassword(t *testing.T) {
 	rotating := map[string]protocol.BuiltinAccount{api.BuiltinReplication: {User: "username", Current: "new", Previous: "password", Phase: protocol.PhaseUse}}
 	for name, c := range map[string]struct {
 		request protocol.Passwords
@@ -19,7 +19,7 @@ func TestACopyNeedsTheReplicationPasswordUnlessTheOperatorsJobsSendNone(t *testi
 			protocol.Passwords{Version: "1", Accounts: rotating, CopyNeedsPassword: true},
 			map[string]bool{"password": true, "new": true, "": false, "wrong": false},
 		},
-		"an older operator or Job": {protocol.Passwords{Version: "1", Accounts: rotating}, map[string]bool{"": true}},
+		"a request that does not ask for it": {protocol.Passwords{Version: "1", Accounts: rotating}, map[string]bool{"": false}},
 	} {
 		k := rotation.NewKeyring("c-1", func(_, key string) (string, error) { return key, nil })
 		k.SetPasswords(c.request)

@@ -5,6 +5,9 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"strconv"
+
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 // largestPacket is the upper limit of max_allowed_packet.
@@ -17,12 +20,13 @@ func OpenPool(s *Server) *sql.DB { return open(s.o, false, s.login, nil) }
 // LargeSession returns a connection of the manager's account that accepts statements of any size, and a function that
 // disconnects it. A session's limit is the global one at its login, so no client may be able to connect meanwhile.
 func LargeSession(ctx context.Context, s *Server) (*sql.Conn, func(), error) {
-	var limit int64
-	if err := s.db.QueryRowContext(ctx, "SELECT @@global.max_allowed_packet").Scan(&limit); err != nil {
-		return nil, nil, fmt.Errorf("reading max_allowed_packet: %w", err)
+	const variable = "max_allowed_packet"
+	before, err := readPairs(ctx, s.db, s.d.Variables.Show(variable))
+	if err != nil {
+		return nil, nil, fmt.Errorf("reading %s: %w", variable, err)
 	}
-	setLimit := func(ctx context.Context, bytes int64) error {
-		return s.short(ctx, "setting max_allowed_packet", fmt.Sprintf("SET GLOBAL max_allowed_packet = %d", bytes))
+	setLimit := func(ctx context.Context, bytes string) error {
+		return s.short(ctx, "setting "+variable, flavor.SetGlobal(variable, bytes))
 	}
 	config := s.o.config(nil)
 	config.MaxPacket = largestPacket
@@ -34,11 +38,10 @@ func LargeSession(ctx context.Context, s *Server) (*sql.Conn, func(), error) {
 		}
 		_ = db.Close()
 	}
-	err := setLimit(ctx, largestPacket)
-	if err == nil {
+	if err = setLimit(ctx, strconv.Itoa(largestPacket)); err == nil {
 		session, err = db.Conn(ctx)
 	}
-	if err = errors.Join(err, setLimit(context.WithoutCancel(ctx), limit)); err != nil {
+	if err = errors.Join(err, setLimit(context.WithoutCancel(ctx), before[variable])); err != nil {
 		release()
 		return nil, nil, err
 	}

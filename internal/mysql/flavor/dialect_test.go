@@ -146,6 +146,10 @@ func TestTheManagerTakesItsSQLFromTheDialect(t *testing.T) {
 	constants := []string{"CloseForWrites", "OpenForWrites", "RefuseClients", "AdmitClients", "ShowReplicaStatus", "ShowReplicas", "ReloadTLS", "Identified"}
 	dirs := []string{"instance/monitoring", "instance/manager", "instance/server/mysql", "instance/provision"}
 	inspect(t, dirs, func(path string, n ast.Node) {
+		// The first only parses statements, and the second has its own for each flavor.
+		if strings.HasPrefix(path, "instance/monitoring/querylog/") || strings.HasPrefix(path, "instance/manager/backup/comparison") {
+			return
+		}
 		if literal, ok := n.(*ast.BasicLit); ok && statement.MatchString(literal.Value) {
 			t.Errorf("%s has the statement %s: move it to flavor.Dialect", path, literal.Value)
 		}
