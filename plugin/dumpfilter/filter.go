@@ -2,6 +2,7 @@ package dumpfilter
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -53,6 +54,7 @@ type Filter struct {
 	skipped map[string]bool // by schema
 	// begun is set after the first statement, and inDump between the first and the last line of a dump.
 	begun, inDump bool
+	transaction   transaction
 	pending       []byte
 	err           error
 }
@@ -80,9 +82,12 @@ func (f *Filter) Read(p []byte) (int, error) {
 
 func (f *Filter) next() ([]byte, error) {
 	statement, err := f.scanner.Next()
-	if errors.Is(err, io.EOF) && f.inDump {
+	switch {
+	case errors.Is(err, io.EOF) && f.inDump:
 		return nil, ErrDumpIncomplete
-	} else if err != nil {
+	case errors.Is(err, io.EOF):
+		return nil, cmp.Or(f.transaction.atEnd(), err)
+	case err != nil:
 		return nil, err
 	}
 	f.inDump = statement.InDump(f.inDump)
@@ -94,7 +99,7 @@ func (f *Filter) next() ([]byte, error) {
 			"a statement of %d MiB would exhaust the server's memory: split it, or raise spec.resources.limits.memory", size>>20)}
 	}
 	head := headOf(statement)
-	if len(head) < 2 {
+	if f.transaction.follow(statement, head); len(head) < 2 {
 		return statement.Raw, nil
 	}
 	if reason := refusal(f.rules, statement, head); reason != "" {
