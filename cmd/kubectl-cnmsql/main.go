@@ -22,7 +22,7 @@ import (
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(context.Background(), interrupts()...)
 	err := cmd.New(cmd.Options{
 		Version: program.Version(), Out: os.Stdout, Err: os.Stderr, In: cmd.Typed(ctx, os.Stdin), Now: time.Now, Getenv: os.Getenv,
 		Size: func() (columns, rows int) { return size(os.Stdout) }, Terminal: terminal(os.Stdin),
@@ -33,6 +33,14 @@ func main() {
 		_, _ = fmt.Fprintln(termtext.NewWriter(os.Stderr), "error:", err)
 	}
 	os.Exit(cmd.ExitCode(err))
+}
+
+// interrupts returns the signals that end a command. A closed terminal is one, except under nohup.
+func interrupts() []os.Signal {
+	if signal.Ignored(syscall.SIGHUP) {
+		return []os.Signal{os.Interrupt, syscall.SIGTERM}
+	}
+	return []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
 }
 
 func terminal(f *os.File) bool {

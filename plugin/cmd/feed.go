@@ -58,18 +58,22 @@ func feed(ctx context.Context, kubectl *exec.Cmd, in io.Reader, errOut io.Writer
 		return err
 	}
 	defer context.AfterFunc(ctx, func() { _, _ = kubectl.Process.Kill(), stderr.Close() })()
-	go func() {
+	// Only a client that can be stopped gets any input.
+	send := func() {
 		_, _ = io.Copy(stdin, in) // a script keeps its own error, and kubectl reports its own
 		_ = stdin.Close()
-	}()
-	pid := followClient(stderr, errOut, marker, stdin)
-	switch err = kubectl.Wait(); {
+	}
+	pid := followClient(stderr, errOut, marker, send, stdin)
+	err = kubectl.Wait()
+	// A terminal signals kubectl too, which may then exit before ctx ends.
+	interrupted := ctx.Err() != nil || kubectl.ProcessState.ExitCode() < 0
+	switch {
 	case errors.Is(context.Cause(ctx), errContainerExited) && err != nil:
 		return errContainerExited
-	case errors.Is(context.Cause(ctx), errContainerExited), ctx.Err() == nil:
+	case errors.Is(context.Cause(ctx), errContainerExited), !interrupted:
 		return err
 	case pid == "":
-		return errScriptContinues
+		return errScriptStopped
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
@@ -80,9 +84,9 @@ func feed(ctx context.Context, kubectl *exec.Cmd, in io.Reader, errOut io.Writer
 	return errScriptStopped
 }
 
-// followClient copies the client's errors without the markers of receive, and closes stdin when the client has exited.
-// It returns the client's process ID, or "" if the client is not known to run.
-func followClient(stderr io.Reader, errOut io.Writer, marker string, stdin io.Closer) (pid string) {
+// followClient copies the client's errors without the markers of receive. It starts send when the client runs, and closes
+// stdin when it has exited. It returns the client's process ID, or "" if the client is not known to run.
+func followClient(stderr io.Reader, errOut io.Writer, marker string, send func(), stdin io.Closer) (pid string) {
 	for lines := bufio.NewReader(stderr); ; {
 		line, err := lines.ReadString('\n')
 		line, rest, marked := strings.Cut(line, marker)
@@ -95,6 +99,8 @@ func followClient(stderr io.Reader, errOut io.Writer, marker string, stdin io.Cl
 		}
 		if pid = strings.TrimSpace(rest); pid == "" {
 			_ = stdin.Close()
+		} else {
+			go send()
 		}
 	}
 }

@@ -74,6 +74,18 @@ func TestAnInterruptStopsTheClientInThePod(t *testing.T) {
 	NewWithT(t).Eventually(stopped, "1m").Should(BeAnExistingFile())
 }
 
+func TestASignalThatEndsKubectlFirstStopsTheClientToo(t *testing.T) {
+	stopped := filepath.Join(t.TempDir(), "stopped")
+	// This kubectl relays the client's first two lines and is then killed, while the client goes on.
+	const session = `case $3 in kill*) exec "$@"; esac; exec 3>&2 2>/dev/null; "$@" 2>&1 3>&- | { head -n2 >&3; kill $$; } & exec 3>&-; wait`
+	kubectl := exec.CommandContext(t.Context(), "sh", "-c", session, "--",
+		"sh", "-c", `trap 'kill $!; touch "$0"' TERM; sleep 600 & echo running >&2; wait`, stopped)
+	if err := feed(t.Context(), kubectl, strings.NewReader(""), io.Discard); !errors.Is(err, errScriptStopped) {
+		t.Errorf("the script returned %v, want %v", err, errScriptStopped)
+	}
+	NewWithT(t).Eventually(stopped, "1m").Should(BeAnExistingFile())
+}
+
 func TestTheClientGetsTheGuardAfterItsInput(t *testing.T) {
 	var got strings.Builder
 	err := feed(t.Context(), stallingKubectl(t, "cat >&2"), strings.NewReader("UPDATE t SET a = 1"), &got)
