@@ -6,6 +6,7 @@ import (
 
 	"cnmsql.co/operator/instance/accounts/builtin"
 	"cnmsql.co/operator/internal/mysql/flavor"
+	"cnmsql.co/operator/internal/mysql/grantsql"
 )
 
 // Accounts are the accounts that every server has.
@@ -50,7 +51,12 @@ func (a Accounts) statements(d *flavor.Dialect) []string {
 	if a.RootEverywhere {
 		list = append(list, d.Accounts.CreateRoot(user("root", "%"), a.Root)...)
 	}
-	return list
+	return append(list, exemptLocalRoot())
+}
+
+// exemptLocalRoot returns the statement that keeps default_password_lifetime from locking out the plugin.
+func exemptLocalRoot() string {
+	return grantsql.NeverExpire(grantsql.Name{User: "root", Host: "localhost"})
 }
 
 // operatorStatements create the control and replication accounts.

@@ -8,7 +8,6 @@ import (
 	"cnmsql.co/operator/instance/backup/scratch"
 	"cnmsql.co/operator/internal/mysql/errno"
 	"cnmsql.co/operator/internal/mysql/flavor"
-	"cnmsql.co/operator/internal/mysql/grantsql"
 	"cnmsql.co/operator/internal/mysql/randompassword"
 	"cnmsql.co/operator/internal/mysql/sqlconn"
 )
@@ -112,7 +111,7 @@ func (a Accounts) resetStatements(d *flavor.Dialect) []string {
 		list = append(list, d.Accounts.ResetRoot(root, a.Root)...)
 	}
 	// A replica cluster has no writable primary that could exempt root later.
-	return append(list, grantsql.NeverExpire(grantsql.Name{User: "root", Host: "localhost"}))
+	return append(list, exemptLocalRoot())
 }
 
 // clearHeartbeats empties a copy's heartbeat table. Its rows carry the source's generations, which would outrank this Cluster's.
