@@ -11,9 +11,13 @@ import (
 // NeedsParent reports whether the archive never had a base backup, and its binary logs continue a recorded point of its
 // parent, or adopted volumes. That excludes one whose backups were deleted, because its binary logs may lack what those held.
 func (c Catalog) NeedsParent() bool {
-	continues := c.Info.Parent != "" && c.Info.ParentBackup != "" || c.Info.Adopted != ""
-	neverBackedUp := c.Index != nil && !c.Index.HadBase && len(c.Bases)+len(c.Unreadable) == 0
-	return continues && neverBackedUp && c.Index.From.IsZero()
+	return c.Continues() && !c.Index.HadBase && len(c.Bases)+len(c.Unreadable) == 0
+}
+
+// Continues reports whether the archive's current history began at a recorded point of its parent, or on adopted volumes.
+func (c Catalog) Continues() bool {
+	linked := c.Info.Parent != "" && c.Info.ParentBackup != "" || c.Info.Adopted != ""
+	return linked && c.Index != nil && c.Index.From.IsZero()
 }
 
 // AdoptedAt reports whether the volumes that this archive's Cluster adopted had all of end, which is where an earlier
@@ -30,10 +34,10 @@ func (c Catalog) AdoptedAt(r Reader, end gtid.Set, earlier Catalog) (bool, error
 	return !reused && c.Knows(all), err
 }
 
-// Continuation plans the replay of such an archive to its end, on data that has exactly the transactions of start.
-func (c Catalog) Continuation(r Reader, start gtid.Set) (Plan, error) {
+// Continuation plans the replay of an archive's binary logs up to a target, on data that has exactly the transactions of start.
+func (c Catalog) Continuation(r Reader, start gtid.Set, t protocol.Target) (Plan, error) {
 	c.Bases = []Manifest{{ID: cmp.Or(c.Info.ParentBackup, c.Info.Adopted), GTIDs: start}}
-	plan, err := c.Named().Plan(r, "", protocol.Target{Kind: protocol.TargetLatest})
+	plan, err := c.Named().Plan(r, "", t)
 	if cause := protocol.CauseOf(err); cause == protocol.CauseTargetInGap || cause == protocol.CauseTargetDisowned {
 		return plan, protocol.Failf(protocol.CauseObjectMissing, "the binary logs of archive %s do not lead from %s to their end", c.Info.ID, start)
 	}
@@ -56,3 +60,6 @@ func (p Plan) Last() Plan {
 	}
 	return p
 }
+
+// Parts returns the plan and then its continuations, in the order of their replay.
+func (p Plan) Parts() []Plan { return append([]Plan{p}, p.Continuations...) }

@@ -29,7 +29,7 @@ type Plan struct {
 	// Predecessor is set for a request with a Successor.
 	Predecessor Activity
 	// Continuations are replayed after End, in order. Each is from the archive of a Cluster that began at the end
-	// of the one before, and was lost before its first backup. Only the plan for a new Cluster has any.
+	// of the one before, and has no backup before the target.
 	Continuations []Plan
 	// Rewound is set if the first of those Clusters was recovered to an earlier point than the latest.
 	Rewound bool

@@ -63,20 +63,29 @@ func (o *output) writeBinaryLogs(ctx context.Context, repo *repository.Repositor
 		return err
 	}
 	meter, files := o.progress.Start(protocol.StepReplaying, 0), 0
-	b := repository.RelayBatcher{Prefix: filepath.Join(dir, "incomplete"), Left: plan.End.Minus(plan.Base.GTIDs), Emit: func(_ context.Context, full repository.RelayBatch) error {
+	b := repository.RelayBatcher{Prefix: filepath.Join(dir, "incomplete"), Emit: func(_ context.Context, full repository.RelayBatch) error {
 		files++
 		meter.Add(full.Size)
 		return os.Rename(full.Path, filepath.Join(dir, fmt.Sprintf("binlog.%06d", files)))
 	}}
-	err = meter.Resume(ctx, func() (bool, error) {
-		before := b.Left
-		err := b.Run(ctx, repo.Chunks(ctx, plan.Spans, before))
-		return !b.Left.Equal(before), err
-	})
-	if err == nil && !b.Left.IsEmpty() {
-		err = protocol.Failf(protocol.CauseObjectDamaged, "the archive lacks %d of the planned transactions; choose an earlier target", b.Left.Count())
+	for i, part := range plan.Parts() {
+		archive, b := repo, b
+		if b.Left = part.End.Minus(part.Base.GTIDs); i > 0 {
+			archive = repo.Sibling(part.ArchiveID)
+		}
+		err = meter.Resume(ctx, func() (bool, error) {
+			before := b.Left
+			err := b.Run(ctx, archive.Chunks(ctx, part.Spans, before))
+			return !b.Left.Equal(before), err
+		})
+		if err != nil {
+			return err
+		}
+		if !b.Left.IsEmpty() {
+			return protocol.Failf(protocol.CauseObjectDamaged, "the archive lacks %d of the planned transactions; choose an earlier target", b.Left.Count())
+		}
 	}
-	return err
+	return nil
 }
 
 // plainValue needs no escapes in an option file.

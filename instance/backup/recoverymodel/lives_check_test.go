@@ -154,7 +154,7 @@ func (s *lives) checkTargets(l *life, q protocol.Recovery) {
 		if !slices.ContainsFunc(own, reused) {
 			unique := q.ArchiveID != "" || !s.mariadb
 			q.Target = protocol.Target{Kind: protocol.TargetBeforeGTID, GTIDs: m.state.id.set()}
-			s.expectFrom(q, m.state.parent, m.recoverable && unique)
+			s.expectFrom(q, m.state.parent, m.named && unique)
 		}
 	}
 	if b := l.adoptedBackup(); b != nil && len(l.stored) == 0 {

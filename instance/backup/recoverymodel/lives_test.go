@@ -39,6 +39,8 @@ type moment struct {
 	state       *state
 	at          time.Time
 	recoverable bool
+	// named is set if its GTID is a target, which also holds where the binary logs continue an earlier life's backup.
+	named bool
 }
 
 // lives is the model: it knows which Cluster continued which, and what each has stored.
@@ -86,7 +88,7 @@ func (l *life) write() {
 	at := time.Now()
 	time.Sleep(format.IndexEvery)
 	l.settle()
-	l.commits = append(l.commits, moment{life: l, state: l.primary.state, at: at, recoverable: len(l.stored) > 0})
+	l.commits = append(l.commits, moment{life: l, state: l.primary.state, at: at, recoverable: len(l.stored) > 0, named: l.endIsStored()})
 }
 
 func (l *life) takeBackup() {

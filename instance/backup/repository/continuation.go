@@ -11,22 +11,52 @@ import (
 	"cnmsql.co/operator/internal/protocol"
 )
 
-// This file recovers a Cluster that was lost before its first backup. It repeats the recovery that created that
+// This file reaches what a Cluster committed before its first backup. It repeats the recovery that created that
 // Cluster, or recovers the one whose volumes it adopted, and then replays its binary logs.
+
+// toEnd is the target of the archives that only lead to a later one.
+var toEnd = protocol.Target{Kind: protocol.TargetLatest}
+
+// planBeforeBackups plans a GTID target that lies in one archive of a line, before its first backup. It returns the
+// archive that has the plan's base backup, or else the refusal.
+func planBeforeBackups(ctx context.Context, line []Archive, server format.Server, t protocol.Target, refusal error) (Archive, format.Plan, error) {
+	catalogs := make([]format.Catalog, len(line))
+	for i, a := range line {
+		catalogs[i] = a.Content
+	}
+	for i, a := range line {
+		if !a.Content.Continues() || !a.Content.Knows(t) {
+			continue
+		}
+		base, plan, err := a.planFromParent(ctx, catalogs[i:], server, t)
+		if protocol.CauseOf(err) == protocol.CauseStoreUnreachable {
+			return line[0], format.Plan{}, err
+		}
+		if err != nil || !a.Inherits(plan.Last().End) {
+			continue
+		}
+		if n := slices.IndexFunc(line, func(a Archive) bool { return a.ID() == base.ID() }); n >= 0 {
+			return line[n], plan, a.checkNotReused(ctx, line[:i], t)
+		}
+	}
+	return line[0], format.Plan{}, refusal
+}
 
 // Sibling returns another archive of the same Cluster name.
 func (r *Repository) Sibling(id string) *Repository {
 	return WithSnapshots(New(r.store, r.codec, format.Info{ID: id, Cluster: r.info.Cluster}), r.snapshots)
 }
 
-// planFromParent plans the recovery of this archive, which is the first of a line and NeedsParent. It returns the
+// planFromParent plans the recovery of this archive, which is the first of a line and Continues. It returns the
 // archive that has the plan's base backup.
-func (r *Repository) planFromParent(ctx context.Context, line []format.Catalog, server format.Server) (*Repository, format.Plan, error) {
+func (r *Repository) planFromParent(ctx context.Context, line []format.Catalog, server format.Server, t protocol.Target) (
+	*Repository, format.Plan, error,
+) {
 	warning, err := r.judgeChoice(ctx, line)
 	if err != nil {
 		return nil, format.Plan{}, err
 	}
-	plan, err := r.planContinued(ctx, line[0], server, nil)
+	plan, err := r.planContinued(ctx, line[0], server, t, nil)
 	if err != nil {
 		needed := "backup " + line[0].Info.ParentBackup + " of an earlier archive"
 		if line[0].Info.Adopted != "" {
@@ -38,11 +68,13 @@ func (r *Repository) planFromParent(ctx context.Context, line []format.Catalog, 
 	return r.Sibling(plan.ArchiveID), plan, nil
 }
 
-// planContinued plans the way to the point at which this archive began, and from there to its end. descendants are the
+// planContinued plans the way to the point at which this archive began, and from there to a target. descendants are the
 // archives that wait for this plan.
-func (r *Repository) planContinued(ctx context.Context, c format.Catalog, server format.Server, descendants []string) (plan format.Plan, err error) {
+func (r *Repository) planContinued(ctx context.Context, c format.Catalog, server format.Server, t protocol.Target, descendants []string) (
+	plan format.Plan, err error,
+) {
 	if c.Info.Adopted != "" {
-		return r.planAdopted(ctx, c, server, descendants)
+		return r.planAdopted(ctx, c, server, t, descendants)
 	}
 	start, err := gtid.ParseAny(c.Info.ParentEnd)
 	if err != nil || checkNames(c.Info.Parent) != nil || slices.Contains(descendants, c.Info.Parent) {
@@ -54,7 +86,7 @@ func (r *Repository) planContinued(ctx context.Context, c format.Catalog, server
 		return plan, err
 	}
 	if before.Info.ID = c.Info.Parent; before.NeedsParent() {
-		plan, err = parent.planContinued(ctx, before, server, append(descendants, r.info.ID))
+		plan, err = parent.planContinued(ctx, before, server, toEnd, append(descendants, r.info.ID))
 	} else {
 		plan, err = parent.planTo(ctx, parent.Opening(before, server), c.Info.ParentBackup, start)
 	}
@@ -64,22 +96,26 @@ func (r *Repository) planContinued(ctx context.Context, c format.Catalog, server
 	if !endsAt(plan, start) {
 		return plan, protocol.Failf(protocol.CauseBackupNotFound, "archive %s cannot be recovered to exactly %s", c.Info.Parent, start)
 	}
-	return r.continueFrom(ctx, c, parent, plan, start)
+	return r.continueFrom(ctx, c, parent, plan, start, t)
 }
 
 // continueFrom adds this archive's binary logs to a plan that leads through its parent to start.
-func (r *Repository) continueFrom(ctx context.Context, c format.Catalog, parent *Repository, plan format.Plan, start gtid.Set) (format.Plan, error) {
+func (r *Repository) continueFrom(ctx context.Context, c format.Catalog, parent *Repository, plan format.Plan, start gtid.Set, t protocol.Target) (
+	format.Plan, error,
+) {
 	warning, err := parent.Warning(ctx)
 	if err != nil {
 		return plan, err
 	}
 	plan.Unauthenticated = cmp.Or(plan.Unauthenticated, warning)
-	next, err := r.continuation(ctx, c, start)
+	next, err := r.continuation(ctx, c, start, t)
 	return plan.Then(next), err
 }
 
 // planAdopted is planContinued for an archive that began on adopted volumes. It begins at the end of the earlier archive.
-func (r *Repository) planAdopted(ctx context.Context, c format.Catalog, server format.Server, descendants []string) (plan format.Plan, err error) {
+func (r *Repository) planAdopted(ctx context.Context, c format.Catalog, server format.Server, t protocol.Target, descendants []string) (
+	plan format.Plan, err error,
+) {
 	replaced, err := r.With(c).replaced(ctx)
 	if err != nil {
 		return plan, err
@@ -90,9 +126,9 @@ func (r *Repository) planAdopted(ctx context.Context, c format.Catalog, server f
 	}
 	earlier := replaced[n]
 	if earlier.Content.NeedsParent() {
-		plan, err = earlier.planContinued(ctx, earlier.Content, server, append(descendants, r.info.ID))
+		plan, err = earlier.planContinued(ctx, earlier.Content, server, toEnd, append(descendants, r.info.ID))
 	} else {
-		plan, err = earlier.Plan(ctx, earlier.Opening(earlier.Content, server), "", protocol.Target{Kind: protocol.TargetLatest})
+		plan, err = earlier.Plan(ctx, earlier.Opening(earlier.Content, server), "", toEnd)
 	}
 	if err != nil {
 		return plan, err
@@ -101,7 +137,7 @@ func (r *Repository) planAdopted(ctx context.Context, c format.Catalog, server f
 	if continues, err := c.AdoptedAt(r.reader(ctx), start, earlier.Content); err != nil || !continues {
 		return plan, cmp.Or[error](err, protocol.Failf(protocol.CauseBackupNotFound, "its binary logs do not show that the volumes had all of archive %s", earlier.ID()))
 	}
-	return r.continueFrom(ctx, c, earlier.Repository, plan, start)
+	return r.continueFrom(ctx, c, earlier.Repository, plan, start, t)
 }
 
 // reader returns a format.Reader for one question about this archive's chunks.
@@ -127,7 +163,7 @@ func (r *Repository) planTo(ctx context.Context, c format.Catalog, backupID stri
 }
 
 // continuation is Catalog.Continuation that also inspects the chunks.
-func (r *Repository) continuation(ctx context.Context, c format.Catalog, start gtid.Set) (format.Plan, error) {
+func (r *Repository) continuation(ctx context.Context, c format.Catalog, start gtid.Set, t protocol.Target) (format.Plan, error) {
 	c, err := r.WithEnd(ctx, c)
 	if err != nil {
 		return format.Plan{}, err
@@ -137,5 +173,5 @@ func (r *Repository) continuation(ctx context.Context, c format.Catalog, start g
 	if err != nil {
 		return format.Plan{}, err
 	}
-	return r.Opening(c.With(found), format.Server{}).Continuation(reader.bind(ctx), start)
+	return r.Opening(c.With(found), format.Server{}).Continuation(reader.bind(ctx), start, t)
 }

@@ -232,11 +232,15 @@ func (a Archive) planAlong(ctx context.Context, ancestors iter.Seq2[Archive, err
 			return a, format.Plan{}, protocol.Failf(protocol.CauseTargetDisowned, "the target is in the earlier archive %[1]s, but after the point "+
 				"that this Cluster descends from; to recover that data, set archiveID (--archive-id) to %[1]s", earlier.ID())
 		case protocol.CauseOf(err) == protocol.CauseTargetBeyondArchive && t.Kind == protocol.TargetTime:
-			return a, format.Plan{}, refusal
+			return a, format.Plan{}, protocol.Failf(protocol.CauseOf(refusal), "%v. In the earlier archive %s, %v", refusal, earlier.ID(), err)
 		case !earlier.mayPrecede(backupID, t, err):
 			return a, format.Plan{}, fmt.Errorf("the earlier archive %s: %w", earlier.ID(), err)
 		}
 		later = append(later, earlier)
+	}
+	awaited := t.IsPosition() && protocol.CauseOf(refusal) == protocol.CauseTargetBeyondArchive
+	if backupID == "" && !t.GTIDs.IsEmpty() && !awaited {
+		return planBeforeBackups(ctx, later, server, t, refusal)
 	}
 	return a, format.Plan{}, refusal
 }

@@ -22,7 +22,7 @@ func Resolve(ctx context.Context, q protocol.Recovery, server format.Server) (*R
 	return r, plan, explainLogical(ctx, s, codec, q, err)
 }
 
-// ResolveBootstrap is Resolve for a new Cluster, which also replays a plan's Continuations.
+// ResolveBootstrap is Resolve for a new Cluster, which also reaches the latest point of an archive without a backup.
 func ResolveBootstrap(ctx context.Context, q protocol.Recovery, server format.Server) (*Repository, format.Plan, error) {
 	r, plan, refusal := Resolve(ctx, q, server)
 	cause := protocol.CauseOf(refusal)
@@ -38,7 +38,7 @@ func ResolveBootstrap(ctx context.Context, q protocol.Recovery, server format.Se
 	if err != nil || !line[0].NeedsParent() {
 		return nil, plan, refusal
 	}
-	return WithSnapshots(New(s, codec, line[0].Info), q.Snapshots).planFromParent(ctx, line, server)
+	return WithSnapshots(New(s, codec, line[0].Info), q.Snapshots).planFromParent(ctx, line, server, q.Target)
 }
 
 // ResolveIn is Resolve in a store that is open already.

@@ -32,7 +32,7 @@ func resolveSuccessor(ctx context.Context, s store.Store, codec *store.Codec, q 
 	c := line[0]
 	r := WithSnapshots(New(s, codec, c.Info), q.Snapshots)
 	if c.NeedsParent() {
-		base, plan, err := r.planFromParent(ctx, line, server)
+		base, plan, err := r.planFromParent(ctx, line, server, toEnd)
 		if lost(err) || protocol.CauseOf(err) == protocol.CauseBackupNotFound {
 			err = fmt.Errorf("%w. Put back what is missing, or %s", err, r.withoutNewest(line))
 		}

@@ -64,9 +64,12 @@ func obtain(ctx context.Context, space scratch.Scratch, job protocol.RestoreJob,
 		return nil, err
 	}
 	o := &origin{dialect: w.Dialect, stop: s.Kill, point: protocol.RestoreResult{
-		BackupID: r.Plan.Base.ID, End: format.PlainPosition(r.Plan.End).String(), EndTime: r.Plan.EndTime, Warning: r.Plan.Warning(),
+		BackupID: r.Plan.Base.ID, End: format.PlainPosition(r.Plan.Last().End).String(), EndTime: r.Plan.Last().EndTime, Warning: r.Plan.Warning(),
 	}}
 	if err = r.Replay(ctx, s, r.Plan.End); err == nil {
+		err = r.ReplayContinuations(ctx, s)
+	}
+	if err == nil {
 		err = w.SetTimeZone(ctx, s.Server)
 	}
 	if err == nil {

@@ -43,11 +43,12 @@ func withLongTerm(own []protocol.StoredBackup, c, held format.Catalog) []protoco
 
 // Plan describes a recovery.
 func Plan(p format.Plan) *protocol.PlanAnswer {
-	a := &protocol.PlanAnswer{
-		ArchiveID: p.ArchiveID, Base: storedBackup(p.Base), Transactions: p.End.Minus(p.Base.GTIDs).Count(), End: format.PlainPosition(p.End), EndTime: p.EndTime,
-	}
-	for _, s := range p.Spans {
-		a.BinlogBytes += s.DataSize
+	a := &protocol.PlanAnswer{ArchiveID: p.ArchiveID, Base: storedBackup(p.Base), End: format.PlainPosition(p.Last().End), EndTime: p.Last().EndTime}
+	for _, part := range p.Parts() {
+		a.Transactions += part.End.Minus(part.Base.GTIDs).Count()
+		for _, s := range part.Spans {
+			a.BinlogBytes += s.DataSize
+		}
 	}
 	return a
 }
