@@ -1,13 +1,16 @@
 package sqlscript_test
 
 import (
+	"fmt"
 	"math/rand/v2"
-	"os/exec"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"cnmsql.co/operator/instance/server/mysqld"
 	"cnmsql.co/operator/instance/testing/mysqltest"
 	"cnmsql.co/operator/internal/mysql/sqlscript"
 )
@@ -19,6 +22,34 @@ var oneRowUpdates = []string{
 	"UPDATE d.t SET a = \"x\" -- why\n# and\nWHERE `i` = 1;\n",
 	"/*!50000 UPDATE d.t SET a = 7 WHERE i = 1 */;\n",
 	"DELIMITER //\nUPDATE d.t SET a = 8/2 /*!999999 + 1 */ WHERE i = 1//\nDELIMITER ;\n",
+}
+
+// pipeInto runs a client on a script, and returns its output. The server's reaper starts it, because that takes the
+// exit status of every child of this process.
+func pipeInto(t *testing.T, server *mysqltest.Server, args []string, script string) (string, error) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "script.sql")
+	if err := os.WriteFile(path, []byte(script), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	in, err := os.Open(path) // #nosec G304 -- the file above
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer in.Close()
+	var output strings.Builder
+	client, err := server.Reaper.Start(mysqld.Command{Args: args, Stdin: in, Output: func(line string) { output.WriteString(line + "\n") }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	exit, err := client.Wait(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if exit.Code != 0 {
+		err = fmt.Errorf("the client ended with %s", exit)
+	}
+	return output.String(), err
 }
 
 func TestOnlyWholeStatementsOfACutScriptRun(t *testing.T) {
@@ -33,10 +64,8 @@ func TestOnlyWholeStatementsOfACutScriptRun(t *testing.T) {
 	if !mysqltest.IsMySQL(t) {
 		program = slices.Concat(program, []string{"--skip-ssl", "--sandbox"})
 	}
-	run := func(script string, options ...string) (output []byte, row2 string, err error) {
-		client := exec.CommandContext(t.Context(), program[0], slices.Concat(program[1:], options)...)
-		client.Stdin = strings.NewReader(script + sqlscript.Guard)
-		output, err = client.CombinedOutput()
+	run := func(script string, options ...string) (output, row2 string, err error) {
+		output, err = pipeInto(t, server, slices.Concat(program, options), script+sqlscript.Guard)
 		if err := db.QueryRowContext(t.Context(), "SELECT a FROM d.t WHERE i = 2").Scan(&row2); err != nil {
 			t.Fatal(err)
 		}
@@ -47,7 +76,7 @@ func TestOnlyWholeStatementsOfACutScriptRun(t *testing.T) {
 		"": ";", "DO 1; -- end": ";", "/* end */": ";", "/* the\nend */\r\n": ";", "# end\n": ";", "DELIMITER $$": "$$", "USE d": ";", "DO 1\n": ";",
 	} {
 		for _, option := range []string{"--comments", "--skip-comments", "--binary-mode"} {
-			if output, row2, err := run(script+ending+sqlscript.Disarm(delimiter), option); err != nil || len(output) > 0 || row2 != "kept" {
+			if output, row2, err := run(script+ending+sqlscript.Disarm(delimiter), option); err != nil || output != "" || row2 != "kept" {
 				t.Errorf("ending in %q, with %s: error %v, output %q and row 2 = %q; want a silent success", ending, option, err, output, row2)
 			}
 		}
