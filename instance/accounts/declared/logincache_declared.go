@@ -16,8 +16,8 @@ type Login struct {
 	Password protocol.Password
 }
 
-// DeclaredLogins remembers the passwords in the declarations that this instance has received. The zero value is ready to use.
-type DeclaredLogins struct {
+// KnownLogins remembers the passwords in the declarations that this instance has received. The zero value is ready to use.
+type KnownLogins struct {
 	mu        sync.Mutex
 	byAccount map[string]rotated
 }
@@ -26,7 +26,7 @@ type DeclaredLogins struct {
 type rotated struct{ current, previous Login }
 
 // Remember records the accounts that a declaration has applied.
-func (d *DeclaredLogins) Remember(declaration protocol.Declaration, result protocol.DeclarationResult) {
+func (d *KnownLogins) Remember(declaration protocol.Declaration, result protocol.DeclarationResult) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.byAccount == nil {
@@ -46,7 +46,7 @@ func (d *DeclaredLogins) Remember(declaration protocol.Declaration, result proto
 }
 
 // Logins returns the remembered logins in a fixed order.
-func (d *DeclaredLogins) Logins() []Login {
+func (d *KnownLogins) Logins() []Login {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var all []Login

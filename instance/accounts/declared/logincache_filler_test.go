@@ -98,7 +98,7 @@ func TestRoutesMatchHostsAsTheServerDoes(t *testing.T) {
 }
 
 func TestTheLastTwoAppliedPasswordsAreRemembered(t *testing.T) {
-	g, d := NewWithT(t), &DeclaredLogins{}
+	g, d := NewWithT(t), &KnownLogins{}
 	declare := func(a protocol.DeclaredAccount, outcome protocol.ItemOutcome) []Login {
 		a.Name = "web"
 		d.Remember(protocol.Declaration{Accounts: []protocol.DeclaredAccount{a}}, protocol.DeclarationResult{Accounts: []protocol.ItemResult{{Outcome: outcome}}})

@@ -277,13 +277,6 @@ func TestALostArchiveFileIsReplacedInTheFormatOfItsBackups(t *testing.T) {
 	}
 }
 
-// copyTo writes the archive into a volume store.
-func (f *fixture) copyTo(dir string) {
-	for _, key := range f.memory.Keys() {
-		must(f.t, store.NewDirectory(dir).Put(f.t.Context(), key, f.memory.Bytes(key), store.PutOptions{}))
-	}
-}
-
 func TestChunksAfterTheIndexAreReadInParallel(t *testing.T) {
 	const latency, count = 100 * time.Millisecond, 200
 	emptyPools()

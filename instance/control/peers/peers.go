@@ -11,15 +11,11 @@ import (
 	"net"
 	"net/http"
 	"sync"
-	"time"
 
 	"cnmsql.co/operator/internal/mysql/gtid"
 	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/protocol/pace"
 )
-
-// dialTimeout bounds the connection to a peer. A running Pod accepts one within milliseconds.
-const dialTimeout = time.Second
 
 // Asker requests the reports of other instances.
 type Asker interface {

@@ -31,8 +31,8 @@ import (
 // TLS still verifies the host name, in the manager and in mysqld. A stale address can only fail a connection.
 
 const (
-	// resolverDialTimeout bounds the lookup of a peer and the connection to it. A running Pod accepts one within milliseconds.
-	resolverDialTimeout = time.Second
+	// dialTimeout bounds the lookup of a peer and the connection to it. A running Pod accepts one within milliseconds.
+	dialTimeout = time.Second
 	// A lookup may take lookupTimeout, but is awaited only for fallbackAfter if an address is remembered.
 	lookupTimeout = 5 * time.Second
 	fallbackAfter = 100 * time.Millisecond
@@ -197,7 +197,7 @@ func (r *Resolver) DialTLS(ctx context.Context, network, address string) (net.Co
 
 // dial tries each address of a host for its share of the timeout.
 func (r *Resolver) dial(ctx context.Context, network, host, port string) (net.Conn, netip.Addr, error) {
-	ctx, cancel := context.WithTimeout(ctx, resolverDialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	addresses, err := r.Resolve(ctx, host)
 	if err != nil {
@@ -205,7 +205,7 @@ func (r *Resolver) dial(ctx context.Context, network, host, port string) (net.Co
 	}
 	err = errors.New("the host has no address")
 	for _, address := range addresses {
-		dialer := net.Dialer{Timeout: resolverDialTimeout / time.Duration(len(addresses))}
+		dialer := net.Dialer{Timeout: dialTimeout / time.Duration(len(addresses))}
 		var conn net.Conn
 		if conn, err = dialer.DialContext(ctx, network, net.JoinHostPort(address.Unmap().String(), port)); err == nil {
 			return conn, address.Unmap(), nil

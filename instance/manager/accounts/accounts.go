@@ -27,7 +27,7 @@ type Subsystem struct {
 	Builtin  *builtin.Keeper
 	Declared *declared.Applier
 
-	declaredLogins declared.DeclaredLogins
+	declaredLogins declared.KnownLogins
 }
 
 // New builds the subsystem.

@@ -103,7 +103,7 @@ func (r *reservedConnection) closeIfTaken(db *sql.DB) {
 	if err != nil {
 		return
 	}
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	var connected, limit int
 	if conn.QueryRowContext(ctx, r.d.Sessions.Connected).Scan(new(string), &connected) != nil {
 		return
