@@ -9,22 +9,22 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// PolicyLabel is on a policy and on its binding. Its value identifies the policy.
-const PolicyLabel = "mysql.cnmsql.co/policy"
+// LabelPolicy is on a policy and on its binding. Its value identifies the policy.
+const LabelPolicy = "mysql.cnmsql.co/policy"
 
-// RequiredPolicies returns the PolicyLabel values of the policies that an installation needs.
+// RequiredPolicies returns the LabelPolicy values of the policies that an installation needs.
 func RequiredPolicies() []string {
 	return []string{"instance-lease", "instance-pods", "instance-status"}
 }
 
-// missing returns the PolicyLabel values of the policies that are not enforced in all of the namespaces. No namespaces means
+// missing returns the LabelPolicy values of the policies that are not enforced in all of the namespaces. No namespaces means
 // the whole Kubernetes cluster.
 func missing(policies []admissionv1.ValidatingAdmissionPolicy, bindings []admissionv1.ValidatingAdmissionPolicyBinding, namespaces []string) []string {
 	return slices.DeleteFunc(RequiredPolicies(), func(name string) bool {
 		var bound []admissionv1.ValidatingAdmissionPolicyBinding
 		for i := range policies {
 			p := &policies[i]
-			if p.Labels[PolicyLabel] != name || p.Spec.FailurePolicy != nil && *p.Spec.FailurePolicy != admissionv1.Fail {
+			if p.Labels[LabelPolicy] != name || p.Spec.FailurePolicy != nil && *p.Spec.FailurePolicy != admissionv1.Fail {
 				continue
 			}
 			for j := range bindings {

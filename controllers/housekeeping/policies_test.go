@@ -23,7 +23,7 @@ import (
 // installed returns all policies and bindings, for some namespaces or for all.
 func installed(namespaces ...string) (policies []admissionv1.ValidatingAdmissionPolicy, bindings []admissionv1.ValidatingAdmissionPolicyBinding) {
 	for _, name := range RequiredPolicies() {
-		p := admissionv1.ValidatingAdmissionPolicy{ObjectMeta: metav1.ObjectMeta{Name: "x-" + name, Labels: map[string]string{PolicyLabel: name}}}
+		p := admissionv1.ValidatingAdmissionPolicy{ObjectMeta: metav1.ObjectMeta{Name: "x-" + name, Labels: map[string]string{LabelPolicy: name}}}
 		p.Spec.FailurePolicy = new(admissionv1.Fail)
 		b := admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: p.ObjectMeta}
 		b.Spec.PolicyName, b.Spec.ValidationActions = p.Name, []admissionv1.ValidationAction{admissionv1.Deny}

@@ -89,7 +89,7 @@ func (w *watch) check(ctx context.Context) ([]string, error) {
 	var policies admissionv1.ValidatingAdmissionPolicyList
 	var bindings admissionv1.ValidatingAdmissionPolicyBindingList
 	for _, list := range []client.ObjectList{&policies, &bindings} {
-		err := w.live.List(ctx, list, client.HasLabels{PolicyLabel})
+		err := w.live.List(ctx, list, client.HasLabels{LabelPolicy})
 		if apierrors.IsNotFound(err) || meta.IsNoMatchError(err) {
 			return RequiredPolicies(), nil
 		}

@@ -57,7 +57,7 @@ func (s surface) addSource(t *testing.T) {
 // public reports whether a constant belongs to a package whose values reach the Kubernetes API.
 func public(qualified string) bool {
 	pkg, _, _ := strings.Cut(qualified, ".")
-	return slices.Contains([]string{"v1alpha1", "protocol", "provision", "volume", "policies"}, pkg)
+	return slices.Contains([]string{"v1alpha1", "protocol", "provision", "volume", "housekeeping"}, pkg)
 }
 
 func (src *source) read(path string, s surface) error {

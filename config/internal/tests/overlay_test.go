@@ -335,10 +335,10 @@ func TestOperatorFindsThePoliciesByLabel(t *testing.T) {
 	inEach(t, func(t *testing.T, o overlay) {
 		var has, bound []string
 		for _, p := range of[*admissionv1.ValidatingAdmissionPolicy](t, o) {
-			has = append(has, p.Labels[housekeeping.PolicyLabel])
+			has = append(has, p.Labels[housekeeping.LabelPolicy])
 		}
 		for _, b := range of[*admissionv1.ValidatingAdmissionPolicyBinding](t, o) {
-			bound = append(bound, b.Labels[housekeeping.PolicyLabel])
+			bound = append(bound, b.Labels[housekeeping.LabelPolicy])
 		}
 		slices.Sort(has)
 		slices.Sort(bound)
