@@ -62,7 +62,7 @@ func backupPage() manualPage {
 			{starts: "kubectl get mysql demo -o jsonpath", prints: "Z"},
 			{starts: "spec:", notRun: "a fragment; see TestTheSameManifestsSurviveDisasters"},
 
-			{starts: "kubectl exec svc/demo-ro", after: expectDump("app.sql")},
+			{starts: "kubectl exec svc/demo-rw", after: expectDump("app.sql")},
 			{starts: "tail -n 1 app.sql", prints: "-- Dump completed on"},
 
 			{starts: "kubectl patch pv", before: orphanPrimaryVolume, prints: "patched"},
