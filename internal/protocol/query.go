@@ -90,6 +90,7 @@ type StoredBackup struct {
 
 // PlanAnswer is what a recovery would do.
 type PlanAnswer struct {
+	// ArchiveID is the archive that has the target. Base may be in one that it continues.
 	ArchiveID string       `json:"archiveID"`
 	Base      StoredBackup `json:"base"`
 	// Transactions are replayed from at most BinlogBytes of binary log.

@@ -182,6 +182,10 @@ func (s *lives) checkTargets(l *life, q protocol.Recovery) {
 
 func (s *lives) recoverFrom(q protocol.Recovery) (recovered, error) {
 	repo, plan, err := repository.ResolveBootstrap(s.ctx, q, format.Server{})
+	if err == nil && len(plan.Continuations) > 0 && q.Successor == nil {
+		q.ArchiveID = search.Plan(plan).ArchiveID // The plugin writes this into the manifest.
+		repo, plan, err = repository.ResolveBootstrap(s.ctx, q, format.Server{})
+	}
 	if err != nil {
 		return recovered{}, err
 	}

@@ -43,7 +43,8 @@ func withLongTerm(own []protocol.StoredBackup, c, held format.Catalog) []protoco
 
 // Plan describes a recovery.
 func Plan(p format.Plan) *protocol.PlanAnswer {
-	a := &protocol.PlanAnswer{ArchiveID: p.ArchiveID, Base: storedBackup(p.Base), End: format.PlainPosition(p.Last().End), EndTime: p.Last().EndTime}
+	last := p.Last()
+	a := &protocol.PlanAnswer{ArchiveID: last.ArchiveID, Base: storedBackup(p.Base), End: format.PlainPosition(last.End), EndTime: last.EndTime}
 	for _, part := range p.Parts() {
 		a.Transactions += part.End.Minus(part.Base.GTIDs).Count()
 		for _, s := range part.Spans {
