@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -50,7 +51,8 @@ func (s *script) Read(p []byte) (int, error) {
 		if err == nil {
 			return n, nil
 		}
-		if !errors.Is(err, io.EOF) {
+		// An interrupt is reported by feed, which knows whether the client has stopped.
+		if !errors.Is(err, io.EOF) && !errors.Is(err, context.Canceled) {
 			s.failure.Store(&err)
 		}
 		s.end = strings.NewReader(sqlscript.Disarm(s.filter.Delimiter()))
