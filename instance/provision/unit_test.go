@@ -167,11 +167,12 @@ func TestAccountsOfNewServer(t *testing.T) {
 		`GRANT REPLICATION SLAVE, BACKUP_ADMIN, CONNECTION_ADMIN ON *.* TO 'cnmsql_replication'@'%'`,
 		`CREATE USER 'root'@'%' IDENTIFIED WITH caching_sha2_password BY 'root''s'`,
 		`GRANT ALL ON *.* TO 'root'@'%' WITH GRANT OPTION`,
+		`ALTER USER IF EXISTS 'root'@'localhost' PASSWORD EXPIRE NEVER`,
 	}
 	if diff := cmp.Diff(want, everywhere.Statements()); diff != "" {
 		t.Error(diff)
 	}
-	if diff := cmp.Diff(want[:7], healthy.Statements()); diff != "" {
+	if diff := cmp.Diff(append(want[:7:7], want[9]), healthy.Statements()); diff != "" {
 		t.Error(diff)
 	}
 }
