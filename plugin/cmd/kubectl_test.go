@@ -8,10 +8,12 @@ import (
 )
 
 // recordingKubectl logs the protocol, the command and the input of each run. A proxy may refuse SPDY.
+// It prints the marker of a script's client, as the Pod does.
 const recordingKubectl = `#!/bin/sh
 protocol=websockets
 if [ "$KUBECTL_REMOTE_COMMAND_WEBSOCKETS" = false ]; then protocol=spdy; fi
 if [ "$protocol" = "$REFUSED" ]; then exit 1; fi
+if [ $# -gt 8 ]; then echo "$8$$" >&2; fi
 shift $(($# - 1))
 echo "$protocol $1 <$(cat)" >>"$0.log"
 `
