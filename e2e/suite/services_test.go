@@ -41,9 +41,11 @@ func servicesAreAddedDisabledAndReverted(t *testing.T, e *framework.Environment,
 		defer func() { must(t, server.Close()) }()
 		return server.PingContext(t.Context())
 	}
+	// The TLS requirement reaches one instance at a time, and each must stay healthy for minReadySeconds.
+	const rolledOut = "3m"
 	clearTextIsAccepted := func() {
 		for _, instance := range c.Status.InstanceNames {
-			g.Eventually(logIn, "1m", "200ms").WithArguments(db.WithoutTLS(), instance).Should(Succeed(), "clear text to %s", instance)
+			g.Eventually(logIn, rolledOut, "200ms").WithArguments(db.WithoutTLS(), instance).Should(Succeed(), "clear text to %s", instance)
 		}
 	}
 	clearTextIsAccepted()
@@ -55,7 +57,7 @@ func servicesAreAddedDisabledAndReverted(t *testing.T, e *framework.Environment,
 		s := &corev1.Service{}
 		err := e.Client.Get(t.Context(), named(key, c.ServiceName("reporting")), s)
 		return s.Spec.Type, err
-	}, "1m", "50ms").Should(Equal(corev1.ServiceTypeNodePort))
+	}, rolledOut, "50ms").Should(Equal(corev1.ServiceTypeNodePort))
 	for _, instance := range c.Status.InstanceNames {
 		// MariaDB before 11.4 reports error 1045.
 		g.Expect(sqlconn.Errno(logIn(db.WithoutTLS(), instance))).To(BeElementOf(errno.InsecureTransport, errno.AccessDenied), "clear text to %s", instance)
