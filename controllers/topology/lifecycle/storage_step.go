@@ -101,6 +101,7 @@ func retirementWait(p *plan.Plan, goes string) plan.Move {
 
 // awaitStoreCheck waits until those of these instances that have moved can use the backup store. A successor has a new
 // ServiceAccount, which a cloud's IAM may not know. If no instance can use the store, the move takes nothing away.
+// The successor counts as moved even if the spec was reverted meanwhile.
 func awaitStoreCheck(p *plan.Plan, names []string) plan.Move {
 	passed := func(i *snapshot.Instance) bool {
 		return i.Report != nil && i.Report.StoreAccess != nil && i.Report.StoreAccess.Failure == nil
@@ -110,7 +111,7 @@ func awaitStoreCheck(p *plan.Plan, names []string) plan.Move {
 	}
 	for _, name := range names {
 		switch i := p.InstanceOrEmpty(name); {
-		case HasOldVolume(p, name) || passed(i) || i.Report == nil:
+		case HasOldVolume(p, name) && name != storageStep(p).Successor || passed(i) || i.Report == nil:
 		case i.Report.StoreAccess == nil:
 			return moving("%s has not checked the backup store yet", name)
 		default:
