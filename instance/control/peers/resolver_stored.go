@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/instance/storage/file"
 )
 
-// AddressFile is the name of the file with the peers' last addresses, next to state.json. Older managers do not read it.
+// AddressFile is the name of the file with the peers' last addresses, next to state.json.
 const AddressFile = "peers.json"
 
 // load reads the addresses that an earlier manager remembered. Without a usable file, only DNS is asked.

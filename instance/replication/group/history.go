@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/internal/protocol"
 )
 
-// historyFile is next to state.json. Older managers do not read it.
+// historyFile is next to state.json.
 const historyFile = "group-history.json"
 
 // historyContent is the format of the file. Later formats may only add fields.
