@@ -214,13 +214,13 @@ func (c *Cluster) BackupBeforeUpgrade() bool {
 	return u == nil || u.BackupBeforeUpgrade == nil || *u.BackupBeforeUpgrade
 }
 
-// defaultImage keeps imageName and imageCatalogRef exclusive for clients that cannot remove a defaulted field. A Cluster
+// inheritImage keeps imageName and imageCatalogRef exclusive for clients that cannot remove a defaulted field. A Cluster
 // that gains a catalog loses its unchanged imageName. One that loses its catalog keeps the image that it has.
-func (c *Cluster) defaultImage(before *Cluster, stored bool) {
+func (c *Cluster) inheritImage(before *Cluster) {
 	s := &c.Spec
 	switch {
 	case s.ImageCatalogRef != nil:
-		if stored && s.ImageName == before.Spec.ImageName {
+		if s.ImageName == before.Spec.ImageName {
 			s.ImageName = ""
 		}
 	case before.Spec.ImageCatalogRef != nil:

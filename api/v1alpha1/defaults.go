@@ -3,7 +3,6 @@ package v1alpha1
 import (
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -37,13 +36,21 @@ const (
 	AntiAffinityRequired  = "required"
 )
 
-// Default fills the empty fields of a Cluster's spec. It is idempotent and never changes a field that the user set.
+// Resolved returns a copy of the Cluster with its profile and all defaults in the spec. Programs decide on this copy.
+// Its spec must never be stored, because the defaults follow other fields.
+func (c *Cluster) Resolved() *Cluster {
+	c = c.DeepCopy()
+	c.Default()
+	return c
+}
+
+// Default resolves the Cluster in place. It is idempotent and never changes a field that the user set.
 func (c *Cluster) Default() {
 	s := &c.Spec
-	// Only admission knows that a Cluster is new. One that was stored without a strategy must stay manual.
-	strategy := s.PrimaryUpdateStrategy
-	defaultPersisted(c, nil)
-	s.PrimaryUpdateStrategy = strategy
+	c.inherit(baseline())
+	if s.ImageCatalogRef == nil {
+		orDefault(&s.ImageName, s.Flavor.defaultImage())
+	}
 	orDefault(&s.Instances, 1)
 	c.imply()
 	orDefault(&s.MaxSyncReplicas, s.MinSyncReplicas)
@@ -84,100 +91,6 @@ func (c *Cluster) Default() {
 	orDefault(&s.LogLevel, LogLevelInfo)
 }
 
-// DefaultStored fills the empty fields whose defaults are persisted: those that data or Pods depend on, which must not
-// change if a later version has another default. Other defaults are applied on use, because a stored default that
-// depends on another field (maxSyncReplicas on minSyncReplicas) would block changes to that field.
-//
-// before is the stored Cluster, or nil for a new one. A field that a replacing manifest omits keeps its stored value. A
-// field that is empty in before stays empty: it was stored without defaults, and some such fields are immutable.
-func (c *Cluster) DefaultStored(before *Cluster) {
-	defaultVerification(c, before)
-	defaultTuning(c, before)
-	defaultQualifiedImage(c, before)
-	defaultPersisted(c, before)
-	defaultRelayLogFlush(c, before)
-	defaultRewind(c, before)
-	defaultInstanceServices(c, before)
-	defaultRetention(c, before)
-	defaultAutoRejoin(c, before)
-	defaultJobPlacement(c, before)
-}
-
-// defaultQualifiedImage gives a new Cluster the default image with its registry, because CRI-O refuses short names. It is
-// not part of Default: another name would restart a Cluster that was stored without one.
-func defaultQualifiedImage(c, before *Cluster) {
-	if before == nil && c.Spec.ImageCatalogRef == nil {
-		orDefault(&c.Spec.ImageName, "docker.io/library/"+c.Spec.Flavor.defaultImage())
-	}
-}
-
-func defaultJobPlacement(c, before *Cluster) {
-	switch {
-	case before == nil:
-		orDefault(&c.Spec.JobsInheritPlacement, new(true))
-	case before.Spec.JobsInheritPlacement != nil:
-		orDefault(&c.Spec.JobsInheritPlacement, new(*before.Spec.JobsInheritPlacement))
-	}
-}
-
-// defaultRetention protects the data from a deletion of the CRD, which deletes every Cluster.
-func defaultRetention(c, before *Cluster) {
-	retention := VolumesRetain
-	if before != nil {
-		retention = before.Spec.VolumeRetention
-	}
-	orDefault(&c.Spec.VolumeRetention, retention)
-}
-
-// defaultAutoRejoin leaves rejoining to the manager. The server's own rejoin skips its checks, and can clone over data.
-func defaultAutoRejoin(c, before *Cluster) {
-	if !c.UsesGroup() {
-		return
-	}
-	var tries int32
-	if before != nil {
-		stored := before.Spec.Replication.GroupReplication
-		if stored == nil || stored.AutoRejoinTries == nil {
-			return
-		}
-		tries = *stored.AutoRejoinTries
-	}
-	orDefault(&c.Spec.Replication.GroupReplication, &GroupReplicationConfiguration{})
-	orDefault(&c.Spec.Replication.GroupReplication.AutoRejoinTries, &tries)
-}
-
-// defaultTuning is not part of Default: a Cluster that was stored without tuning keeps its my.cnf.
-func defaultTuning(c, before *Cluster) {
-	tuning := TuningV3
-	if before != nil {
-		tuning = before.Spec.MySQL.Tuning
-	}
-	orDefault(&c.Spec.MySQL.Tuning, tuning)
-}
-
-func defaultPersisted(c, before *Cluster) {
-	stored := before != nil
-	if before == nil {
-		before = &Cluster{Spec: ClusterSpec{
-			Flavor: FlavorMySQL, ImageName: c.Spec.Flavor.defaultImage(), ImagePullPolicy: corev1.PullIfNotPresent,
-			MySQL: MySQLConfiguration{BinlogFormat: DefaultBinlogFormat}, Replication: ReplicationConfiguration{Mode: ReplicationAsync},
-			Bootstrap: &BootstrapConfiguration{InitDB: &InitDBConfiguration{Database: DefaultDatabase}},
-
-			PrimaryUpdateStrategy: UpdateUnsupervised,
-		}}
-	}
-	s, was := &c.Spec, &before.Spec
-	orDefault(&s.Flavor, was.Flavor)
-	c.defaultImage(before, stored)
-	orDefault(&s.ImagePullPolicy, was.ImagePullPolicy)
-	orDefault(&s.MySQL.BinlogFormat, was.MySQL.BinlogFormat)
-	orDefault(&s.Replication.Mode, was.Replication.Mode)
-	orDefault(&s.PrimaryUpdateStrategy, was.PrimaryUpdateStrategy)
-	if b := was.Bootstrap; b != nil && b.InitDB != nil && b.InitDB.Database != "" && c.Recovery() == nil {
-		s.defaultDatabase(b.InitDB.Database)
-	}
-}
-
 func (f Flavor) defaultImage() string {
 	if f == FlavorMariaDB {
 		return DefaultMariaDBImageName
@@ -195,16 +108,6 @@ func (r *ReplicationConfiguration) defaultHeartbeat() {
 	if r.Heartbeat.Interval == nil {
 		r.Heartbeat.Interval = &metav1.Duration{Duration: DefaultHeartbeatInterval}
 	}
-}
-
-func (s *ClusterSpec) defaultDatabase(name string) {
-	if s.Bootstrap == nil {
-		s.Bootstrap = &BootstrapConfiguration{}
-	}
-	if s.Bootstrap.InitDB == nil {
-		s.Bootstrap.InitDB = &InitDBConfiguration{}
-	}
-	orDefault(&s.Bootstrap.InitDB.Database, name)
 }
 
 func orDefault[T comparable](field *T, value T) {
@@ -256,59 +159,4 @@ func (c *Cluster) MaxReadyLag() time.Duration {
 // Established reports whether the Cluster ever had a primary. From then on no instance is initialized empty.
 func (c *Cluster) Established() bool {
 	return c.Status.EstablishedAt != nil || c.Status.CurrentPrimary != "" || c.Status.CurrentPrimaryGeneration > 0
-}
-
-// defaultRelayLogFlush stores the value even while semi-sync is disabled. When it is enabled later, nothing else would
-// distinguish this Cluster from one that predates the field.
-func defaultRelayLogFlush(c, before *Cluster) {
-	m, flush := &c.Spec.MySQL, FlushBackground
-	switch {
-	case before != nil && before.Spec.MySQL.SemiSync != nil:
-		flush = before.Spec.MySQL.SemiSync.RelayLogFlush
-	case before != nil, c.UsesGroup():
-		flush = ""
-	case m.SemiSync != nil && m.SemiSync.DataDurability == DurabilityRequired && c.Spec.Profile == "":
-		flush = FlushEveryEvent
-	}
-	if flush == "" {
-		return
-	}
-	if m.SemiSync == nil {
-		m.SemiSync = &SemiSyncConfiguration{}
-	}
-	orDefault(&m.SemiSync.RelayLogFlush, flush)
-}
-
-// defaultRewind stores the value even while semi-sync is disabled, as defaultRelayLogFlush does.
-func defaultRewind(c, before *Cluster) {
-	var rewind *bool
-	switch {
-	case before == nil && c.UsesLease():
-		rewind = new(true)
-	case before != nil && before.Spec.FailoverPolicy != nil && before.Spec.FailoverPolicy.Rewind != nil:
-		rewind = new(*before.Spec.FailoverPolicy.Rewind)
-	default:
-		return
-	}
-	if c.Spec.FailoverPolicy == nil {
-		c.Spec.FailoverPolicy = &FailoverPolicy{}
-	}
-	orDefault(&c.Spec.FailoverPolicy.Rewind, rewind)
-}
-
-// defaultInstanceServices leaves a group headless: group communication has not been tested through kube-proxy.
-func defaultInstanceServices(c, before *Cluster) {
-	var kind InstanceServiceKind
-	switch {
-	case before != nil:
-		kind = before.managedServices().InstanceServices
-	case c.UsesLease():
-		kind = InstanceServiceClusterIP
-	}
-	if kind == "" {
-		return
-	}
-	orDefault(&c.Spec.Managed, &ManagedConfiguration{})
-	orDefault(&c.Spec.Managed.Services, &ManagedServices{})
-	orDefault(&c.Spec.Managed.Services.InstanceServices, kind)
 }

@@ -1,7 +1,7 @@
 package v1alpha1
 
 // WithImplied returns a copy of the Cluster with the settings that its profile and its other fields imply, in the fields
-// that it leaves empty. Default includes that. The result must never be stored, because the settings follow those fields.
+// that it leaves empty. Unlike Resolved it adds no defaults, so it serves revisions and the printing of a profile.
 func (c *Cluster) WithImplied() *Cluster {
 	out := *c
 	c.Spec.DeepCopyInto(&out.Spec)

@@ -94,8 +94,7 @@ func (r *Reconciler) storeSecureTransport(ctx context.Context, c *api.Cluster, v
 	if err := r.Client.Patch(ctx, next, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(Manager)); err != nil {
 		return fmt.Errorf("storing the default of %s: %w", api.OptionSecureTransport, err)
 	}
-	next.Default()
-	*c = *next
+	*c = *next.Resolved()
 	if value == tlsOptional {
 		r.Events.Eventf(c, nil, corev1.EventTypeWarning, api.EventTLSNotRequired, "Upgrade", "a Service leaves the Kubernetes cluster, which "+
 			`now requires TLS by default; wrote %s: "OFF" to spec.mysql.parameters to keep existing clients working. `+

@@ -27,8 +27,7 @@ import (
 
 // doAll runs actions concurrently, and returns an error or nil for each.
 func (r *Reconciler) doAll(ctx context.Context, read *api.Cluster, actions []plan.Action) []error {
-	c := read.DeepCopy()
-	c.Default()
+	c := read.Resolved()
 	errs := make([]error, len(actions))
 	do := func(n int) {
 		err := r.do(ctx, c, actions[n])

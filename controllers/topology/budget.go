@@ -22,8 +22,7 @@ func (r *Reconciler) budget(ctx context.Context, read *api.Cluster, status *api.
 	if read.DeletionTimestamp != nil {
 		return nil
 	}
-	c := read.DeepCopy()
-	c.Default()
+	c := read.Resolved()
 	status.DeepCopyInto(&c.Status)
 	if pdb := objects.PDB(c); pdb != nil {
 		_, err := apply.Apply(ctx, r.Client, Manager, c, pdb)

@@ -93,10 +93,10 @@ func (d *Database) AwaitEqualChecksums(ctx context.Context, hosts []string, tabl
 func (e *Environment) AwaitAckers(ctx context.Context, key client.ObjectKey, limit time.Duration) error {
 	return Await(ctx, "all replicas of "+key.String()+" to acknowledge", limit, func(ctx context.Context) (bool, string, error) {
 		c, err := e.Cluster(ctx, key)
-		if err != nil || !c.WithImplied().SemiSyncEnabled() {
+		if err != nil || !c.Resolved().SemiSyncEnabled() {
 			return true, "", err
 		}
-		if c.WithImplied().MayGoAlone() && !c.Status.AcksBegan() {
+		if c.Resolved().MayGoAlone() && !c.Status.AcksBegan() {
 			return false, "the primary commits alone", nil
 		}
 		s := &c.Status

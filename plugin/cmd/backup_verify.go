@@ -35,7 +35,7 @@ func backupVerifyCommand(o Options) *cobra.Command {
 				return err
 			}
 			r.say("verification of %s requested", cluster.Name)
-			if !cluster.WithImplied().Spec.Backup.Verifies() {
+			if !cluster.Resolved().Spec.Backup.Verifies() {
 				r.say("spec.backup.verification is not set or not enabled, so backups record no table checksums to compare")
 			}
 			if !w.wait {

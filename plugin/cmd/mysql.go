@@ -148,7 +148,7 @@ func appDatabase(c *api.Cluster) ([]string, error) {
 	} else if r != nil {
 		return nil, nil
 	}
-	c.Default()
+	c = c.Resolved()
 	if initdb := c.Spec.Bootstrap.InitDB; c.ImportsAccounts() && initdb.Secret == nil {
 		return nil, fmt.Errorf("%s was imported without bootstrap.initdb.secret, so its Pods have no application password: use --account root", c.Name)
 	} else if c.ImportsAccounts() && initdb.Database == api.DefaultDatabase {

@@ -113,7 +113,7 @@ func (p *rotation) submit(ctx context.Context, c *api.Cluster, yes bool) error {
 		return fmt.Errorf("the Secret %s was not generated for %s: change its key %s where you manage it", secret.Name, c.Name, p.secret.Key)
 	}
 	if p.account != api.BuiltinControl && p.account != api.BuiltinReplication {
-		p.say("Clients must use the new password after spec.passwordGracePeriod, which is %s.", c.WithImplied().PreviousPasswordValidity())
+		p.say("Clients must use the new password after spec.passwordGracePeriod, which is %s.", c.Resolved().PreviousPasswordValidity())
 	}
 	if err := confirm(p.o, yes, fmt.Sprintf("Rotate the password of %s in %s?", p.account, c.Name)); err != nil {
 		return err

@@ -215,7 +215,7 @@ func (p *promotion) warn(ctx context.Context) {
 // ackerWarning names the replicas whose loss would block commits once an instance is the primary, or reports that
 // commits are already blocked. It is empty if any one replica may be lost.
 func ackerWarning(c *api.Cluster, primary string) string {
-	c = c.WithImplied()
+	c = c.Resolved()
 	var can, cannot []string
 	for _, name := range c.Status.InstanceNames {
 		switch {

@@ -124,7 +124,7 @@ func mayExpose(metadata api.EmbeddedMetadata, spec api.ServiceTemplateSpec) bool
 
 // scaleTo sets the number of instances, and adapts the fields that would not be valid with it.
 func scaleTo(c *api.Cluster, instances int32) (n specNotes) {
-	s, hadSemiSync := &c.Spec, c.WithImplied().SemiSyncEnabled()
+	s, hadSemiSync := &c.Spec, c.Resolved().SemiSyncEnabled()
 	if instances == s.Instances {
 		return nil
 	}
@@ -140,7 +140,7 @@ func scaleTo(c *api.Cluster, instances int32) (n specNotes) {
 	if instances > 1 && c.UsesLease() && !c.LeaseEnabled() {
 		omitField(&n, &s.EnablePrimaryLease, "enablePrimaryLease", "several instances need the lease")
 	}
-	if hadSemiSync && !c.WithImplied().SemiSyncEnabled() {
+	if hadSemiSync && !c.Resolved().SemiSyncEnabled() {
 		s.MySQL.SemiSync = nil
 		n.add("Semi-sync is off with --instances %d.", instances)
 		if p := s.FailoverPolicy; p != nil && p.Fencing == api.FencingAcknowledgements {

@@ -147,8 +147,7 @@ func (k *sourceCheck) unusableRootSecret(ctx context.Context) []protocol.SourceP
 
 // requirements leaves out seeding if the Cluster has data, or does not get it from the source.
 func requirements(c *api.Cluster) source.Requirements {
-	c = c.DeepCopy()
-	c.Default()
+	c = c.Resolved()
 	c.Spec.ImageName = c.WantedImage()
 	want := source.RequirementsOf(c)
 	if copies := want.Import || c.Spec.WantsReplica() || c.Status.ReadOnly(); c.Established() || !copies {

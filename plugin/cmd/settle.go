@@ -32,7 +32,7 @@ func (r *request) complete(ctx context.Context, w waiting, undo string, see look
 			return false, "", err
 		}
 		// Conditions have times in whole seconds, and the request was made just before the wait.
-		pending = settling{in.Cluster.WithImplied(), in.Pods, in.PodsProblem == "", began.Add(-2 * time.Second)}.pending()
+		pending = settling{in.Cluster.Resolved(), in.Pods, in.PodsProblem == "", began.Add(-2 * time.Second)}.pending()
 		return pending == "", "", nil
 	})
 	if err != nil && ctx.Err() == nil {

@@ -54,8 +54,7 @@ func (u upgrade) rehearse(ctx context.Context, o Options, name string, w waiting
 
 // resolved returns a copy of the Cluster with the requested image as its imageName.
 func (u upgrade) resolved(ctx context.Context, k client.Reader, c *api.Cluster) (*api.Cluster, error) {
-	c = c.DeepCopy()
-	c.Default()
+	c = c.Resolved()
 	if err := u.apply(c); err != nil || u.image != "" {
 		return c, err
 	}

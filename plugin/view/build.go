@@ -40,8 +40,7 @@ type Input struct {
 
 // New builds the Status from the input.
 func New(in Input) Status {
-	c := in.Cluster.DeepCopy()
-	c.Default()
+	c := in.Cluster.Resolved()
 	st := &c.Status
 	s := Status{
 		Namespace: c.Namespace, Cluster: c.Name,

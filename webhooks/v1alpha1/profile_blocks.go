@@ -39,6 +39,6 @@ func completeVerification(raw []byte, c, stored *api.Cluster) {
 	if b.Verifies() && child(cluster, "spec", "backup", "verification")["schedule"] == nil && !wasUnscheduled {
 		bare := c.DeepCopy()
 		bare.Spec.Backup.Verification = nil
-		b.Verification.Schedule = bare.WithImplied().Spec.Backup.Verification.Schedule
+		b.Verification.Schedule = bare.Resolved().Spec.Backup.Verification.Schedule
 	}
 }

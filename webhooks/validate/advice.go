@@ -65,8 +65,7 @@ var advice = []func(*api.Cluster) string{
 // Advice returns warnings about the surprising settings of a valid Cluster. They are shown when the Cluster is written,
 // and block nothing.
 func Advice(c *api.Cluster) []string {
-	c = c.DeepCopy()
-	c.Default()
+	c = c.Resolved()
 	var all []string
 	for _, look := range advice {
 		if text := look(c); text != "" {

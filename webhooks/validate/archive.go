@@ -177,7 +177,7 @@ func archivingRuledOut(c *api.Cluster) field.ErrorList {
 }
 
 func longTermWithoutWindow(c *api.Cluster) string {
-	if b := c.WithImplied().Spec.Backup; b == nil || b.LongTermRetention == nil || b.RetentionPolicy != "" {
+	if b := c.Resolved().Spec.Backup; b == nil || b.LongTermRetention == nil || b.RetentionPolicy != "" {
 		return ""
 	}
 	return "spec.backup.longTermRetention: every backup and binary log is kept, because nothing says when they expire. Set retentionPolicy, such as 30d"

@@ -94,8 +94,7 @@ func newHazards(before, after *api.Cluster) field.ErrorList {
 func Dangers(c *api.Cluster) field.ErrorList { return find(c, dangers) }
 
 func find(c *api.Cluster, checks []func(*api.Cluster) field.ErrorList) field.ErrorList {
-	c = c.DeepCopy()
-	c.Default()
+	c = c.Resolved()
 	var errs field.ErrorList
 	for _, check := range checks {
 		errs = append(errs, check(c)...)
@@ -119,9 +118,7 @@ var changes = []func(before, after *api.Cluster) field.ErrorList{
 // Update returns what is wrong with after, by itself and as a change of before.
 func Update(before, after *api.Cluster) field.ErrorList {
 	errs := slices.Concat(Cluster(after), profileChange(before, after), harmfulOmissions(before, after), newHazards(before, after))
-	before, after = before.DeepCopy(), after.DeepCopy()
-	before.Default()
-	after.Default()
+	before, after = before.Resolved(), after.Resolved()
 	for _, check := range changes {
 		errs = append(errs, check(before, after)...)
 	}

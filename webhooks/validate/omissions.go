@@ -22,7 +22,7 @@ func omittedRetention(before, after *api.Cluster) field.ErrorList {
 	if before.Spec.Profile == "" || after.Spec.Profile == "" || after.Spec.Backup.RetentionPolicy != "" {
 		return nil
 	}
-	was, is := before.Spec.Backup.RetentionPolicy, after.WithImplied().Spec.Backup.RetentionPolicy
+	was, is := before.Spec.Backup.RetentionPolicy, after.Resolved().Spec.Backup.RetentionPolicy
 	kept, _ := was.Duration() // an empty or invalid period keeps nothing longer
 	if left, _ := is.Duration(); left >= kept {
 		return nil

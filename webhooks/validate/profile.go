@@ -25,7 +25,7 @@ func profileChange(before, after *api.Cluster) field.ErrorList {
 	if before.Spec.Profile != "" || after.Spec.Profile == "" || !before.BackupStore().IsSet() || !after.BackupStore().IsSet() {
 		return nil
 	}
-	if after.Spec.Backup.RetentionPolicy != "" || before.Spec.Backup.RetentionPolicy == after.WithImplied().Spec.Backup.RetentionPolicy {
+	if after.Spec.Backup.RetentionPolicy != "" || before.Spec.Backup.RetentionPolicy == after.Resolved().Spec.Backup.RetentionPolicy {
 		return nil
 	}
 	return field.ErrorList{field.Required(spec.Child("backup", "retentionPolicy"),

@@ -28,9 +28,7 @@ func Cluster(ctx context.Context, r client.Reader, key client.ObjectKey) (*api.C
 	if c.DeletionTimestamp != nil {
 		return nil, nil
 	}
-	c = c.DeepCopy()
-	c.Default()
-	return c, nil
+	return c.Resolved(), nil
 }
 
 // Changed passes an update of a Cluster if its spec or the watched part of its status has changed. Writes to other

@@ -77,8 +77,7 @@ type Refusal struct{ Text, Reason string }
 
 // Of creates the Facts from a Cluster as it was read, and from the Pods and PVCs that have its label.
 func Of(read *api.Cluster, pods []corev1.Pod, claims []corev1.PersistentVolumeClaim) *Facts {
-	f := &Facts{Cluster: read.DeepCopy(), pods: map[string]*corev1.Pod{}, claims: map[string]*corev1.PersistentVolumeClaim{}}
-	f.Cluster.Default()
+	f := &Facts{Cluster: read.Resolved(), pods: map[string]*corev1.Pod{}, claims: map[string]*corev1.PersistentVolumeClaim{}}
 	for i := range pods {
 		// A Pod of an earlier Cluster of this name is being deleted and is not ours.
 		if metav1.IsControlledBy(&pods[i], f.Cluster) {

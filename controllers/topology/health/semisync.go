@@ -16,7 +16,7 @@ import (
 // when enough replicas keep acknowledging, or when these instances acknowledge nothing anyway. The Cluster need not
 // have its defaults.
 func AckWarning(c *api.Cluster, removed ...string) string {
-	c = c.WithImplied()
+	c = c.Resolved()
 	if !c.SemiSyncEnabled() || !c.Status.AcksBegan() || c.Status.FollowsSource() {
 		return ""
 	}

@@ -134,8 +134,7 @@ func (w *Watcher) Live(ctx context.Context) (*api.Cluster, error) {
 // Accept caches a Cluster that was requested at the given time, unless a newer one is cached. It returns the given
 // Cluster with its defaults.
 func (w *Watcher) Accept(cluster *api.Cluster, requested time.Duration) *api.Cluster {
-	cluster = cluster.DeepCopy()
-	cluster.Default()
+	cluster = cluster.Resolved()
 	w.mu.Lock()
 	now := w.clock.Now()
 	fresh := w.cluster == nil || Supersedes(cluster, w.cluster) || requested > w.acceptedAt

@@ -24,7 +24,7 @@ func (s *Subsystem) assembleArchiving() {
 			if err != nil {
 				return nil, err
 			}
-			return c.WithImplied(), nil
+			return c.Resolved(), nil
 		},
 		BinlogDir: func() string { return s.Layout.Binlog },
 		Version:   func() string { return s.Reports.Report().Server.Version },
