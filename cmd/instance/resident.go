@@ -28,7 +28,7 @@ var essential = [][]string{
 	{
 		"context.", "bytes.", "bufio.", "io.", "fmt.", "reflect.", "net.", "net/", "crypto/tls.", "crypto/internal/fips140/aes", "encoding/json",
 		"golang.org/x/net/", "sigs.k8s.io/json", "k8s.io/client-go/rest.", "k8s.io/client-go/transport.", "k8s.io/apimachinery/pkg/runtime",
-		"cnmsql.co/operator/instance/role/lease.", "cnmsql.co/operator/instance/control.", "cnmsql.co/operator/instance/replication/holder.",
+		"cnmsql.co/operator/instance/role/lease.", "cnmsql.co/operator/instance/control.", "cnmsql.co/operator/instance/replication/leaseholder.",
 		"cnmsql.co/operator/instance/control/",
 	},
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"cnmsql.co/operator/instance/provision/trial"
+	"cnmsql.co/operator/instance/provision/imagecheck"
 	"cnmsql.co/operator/instance/server/mysqld"
 	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/rehearsal"
@@ -18,7 +18,7 @@ func tryImage(ctx context.Context, _ logr.Logger) error {
 	if err != nil {
 		return err
 	}
-	return trial.Run(ctx, trial.Options{Dialect: d, Mysqld: serverCommand(d), RequestFile: protocol.TrialFile, ResultFile: protocol.TrialResultFile})
+	return imagecheck.Run(ctx, imagecheck.Options{Dialect: d, Mysqld: serverCommand(d), RequestFile: protocol.TrialFile, ResultFile: protocol.TrialResultFile})
 }
 
 func rehearse(out io.Writer) task {
@@ -29,7 +29,7 @@ func rehearse(out io.Writer) task {
 		}
 		reaper := mysqld.NewReaper(logr.Discard())
 		defer reaper.Close()
-		o := trial.Options{Dialect: d, Mysqld: serverCommand(d), RequestFile: protocol.TrialFile, ResultFile: protocol.TrialResultFile}
-		return trial.Rehearse(ctx, o, reaper, rehearsal.Dir, out)
+		o := imagecheck.Options{Dialect: d, Mysqld: serverCommand(d), RequestFile: protocol.TrialFile, ResultFile: protocol.TrialResultFile}
+		return imagecheck.Rehearse(ctx, o, reaper, rehearsal.Dir, out)
 	}
 }

@@ -17,7 +17,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/backup/jobs"
-	"cnmsql.co/operator/controllers/runtime/memo"
 	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/internal/protocol"
 )
@@ -58,7 +57,7 @@ type reconciler struct {
 	// started is the Backup that was last started for each Cluster. The cache may not show it as running yet.
 	started map[client.ObjectKey]string
 	// progressAt is when each running Backup's progress was last written.
-	progressAt memo.Map[time.Time]
+	progressAt scope.Memo[time.Time]
 }
 
 // SetupWithManager registers the reconciler and IndexCluster.

@@ -15,7 +15,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/runtime/memo"
 	"cnmsql.co/operator/controllers/runtime/register"
 	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/controllers/runtime/status"
@@ -54,7 +53,7 @@ type reconciler struct {
 	instances Instances
 	poll      time.Duration
 	// polled is the result of each Cluster's last poll.
-	polled memo.Map[*polled]
+	polled scope.Memo[*polled]
 }
 
 // SetupWithManager registers the reconciler.

@@ -12,7 +12,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/runtime/memo"
 	"cnmsql.co/operator/controllers/runtime/register"
 	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/internal/protocol"
@@ -52,7 +51,7 @@ type Reconciler struct {
 
 	Events events.EventRecorder
 
-	memory memo.Map[Memory]
+	memory scope.Memo[Memory]
 }
 
 // SetupWithManager registers the reconciler.

@@ -12,7 +12,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/runtime/memo"
 	"cnmsql.co/operator/controllers/runtime/register"
 	"cnmsql.co/operator/controllers/runtime/scope"
 )
@@ -34,9 +33,9 @@ type Reconciler struct {
 	Events events.EventRecorder
 
 	// spares has each Cluster's spare pins, by Service.
-	spares memo.Map[map[string]spare]
+	spares scope.Memo[map[string]spare]
 	// labelled is when a serving Pod of each Cluster last got its first LabelCurrent.
-	labelled memo.Map[time.Time]
+	labelled scope.Memo[time.Time]
 }
 
 // SetupWithManager registers the reconciler.

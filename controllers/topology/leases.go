@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 
-	"cnmsql.co/operator/controllers/runtime/memo"
+	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/controllers/topology/facts"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 )
@@ -15,7 +15,7 @@ import (
 // leases remembers when this process saw each primary Lease change, by its own monotonic clock. A record
 // that is seen for the first time counts as changed at that moment. The zero value is ready to use.
 type leases struct {
-	seen memo.Map[leaseRecord]
+	seen scope.Memo[leaseRecord]
 }
 
 // leaseRecord is a Lease as last seen.

@@ -15,9 +15,9 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
-	"cnmsql.co/operator/controllers/runtime/memo"
 	"cnmsql.co/operator/controllers/runtime/observer"
 	"cnmsql.co/operator/controllers/runtime/queue"
+	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/controllers/runtime/status"
 	"cnmsql.co/operator/controllers/topology/execute"
 	"cnmsql.co/operator/controllers/topology/plan"
@@ -57,15 +57,15 @@ type Reconciler struct {
 	NewAttempt func() string
 
 	leases      leases
-	credentials memo.Map[versioned]
+	credentials scope.Memo[versioned]
 	refusals    refusals
-	nextPods    memo.Map[nextPods]
+	nextPods    scope.Memo[nextPods]
 	// written is each Cluster's resourceVersion after this reconciler's last write.
-	written    memo.Map[string]
-	pins       memo.Map[snapshot.Pin]
-	shutdowns  memo.Map[shutdown]
+	written    scope.Memo[string]
+	pins       scope.Memo[snapshot.Pin]
+	shutdowns  scope.Memo[shutdown]
 	failovers  *queue.SurgeTracker
-	promotions memo.Map[postponedPromotion]
+	promotions scope.Memo[postponedPromotion]
 }
 
 func newAttempt() string { return uuid.NewString() }

@@ -12,7 +12,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/runtime/apply"
-	"cnmsql.co/operator/controllers/runtime/memo"
 	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/controllers/topology/plan"
 )
@@ -37,7 +36,7 @@ func (f refusal) lasts() bool { return f.last.Sub(f.since) >= refusalShown }
 // refusals remembers the refusals of the last pass over each Cluster. Only messages depend on it, and a forgotten
 // refusal occurs again. The zero value is ready to use.
 type refusals struct {
-	of memo.Map[map[string]refusal] // by instance
+	of scope.Memo[map[string]refusal] // by instance
 }
 
 // note records the refusals of a completed pass, and returns the texts that are new or changed.

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/runtime/memo"
+	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/internal/protocol"
 )
 
@@ -38,9 +38,9 @@ type reconciler struct {
 	now       func() time.Time
 
 	// refusals are the rejected expansions of each Cluster, by the UID of the claim.
-	refusals memo.Map[map[types.UID]refusal]
+	refusals scope.Memo[map[types.UID]refusal]
 	// capacities are those of each Cluster's PVCs in the previous pass.
-	capacities memo.Map[map[types.UID]seenCapacity]
+	capacities scope.Memo[map[types.UID]seenCapacity]
 }
 
 // Reconcile implements reconcile.Reconciler.

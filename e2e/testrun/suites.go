@@ -16,7 +16,7 @@ const (
 	backupPackages  = "./instance/backup/%,./instance/dump%,./instance/replicacluster%"
 	mariadbPackages = "./instance/replication/relaylog,./instance/replication/cancelguard,./instance/backup/mariabackup," +
 		"./instance/server/program,./instance/monitoring/lag"
-	racePackages = "./instance/replication,./instance/replication/holder,./instance/backup/archiver,./controllers/runtime/observer,./internal/proxy%"
+	racePackages = "./instance/replication,./instance/replication/leaseholder,./instance/backup/archiver,./controllers/runtime/observer,./internal/proxy%"
 
 	storedBackups = "TestAStoreOfAReleaseRestores"
 	releaseTest   = "TestReleaseInstallsFromARegistry"

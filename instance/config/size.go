@@ -22,7 +22,7 @@ type podSize struct {
 	// Initial is what the Pod started with. MemoryLimit is the present limit in bytes, or 0 if there is none.
 	Initial     mycnf.Memory `json:"initial"`
 	MemoryLimit uint64       `json:"memoryLimit"`
-	// InitialMilliCPU is 0 without a CPU request or limit, and in a Pod that an older manager started.
+	// InitialMilliCPU is 0 without a CPU request or limit.
 	InitialMilliCPU uint64 `json:"initialMilliCPU,omitempty"`
 	// Resized is the last request that was applied, or that the Pod started with.
 	Resized api.ResizeRequest `json:"resized,omitzero"`

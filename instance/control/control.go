@@ -14,8 +14,8 @@ import (
 	"cnmsql.co/operator/instance/server/warmup"
 	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/rehearsal"
-	"cnmsql.co/operator/internal/verify"
-	"cnmsql.co/operator/internal/verify/instances"
+	"cnmsql.co/operator/internal/tablecompare"
+	"cnmsql.co/operator/internal/tablecompare/instances"
 )
 
 const (
@@ -78,7 +78,7 @@ type Control struct {
 	Passwords Passwords
 	// SourceAccess may be nil; protocol.PathSource is then not served.
 	SourceAccess SourceAccess
-	// Verifier may be nil; verify.Path is then not served.
+	// Verifier may be nil; tablecompare.Path is then not served.
 	Verifier Verifier
 	// Participant may be nil; instances.Path is then not served.
 	Participant participant
@@ -129,7 +129,7 @@ func (c *Control) Handler() http.Handler {
 		mux.HandleFunc("PUT "+protocol.PathSource, c.operator(c.sourceAccess))
 	}
 	if c.Verifier != nil {
-		mux.HandleFunc("POST "+verify.Path, c.operator(c.verify))
+		mux.HandleFunc("POST "+tablecompare.Path, c.operator(c.verify))
 	}
 	if c.Participant != nil {
 		mux.HandleFunc("POST "+instances.Path, c.operator(c.inventory))

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cnmsql.co/operator/internal/verify"
-	"cnmsql.co/operator/internal/verify/instances"
+	"cnmsql.co/operator/internal/tablecompare"
+	"cnmsql.co/operator/internal/tablecompare/instances"
 )
 
 // objectsPerMessage keeps each write of a large inventory short.
@@ -18,7 +18,7 @@ const objectsPerMessage = 500
 // participant takes part in a comparison of the Cluster's instances.
 type participant interface {
 	// Run returns soon after ctx ends.
-	Run(ctx context.Context, q instances.Request, progress func(verify.Progress), reply func(instances.Reply)) error
+	Run(ctx context.Context, q instances.Request, progress func(tablecompare.Progress), reply func(instances.Reply)) error
 	Deliver(c instances.Command) error
 }
 
@@ -31,8 +31,8 @@ func (c *Control) inventory(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	var progress atomic.Pointer[verify.Progress]
-	progress.Store(&verify.Progress{Step: verify.StepListing})
+	var progress atomic.Pointer[tablecompare.Progress]
+	progress.Store(&tablecompare.Progress{Step: tablecompare.StepListing})
 	// A client waits for each reply, so at most a reply and an error are pending.
 	messages := make(chan instances.Message, 2)
 	queue := func(m instances.Message) {
@@ -44,13 +44,13 @@ func (c *Control) inventory(w http.ResponseWriter, r *http.Request) {
 	}
 	go func() {
 		defer close(messages)
-		err := c.Participant.Run(ctx, q, func(p verify.Progress) { progress.Store(&p) }, func(r instances.Reply) { queue(instances.Message{Reply: &r}) })
+		err := c.Participant.Run(ctx, q, func(p tablecompare.Progress) { progress.Store(&p) }, func(r instances.Reply) { queue(instances.Message{Reply: &r}) })
 		if err != nil {
 			queue(instances.Message{Error: err.Error()})
 		}
 	}()
 	w.Header().Set("Content-Type", "application/jsonl")
-	tick := time.NewTicker(verify.Period)
+	tick := time.NewTicker(tablecompare.Period)
 	defer tick.Stop()
 	for m, more := (instances.Message{Progress: progress.Load()}), true; more && sendInParts(w, m); {
 		select {
@@ -76,7 +76,7 @@ func sendInParts(w http.ResponseWriter, m instances.Message) bool {
 }
 
 // sendLine reports whether the client is still there.
-func sendLine[M verify.Message | instances.Message](w http.ResponseWriter, m M) bool {
+func sendLine[M tablecompare.Message | instances.Message](w http.ResponseWriter, m M) bool {
 	out := http.NewResponseController(w)
 	return out.SetWriteDeadline(time.Now().Add(exchangeTimeout)) == nil && json.NewEncoder(w).Encode(m) == nil && out.Flush() == nil
 }

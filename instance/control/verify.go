@@ -6,34 +6,34 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 // Verifier compares the tables of a replica cluster with its source's.
 type Verifier interface {
 	// Verify returns soon after ctx ends.
-	Verify(ctx context.Context, progress func(verify.Progress)) (verify.Result, error)
+	Verify(ctx context.Context, progress func(tablecompare.Progress)) (tablecompare.Result, error)
 }
 
 // verify streams a comparison. The periodic messages let each side notice that the other is gone.
 func (c *Control) verify(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	var progress atomic.Pointer[verify.Progress]
-	progress.Store(&verify.Progress{Step: verify.StepListing})
-	last := make(chan verify.Message, 1)
+	var progress atomic.Pointer[tablecompare.Progress]
+	progress.Store(&tablecompare.Progress{Step: tablecompare.StepListing})
+	last := make(chan tablecompare.Message, 1)
 	go func() {
-		result, err := c.Verifier.Verify(ctx, func(p verify.Progress) { progress.Store(&p) })
+		result, err := c.Verifier.Verify(ctx, func(p tablecompare.Progress) { progress.Store(&p) })
 		if err != nil {
-			last <- verify.Message{Error: err.Error()}
+			last <- tablecompare.Message{Error: err.Error()}
 			return
 		}
-		last <- verify.Message{Result: &result}
+		last <- tablecompare.Message{Result: &result}
 	}()
 	w.Header().Set("Content-Type", "application/jsonl")
-	tick := time.NewTicker(verify.Period)
+	tick := time.NewTicker(tablecompare.Period)
 	defer tick.Stop()
-	for sendLine(w, verify.Message{Progress: progress.Load()}) {
+	for sendLine(w, tablecompare.Message{Progress: progress.Load()}) {
 		select {
 		case m := <-last:
 			sendLine(w, m)

@@ -13,12 +13,12 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/control"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
-type verifierFunc func(context.Context) (verify.Result, error)
+type verifierFunc func(context.Context) (tablecompare.Result, error)
 
-func (f verifierFunc) Verify(ctx context.Context, _ func(verify.Progress)) (verify.Result, error) {
+func (f verifierFunc) Verify(ctx context.Context, _ func(tablecompare.Progress)) (tablecompare.Result, error) {
 	return f(ctx)
 }
 
@@ -30,7 +30,7 @@ func requestComparison(t *testing.T, client string, v verifierFunc) *http.Respon
 		handler.ServeHTTP(w, r)
 	}))
 	t.Cleanup(s.Close)
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.URL+verify.Path, http.NoBody)
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.URL+tablecompare.Path, http.NoBody)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,10 +43,10 @@ func requestComparison(t *testing.T, client string, v verifierFunc) *http.Respon
 
 func TestComparisonEndsWithAResultOrAnError(t *testing.T) {
 	for _, failure := range []error{nil, io.ErrClosedPipe} {
-		response := requestComparison(t, api.SubjectControl, func(context.Context) (verify.Result, error) { return verify.Result{}, failure })
-		var last verify.Message
+		response := requestComparison(t, api.SubjectControl, func(context.Context) (tablecompare.Result, error) { return tablecompare.Result{}, failure })
+		var last tablecompare.Message
 		for d := json.NewDecoder(response.Body); d.More(); {
-			last = verify.Message{}
+			last = tablecompare.Message{}
 			if err := d.Decode(&last); err != nil {
 				t.Fatal(err)
 			}
@@ -60,10 +60,10 @@ func TestComparisonEndsWithAResultOrAnError(t *testing.T) {
 
 func TestComparisonStopsWhenItsClientDisconnects(t *testing.T) {
 	stopped := make(chan struct{})
-	response := requestComparison(t, api.SubjectControl, func(ctx context.Context) (verify.Result, error) {
+	response := requestComparison(t, api.SubjectControl, func(ctx context.Context) (tablecompare.Result, error) {
 		<-ctx.Done()
 		close(stopped)
-		return verify.Result{}, ctx.Err()
+		return tablecompare.Result{}, ctx.Err()
 	})
 	_ = response.Body.Close()
 	<-stopped

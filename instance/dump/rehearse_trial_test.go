@@ -11,7 +11,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/dump"
-	"cnmsql.co/operator/instance/provision/trial"
+	"cnmsql.co/operator/instance/provision/imagecheck"
 	"cnmsql.co/operator/instance/server/mysql"
 	"cnmsql.co/operator/instance/server/mysqld"
 	"cnmsql.co/operator/instance/testing/mysqltest"
@@ -38,12 +38,12 @@ func TestARehearsalStartsItsOwnServerAndLogsEveryFinding(t *testing.T) {
 	for name, content := range map[string][]byte{"0": d.Data[:20], "1": d.Data[20:], "request": []byte("{}")} {
 		g.Expect(os.WriteFile(filepath.Join(dir, name), content, 0o600)).To(Succeed())
 	}
-	o := trial.Options{
+	o := imagecheck.Options{
 		Dialect: mysqltest.Dialect(t), RequestFile: filepath.Join(dir, "request"), ResultFile: filepath.Join(dir, "result"),
 		Mysqld: func(args ...string) mysqld.Command { return mysqltest.MysqldWith(mysqltest.Root(t), args...) },
 	}
 	var log strings.Builder
-	g.Expect(trial.Rehearse(t.Context(), o, mysqltest.Reaper(), dir, &log)).To(Succeed())
+	g.Expect(imagecheck.Rehearse(t.Context(), o, mysqltest.Reaper(), dir, &log)).To(Succeed())
 	raw, err := os.ReadFile(o.ResultFile)
 	g.Expect(err).NotTo(HaveOccurred())
 	var result rehearsal.Result

@@ -6,7 +6,7 @@ import (
 	"cnmsql.co/operator/instance/manager/configuration"
 	"cnmsql.co/operator/instance/manager/dbserver"
 	"cnmsql.co/operator/instance/manager/subsystem"
-	"cnmsql.co/operator/instance/replication/holder"
+	"cnmsql.co/operator/instance/replication/leaseholder"
 )
 
 // feedback carries every call from a subsystem to one that is built after it. The manager is a control loop, so no
@@ -21,7 +21,7 @@ type feedback struct {
 	role struct{ subsystem.Role }
 	// The lease holder reads the watcher's Cluster and fences the follower. The watcher feeds it the Lease, and the
 	// follower keeps records there. A group has neither a holder nor a follower.
-	lease struct{ *holder.Holder }
+	lease struct{ *leaseholder.Holder }
 	// The subsystems that use the server also prepare its start.
 	server struct{ dbserver.Callbacks }
 	// The configuration reads the watcher's Cluster, and the watcher announces a change to it.

@@ -12,7 +12,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/control"
 	"cnmsql.co/operator/instance/replicacluster"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 // writeLedger commits transactions until stop is called, slowly enough for a replica to keep up.
@@ -33,13 +33,13 @@ func TestVerifyComparesWithTheSourceUnderWrites(t *testing.T) {
 	a1, b1 := sourceAndFollower(t)
 	var routes control.Control
 	b1.subsystems.Routes(&routes)
-	quiet := func(verify.Progress) {}
-	expect := func(want map[string]verify.Outcome) (settings string) {
+	quiet := func(tablecompare.Progress) {}
+	expect := func(want map[string]tablecompare.Outcome) (settings string) {
 		t.Helper()
 		b1.await("streaming", replicaWait, streaming)
 		result, err := routes.Verifier.Verify(t.Context(), quiet)
 		b1.c.must(err)
-		got := map[string]verify.Outcome{}
+		got := map[string]tablecompare.Outcome{}
 		for _, table := range result.Tables {
 			got[table.Name] = table.Outcome
 		}
@@ -47,10 +47,10 @@ func TestVerifyComparesWithTheSourceUnderWrites(t *testing.T) {
 			t.Errorf("got %v, want %v", got, want)
 		}
 		for _, f := range result.Findings {
-			if f.Verdict == verify.Different || f.Verdict == verify.Incomplete {
+			if f.Verdict == tablecompare.Different || f.Verdict == tablecompare.Incomplete {
 				t.Errorf("unexpected: %+v", f)
 			}
-			if f.Kind == verify.KindSettings {
+			if f.Kind == tablecompare.KindSettings {
 				settings += f.Detail
 			}
 		}
@@ -65,8 +65,8 @@ func TestVerifyComparesWithTheSourceUnderWrites(t *testing.T) {
 	a1.asRoot("GRANT SELECT, LOCK TABLES ON *.* TO follow", "CREATE TABLE ledger.changed (id int PRIMARY KEY, v char(1))",
 		"INSERT INTO ledger.changed VALUES (1, 'a')", "CREATE TABLE ledger.altered (id int)", "CREATE TABLE ledger.dropped (id int)")
 	b1.awaitExecuted(a1.write())
-	want := map[string]verify.Outcome{
-		"`ledger`.`t`": verify.Equal, "`ledger`.`changed`": verify.Equal, "`ledger`.`altered`": verify.Equal, "`ledger`.`dropped`": verify.Equal,
+	want := map[string]tablecompare.Outcome{
+		"`ledger`.`t`": tablecompare.Equal, "`ledger`.`changed`": tablecompare.Equal, "`ledger`.`altered`": tablecompare.Equal, "`ledger`.`dropped`": tablecompare.Equal,
 	}
 	if settings := expect(want); strings.Contains(settings, "group_concat_max_len") {
 		t.Errorf("a warning about an equal setting: %s", settings)
@@ -82,16 +82,16 @@ func TestVerifyComparesWithTheSourceUnderWrites(t *testing.T) {
 
 	a1.asRoot("SET sql_log_bin = 0", "UPDATE ledger.changed SET v = 'A'", "ALTER TABLE ledger.altered ADD v int",
 		"DROP TABLE ledger.dropped", "CREATE TABLE ledger.added (id int)")
-	expect(map[string]verify.Outcome{
-		"`ledger`.`t`": verify.Equal, "`ledger`.`changed`": verify.RowsDiffer, "`ledger`.`altered`": verify.ColumnsDiffer,
-		"`ledger`.`dropped`": verify.OnlyInCluster, "`ledger`.`added`": verify.OnlyOnSource,
+	expect(map[string]tablecompare.Outcome{
+		"`ledger`.`t`": tablecompare.Equal, "`ledger`.`changed`": tablecompare.RowsDiffer, "`ledger`.`altered`": tablecompare.ColumnsDiffer,
+		"`ledger`.`dropped`": tablecompare.OnlyInCluster, "`ledger`.`added`": tablecompare.OnlyOnSource,
 	})
 
 	b1.await("streaming", replicaWait, streaming)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	_, err = routes.Verifier.Verify(ctx, func(p verify.Progress) {
-		if p.Step == verify.StepReading {
+	_, err = routes.Verifier.Verify(ctx, func(p tablecompare.Progress) {
+		if p.Step == tablecompare.StepReading {
 			if _, err := routes.Verifier.Verify(t.Context(), quiet); err == nil {
 				t.Error("two comparisons ran at once")
 			}

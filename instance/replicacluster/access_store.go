@@ -72,7 +72,6 @@ func (s *AccessStore) load() error {
 	if err != nil {
 		return err
 	}
-	// An older manager kept the files on disk.
 	if err := file.MemoryDir(s.o.Dir); err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ import (
 	"cnmsql.co/operator/internal/mysql/gtid"
 	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/replicacluster/source"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 // This file compares a replica cluster's primary with its source, at one GTID set.
@@ -59,14 +59,14 @@ type Verifier struct {
 }
 
 // Verify compares the definitions, accounts, rows and settings. Calls of progress do not overlap.
-func (v *Verifier) Verify(ctx context.Context, progress func(verify.Progress)) (verify.Result, error) {
+func (v *Verifier) Verify(ctx context.Context, progress func(tablecompare.Progress)) (tablecompare.Result, error) {
 	if !v.running.TryLock() {
-		return verify.Result{}, errRunning
+		return tablecompare.Result{}, errRunning
 	}
 	defer v.running.Unlock()
 	remote, err := v.openSource(ctx)
 	if err != nil {
-		return verify.Result{}, err
+		return tablecompare.Result{}, err
 	}
 	defer remote.Close()
 	local := mysql.OpenPool(v.Server)
@@ -74,33 +74,33 @@ func (v *Verifier) Verify(ctx context.Context, progress func(verify.Progress)) (
 
 	s := sides{source: &side{db: remote}, own: &side{db: local}}
 	defer s.close()
-	progress(verify.Progress{Step: verify.StepListing})
+	progress(tablecompare.Progress{Step: tablecompare.StepListing})
 	err = s.each(ctx, func(ctx context.Context, on *side) (err error) {
 		on.survey, err = survey.Begin(ctx, on.db, survey.Options{Dialect: v.Server.Dialect(), Source: on == s.source})
 		return err
 	})
 	if err != nil {
-		return verify.Result{}, err
+		return tablecompare.Result{}, err
 	}
-	progress(verify.Progress{Step: verify.StepAligning})
+	progress(tablecompare.Progress{Step: tablecompare.StepAligning})
 	if err := v.align(ctx, s); err != nil {
-		return verify.Result{}, err
+		return tablecompare.Result{}, err
 	}
 	position, settings := withoutHeartbeats(s.source.Position), v.compareSettings(ctx, remote)
 	v.Log.Info("Comparing the tables with the source's", "position", position.String())
-	progress(verify.Progress{Step: verify.StepReading})
+	progress(tablecompare.Progress{Step: tablecompare.StepReading})
 	if err := s.read(ctx, progress); err != nil {
-		return verify.Result{}, err
+		return tablecompare.Result{}, err
 	}
-	result := verify.Compare(s.source.found, s.own.found, verify.Sides{Source: "the source", Copy: "the Cluster"})
+	result := tablecompare.Compare(s.source.found, s.own.found, tablecompare.Sides{Source: "the source", Copy: "the Cluster"})
 	result.Position, result.Findings = position, append(result.Findings, settings...)
 	return result, nil
 }
 
 // compareSettings returns only warnings, because the user may have chosen a difference.
-func (v *Verifier) compareSettings(ctx context.Context, remote *sql.DB) (findings []verify.Finding) {
+func (v *Verifier) compareSettings(ctx context.Context, remote *sql.DB) (findings []tablecompare.Finding) {
 	warn := func(detail string) {
-		findings = append(findings, verify.Finding{Verdict: verify.Warning, Kind: verify.KindSettings, Detail: detail})
+		findings = append(findings, tablecompare.Finding{Verdict: tablecompare.Warning, Kind: tablecompare.KindSettings, Detail: detail})
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -137,7 +137,7 @@ type side struct {
 	db      *sql.DB
 	survey  *survey.Survey
 	percent int32
-	found   verify.Inventory
+	found   tablecompare.Inventory
 }
 
 func (s *side) open(ctx context.Context, o dump.SnapshotOptions) (err error) {
@@ -213,14 +213,14 @@ func (v *Verifier) take(ctx context.Context, hold *Hold, s sides) error {
 func withoutHeartbeats(s gtid.Set) gtid.Set { return s.WithoutSource(flavor.HeartbeatSource) }
 
 // read reports the progress of the slower server.
-func (s sides) read(ctx context.Context, progress func(verify.Progress)) error {
+func (s sides) read(ctx context.Context, progress func(tablecompare.Progress)) error {
 	var mu sync.Mutex
 	return s.each(ctx, func(ctx context.Context, on *side) (err error) {
 		on.found, err = on.survey.Finish(ctx, on.Sessions, func(now int32) {
 			mu.Lock()
 			defer mu.Unlock()
 			on.percent = now
-			progress(verify.Progress{Step: verify.StepReading, Percent: min(s.source.percent, s.own.percent)})
+			progress(tablecompare.Progress{Step: tablecompare.StepReading, Percent: min(s.source.percent, s.own.percent)})
 		})
 		return err
 	})

@@ -12,7 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/replication/holder"
+	"cnmsql.co/operator/instance/replication/leaseholder"
 	"cnmsql.co/operator/instance/role/lease"
 	"cnmsql.co/operator/instance/testing/agenttest"
 	"cnmsql.co/operator/internal/clock"
@@ -34,7 +34,7 @@ type rival struct {
 func (r *rival) vouch(q protocol.VouchQuestion) protocol.VouchAnswer {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s, a := r.state.Answer(r.w.clock.Now(), "c-3", lease.Question(q), holder.ViewOf(r.w.api.Present(), "c-3"))
+	s, a := r.state.Answer(r.w.clock.Now(), "c-3", lease.Question(q), leaseholder.ViewOf(r.w.api.Present(), "c-3"))
 	r.state = s
 	return protocol.VouchAnswer(a)
 }
@@ -43,7 +43,7 @@ func (r *rival) vouch(q protocol.VouchQuestion) protocol.VouchAnswer {
 func (r *rival) may() (heldBy string, may bool) {
 	a := r.w.api
 	a.Mu.Lock()
-	record := holder.RecordOf(a.StoredLease)
+	record := leaseholder.RecordOf(a.StoredLease)
 	a.Mu.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/replication/holder"
+	"cnmsql.co/operator/instance/replication/leaseholder"
 	"cnmsql.co/operator/instance/testing/agenttest"
 	"cnmsql.co/operator/internal/protocol"
 )
@@ -54,7 +54,7 @@ func TestRestartDuringPartitionDoesNotExtendLease(t *testing.T) {
 func TestPrimaryWithoutWatchdogStepsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &agenttest.Switch{}
-		w := newWorld(t, func(o *holder.Options) { o.Switch = s })
+		w := newWorld(t, func(o *leaseholder.Options) { o.Switch = s })
 		w.primary()
 		w.start()
 		time.Sleep(time.Second)

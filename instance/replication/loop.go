@@ -17,7 +17,7 @@ import (
 	"cnmsql.co/operator/instance/control/kube"
 	"cnmsql.co/operator/instance/control/peers"
 	"cnmsql.co/operator/instance/replicacluster"
-	"cnmsql.co/operator/instance/replication/holder"
+	"cnmsql.co/operator/instance/replication/leaseholder"
 	"cnmsql.co/operator/instance/role"
 	"cnmsql.co/operator/internal/clock"
 	"cnmsql.co/operator/internal/mysql/flavor"
@@ -44,7 +44,7 @@ type LoopOptions struct {
 	// Dialect is that of the server; nil means flavor.Default.
 	Dialect  *flavor.Dialect
 	Watcher  *kube.Watcher
-	Keeper   *holder.Holder
+	Keeper   *leaseholder.Holder
 	Peers    peers.Asker
 	API      kube.API
 	Clock    clock.Clock

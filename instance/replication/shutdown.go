@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/instance/control/kube"
 	"cnmsql.co/operator/instance/control/peers"
 	"cnmsql.co/operator/instance/control/report"
-	"cnmsql.co/operator/instance/replication/holder"
+	"cnmsql.co/operator/instance/replication/leaseholder"
 	"cnmsql.co/operator/instance/replication/stop"
 	"cnmsql.co/operator/internal/clock"
 	"cnmsql.co/operator/internal/mysql/gtid"
@@ -34,7 +34,7 @@ type ShutdownOptions struct {
 	Stopping *Stopping
 	Instance *Instance
 	Reader   Reader
-	Keeper   *holder.Holder
+	Keeper   *leaseholder.Holder
 	Watcher  *kube.Watcher
 	Peers    peers.Asker
 	// Wake makes the role loop and the reporter check for changes now.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/replication/holder"
+	"cnmsql.co/operator/instance/replication/leaseholder"
 	"cnmsql.co/operator/internal/protocol"
 )
 
@@ -14,7 +14,7 @@ import (
 func revocablePrimary(t *testing.T) *world {
 	t.Helper()
 	var w *world
-	w = newWorld(t, func(o *holder.Options) { o.Blocked = func() bool { return w.reporter.Blocked() } })
+	w = newWorld(t, func(o *leaseholder.Options) { o.Blocked = func() bool { return w.reporter.Blocked() } })
 	w.acknowledgedPrimary()
 	w.api.StoredCluster.Spec.FailoverPolicy = &api.FailoverPolicy{Fencing: api.FencingAcknowledgements}
 	w.server.alter(func(m *protocol.MySQL) { m.SemiSync.Clients = 2 })

@@ -14,7 +14,7 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/control/kube"
 	"cnmsql.co/operator/instance/control/report"
-	"cnmsql.co/operator/instance/replication/holder"
+	"cnmsql.co/operator/instance/replication/leaseholder"
 	"cnmsql.co/operator/instance/role/lease"
 	"cnmsql.co/operator/instance/server/mysql"
 	"cnmsql.co/operator/instance/server/mysqld"
@@ -415,7 +415,7 @@ type world struct {
 	peers       *testPeers
 	voters      *agenttest.Voters
 	instance    *Instance
-	keeper      *holder.Holder
+	keeper      *leaseholder.Holder
 	watcher     *kube.Watcher
 	loop        *Loop
 	reporter    *report.Reporter
@@ -430,7 +430,7 @@ const self = "c-2"
 
 var leaseTimes = lease.DefaultTimes()
 
-func newWorld(t *testing.T, options ...func(*holder.Options)) *world {
+func newWorld(t *testing.T, options ...func(*leaseholder.Options)) *world {
 	t.Helper()
 	w := &world{t: t, clock: agenttest.NewClock(), stopping: &Stopping{}}
 	w.api = agenttest.NewAPI(w.clock)
@@ -447,15 +447,15 @@ func newWorld(t *testing.T, options ...func(*holder.Options)) *world {
 	}
 	w.instance = NewInstance(w.server, func() { w.wake() })
 	w.voters = &agenttest.Voters{Clock: w.clock}
-	o := holder.Options{
+	o := leaseholder.Options{
 		API: w.api, Clock: w.clock, Instance: self, Holder: self + "/1", Fencer: ServerFencer{w.instance, w.server, w},
-		Voters: w.voters, View: func() lease.View { return holder.ViewOf(w.watcher.Cluster(), self) },
+		Voters: w.voters, View: func() lease.View { return leaseholder.ViewOf(w.watcher.Cluster(), self) },
 		Changed: func() { w.wake() }, Log: logr.Discard(),
 	}
 	for _, change := range options {
 		change(&o)
 	}
-	w.keeper = holder.New(o)
+	w.keeper = leaseholder.New(o)
 	w.watcher = kube.NewWatcher(w.api, w.clock, w.keeper, func() { w.wake() }, logr.Discard())
 	w.readVolumes = func() []protocol.Volume { return w.volumes }
 	w.reporter = report.New(report.Options{

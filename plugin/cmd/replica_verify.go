@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 func replicaVerifyCommand(o Options) *cobra.Command {
@@ -49,7 +49,7 @@ func verifiable(c *api.Cluster) error {
 	return nil
 }
 
-func (r *request) compareWithSource(ctx context.Context, c *api.Cluster) (result verify.Result, err error) {
+func (r *request) compareWithSource(ctx context.Context, c *api.Cluster) (result tablecompare.Result, err error) {
 	pods, err := instancePods(ctx, r.c, c)
 	if err != nil {
 		return result, permitted(fmt.Errorf("listing Pods: %w", err), "list Pods")
@@ -75,12 +75,12 @@ func (r *request) compareWithSource(ctx context.Context, c *api.Cluster) (result
 }
 
 // reportComparison prints everything that is not known to be equal, and returns the error for the exit code.
-func (r *request) reportComparison(result verify.Result) error {
+func (r *request) reportComparison(result tablecompare.Result) error {
 	_, err := fmt.Fprint(r.o.Out, unwrapped(r.o.screen(), leftOutText(result.Findings)+comparisonText(result, "the source", "the Cluster")))
 	switch result.Verdict() {
-	case verify.Different:
+	case tablecompare.Different:
 		return tablesDiffer{errors.New("the Cluster differs from its source; find the cause before you promote it")}
-	case verify.Incomplete:
+	case tablecompare.Incomplete:
 		return errors.New("some objects could not be compared")
 	default:
 		return err

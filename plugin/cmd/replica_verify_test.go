@@ -11,22 +11,22 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/internal/protocol/pki"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 	"cnmsql.co/operator/plugin/control"
 )
 
 // comparisonOf is an instance that returns these tables, or fails.
-func comparisonOf(err error, tables ...verify.Table) verifyFunc {
-	return func(_ context.Context, _ control.Dialer, _ pki.Identity, _ *corev1.Pod, progress func(verify.Progress)) (verify.Result, error) {
-		progress(verify.Progress{Step: verify.StepReading, Percent: 42})
-		return verify.Result{Tables: tables}, err
+func comparisonOf(err error, tables ...tablecompare.Table) verifyFunc {
+	return func(_ context.Context, _ control.Dialer, _ pki.Identity, _ *corev1.Pod, progress func(tablecompare.Progress)) (tablecompare.Result, error) {
+		progress(tablecompare.Progress{Step: tablecompare.StepReading, Percent: 42})
+		return tablecompare.Result{Tables: tables}, err
 	}
 }
 
 func TestReplicaVerifyNamesTablesAndSetsTheExitCode(t *testing.T) {
-	equal := verify.Table{Name: "`a`.`same`", Outcome: verify.Equal, Rows: 7}
-	with := func(o verify.Outcome) verifyFunc {
-		return comparisonOf(nil, equal, verify.Table{Name: "`a`.`other`", Outcome: o})
+	equal := tablecompare.Table{Name: "`a`.`same`", Outcome: tablecompare.Equal, Rows: 7}
+	with := func(o tablecompare.Outcome) verifyFunc {
+		return comparisonOf(nil, equal, tablecompare.Table{Name: "`a`.`other`", Outcome: o})
 	}
 	for name, tc := range map[string]struct {
 		verify verifyFunc
@@ -34,13 +34,13 @@ func TestReplicaVerifyNamesTablesAndSetsTheExitCode(t *testing.T) {
 		prints string
 	}{
 		"equal":              {comparisonOf(nil, equal), 0, "1 of 1 tables are equal, with 7 rows"},
-		"a sequence":         {with(verify.Sequence), 0, "`a`.`other`"},
-		"other rows":         {with(verify.RowsDiffer), ExitDifferent, "`a`.`other`"},
-		"other columns":      {with(verify.ColumnsDiffer), ExitDifferent, "`a`.`other`"},
-		"a missing table":    {with(verify.OnlyOnSource), ExitDifferent, "`a`.`other`"},
-		"an extra table":     {with(verify.OnlyInCluster), ExitDifferent, "`a`.`other`"},
+		"a sequence":         {with(tablecompare.Sequence), 0, "`a`.`other`"},
+		"other rows":         {with(tablecompare.RowsDiffer), ExitDifferent, "`a`.`other`"},
+		"other columns":      {with(tablecompare.ColumnsDiffer), ExitDifferent, "`a`.`other`"},
+		"a missing table":    {with(tablecompare.OnlyOnSource), ExitDifferent, "`a`.`other`"},
+		"an extra table":     {with(tablecompare.OnlyInCluster), ExitDifferent, "`a`.`other`"},
 		"an unknown outcome": {with("new"), ExitDifferent, "`a`.`other`"},
-		"another engine":     {with(verify.OtherEngine), ExitFailed, "`a`.`other`"},
+		"another engine":     {with(tablecompare.OtherEngine), ExitFailed, "`a`.`other`"},
 		"a lost connection":  {comparisonOf(io.ErrUnexpectedEOF), ExitFailed, "40%"},
 	} {
 		c, pod := follow(storedCluster()), aPod("c1-1", "x")

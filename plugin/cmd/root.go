@@ -26,8 +26,8 @@ import (
 	"cnmsql.co/operator/internal/protocol"
 	"cnmsql.co/operator/internal/protocol/pki"
 	"cnmsql.co/operator/internal/replicacluster/source"
+	"cnmsql.co/operator/internal/tablecompare"
 	"cnmsql.co/operator/internal/text/termtext"
-	"cnmsql.co/operator/internal/verify"
 	"cnmsql.co/operator/plugin/control"
 )
 
@@ -71,7 +71,7 @@ type Options struct {
 	compare compareFunc
 }
 
-type verifyFunc func(context.Context, control.Dialer, pki.Identity, *corev1.Pod, func(verify.Progress)) (verify.Result, error)
+type verifyFunc func(context.Context, control.Dialer, pki.Identity, *corev1.Pod, func(tablecompare.Progress)) (tablecompare.Result, error)
 
 // New returns the root command.
 func New(o Options) *cobra.Command {

@@ -16,8 +16,8 @@ import (
 	"cnmsql.co/operator/internal/pod/podlayout"
 	"cnmsql.co/operator/internal/protocol/ask"
 	"cnmsql.co/operator/internal/protocol/pki"
-	"cnmsql.co/operator/internal/verify"
-	"cnmsql.co/operator/internal/verify/instances"
+	"cnmsql.co/operator/internal/tablecompare"
+	"cnmsql.co/operator/internal/tablecompare/instances"
 	"cnmsql.co/operator/plugin/view"
 )
 
@@ -63,14 +63,14 @@ func compareInstances(ctx context.Context, identity pki.Identity, dial ask.Diale
 
 // verification is the output of verify.
 type verification struct {
-	Cluster   string              `json:"cluster"`
-	Primary   string              `json:"primary"`
-	Verdict   verify.Verdict      `json:"verdict"`
-	Instances []instances.Outcome `json:"instances"`
+	Cluster   string               `json:"cluster"`
+	Primary   string               `json:"primary"`
+	Verdict   tablecompare.Verdict `json:"verdict"`
+	Instances []instances.Outcome  `json:"instances"`
 }
 
 func (r *request) verifyInstances(ctx context.Context, c *api.Cluster, rate int64) (verification, error) {
-	v := verification{Cluster: c.Name, Primary: c.Status.CurrentPrimary, Verdict: verify.Same}
+	v := verification{Cluster: c.Name, Primary: c.Status.CurrentPrimary, Verdict: tablecompare.Same}
 	switch {
 	case v.Primary == "":
 		return v, fmt.Errorf("%s has no primary; see kubectl cnmsql status %s", c.Name, c.Name)
@@ -112,7 +112,7 @@ func (r *request) verifyInstances(ctx context.Context, c *api.Cluster, rate int6
 // Text implements answer.
 func (v verification) Text(on view.Screen) string {
 	var text strings.Builder
-	var findings []verify.Finding
+	var findings []tablecompare.Finding
 	for _, i := range v.Instances {
 		if i.Result == nil {
 			fmt.Fprintf(&text, "✗ %s was not compared: %s\n", i.Instance, i.Reason)
@@ -127,7 +127,7 @@ func (v verification) Text(on view.Screen) string {
 func (v verification) err() error {
 	var remedies []string
 	for _, i := range v.Instances {
-		if i.Verdict == verify.Different {
+		if i.Verdict == tablecompare.Different {
 			remedies = append(remedies, "kubectl cnmsql reinit "+v.Cluster+" "+i.Instance)
 		}
 	}
@@ -135,7 +135,7 @@ func (v verification) err() error {
 	case remedies != nil:
 		return tablesDiffer{fmt.Errorf("the instances differ, so do not switch over. Save any data that only a replica has, and re-clone it: %s. "+
 			"Backups and the binary log archive may lack the data too, so take a new backup afterwards", strings.Join(remedies, ", then "))}
-	case v.Verdict == verify.Incomplete:
+	case v.Verdict == tablecompare.Incomplete:
 		return errors.New("some instances or objects could not be compared")
 	}
 	return nil

@@ -12,21 +12,21 @@ import (
 
 	"cnmsql.co/operator/internal/protocol/ask"
 	"cnmsql.co/operator/internal/protocol/pki"
-	"cnmsql.co/operator/internal/verify"
-	"cnmsql.co/operator/internal/verify/instances"
+	"cnmsql.co/operator/internal/tablecompare"
+	"cnmsql.co/operator/internal/tablecompare/instances"
 )
 
 func TestVerifyNamesObjectsAndSetsTheExitCode(t *testing.T) {
 	for name, tc := range map[string]struct {
-		finding, verdict verify.Verdict
+		finding, verdict tablecompare.Verdict
 		fenced           []string
 		code             int
 	}{
-		"a warning":                      {verify.Warning, verify.Same, nil, 0},
-		"left out":                       {verify.LeftOut, verify.Same, nil, 0},
-		"unread":                         {verify.Incomplete, verify.Incomplete, nil, ExitFailed},
-		"a fenced instance":              {verify.Warning, verify.Incomplete, []string{"c1-3"}, ExitFailed},
-		"a difference beside fenced one": {verify.Different, verify.Different, []string{"c1-3"}, ExitDifferent},
+		"a warning":                      {tablecompare.Warning, tablecompare.Same, nil, 0},
+		"left out":                       {tablecompare.LeftOut, tablecompare.Same, nil, 0},
+		"unread":                         {tablecompare.Incomplete, tablecompare.Incomplete, nil, ExitFailed},
+		"a fenced instance":              {tablecompare.Warning, tablecompare.Incomplete, []string{"c1-3"}, ExitFailed},
+		"a difference beside fenced one": {tablecompare.Different, tablecompare.Different, []string{"c1-3"}, ExitDifferent},
 	} {
 		c := storedCluster()
 		c.Status.CurrentPrimary, c.Status.InstanceNames, c.Status.FencedInstances = "c1-1", []string{"c1-1", "c1-2", "c1-3"}, tc.fenced
@@ -37,7 +37,7 @@ func TestVerifyNamesObjectsAndSetsTheExitCode(t *testing.T) {
 			if slices.Contains(o.Replicas, "c1-3") != (tc.fenced == nil) || o.BytesPerSecond != instances.DefaultBytesPerSecond {
 				t.Errorf("%s: compared %+v", name, o)
 			}
-			result := verify.Result{Findings: []verify.Finding{{Verdict: tc.finding, Kind: verify.KindView, Name: "`a`.`v`"}}}
+			result := tablecompare.Result{Findings: []tablecompare.Finding{{Verdict: tc.finding, Kind: tablecompare.KindView, Name: "`a`.`v`"}}}
 			return []instances.Outcome{{Instance: "c1-2", Verdict: result.Verdict(), Result: &result}}, nil
 		}
 		if err := execute(t, o, "verify"); ExitCode(err) != tc.code || !strings.Contains(out.String(), "`a`.`v`") {
@@ -59,7 +59,7 @@ func TestVerifyRefusesARateThatWouldNeverFinish(t *testing.T) {
 
 func equalInstances(_ context.Context, _ pki.Identity, _ ask.Dialer, o instances.Options) (outcomes []instances.Outcome, _ error) {
 	for _, name := range o.Replicas {
-		outcomes = append(outcomes, instances.Outcome{Instance: name, Verdict: verify.Same, Result: &verify.Result{}})
+		outcomes = append(outcomes, instances.Outcome{Instance: name, Verdict: tablecompare.Same, Result: &tablecompare.Result{}})
 	}
 	return outcomes, nil
 }

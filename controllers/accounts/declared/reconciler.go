@@ -9,7 +9,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"cnmsql.co/operator/controllers/runtime/memo"
 	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/controllers/runtime/status"
 	"cnmsql.co/operator/internal/protocol"
@@ -36,7 +35,7 @@ type reconciler struct {
 	// rolesOnly is set while Databases and DatabaseUsers cannot be read.
 	rolesOnly bool
 
-	memories memo.Map[*memory]
+	memories scope.Memo[*memory]
 }
 
 // memory is what is kept of a Cluster between passes. The work queue runs one pass per Cluster at a time.

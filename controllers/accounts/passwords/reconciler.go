@@ -19,7 +19,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/runtime/apply"
-	"cnmsql.co/operator/controllers/runtime/memo"
 	"cnmsql.co/operator/controllers/runtime/register"
 	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/controllers/runtime/status"
@@ -63,7 +62,7 @@ type reconciler struct {
 	instances      Instances
 	now            func() time.Time
 	// converged is each Cluster's last convergence.
-	converged memo.Map[convergence]
+	converged scope.Memo[convergence]
 }
 
 // SetupWithManager registers the reconciler.

@@ -23,7 +23,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/runtime/memo"
 	"cnmsql.co/operator/controllers/runtime/register"
 	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/controllers/runtime/status"
@@ -65,7 +64,7 @@ type reconciler struct {
 	events         events.EventRecorder
 	instances      Instances
 	now            func() time.Time
-	readings       memo.Map[reading]
+	readings       scope.Memo[reading]
 }
 
 // SetupWithManager registers the reconciler.

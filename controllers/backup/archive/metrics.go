@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/controllers/runtime/memo"
+	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/internal/protocol"
 )
 
@@ -47,7 +47,7 @@ type sample struct {
 }
 
 type collector struct {
-	clusters memo.Map[sample]
+	clusters scope.Memo[sample]
 }
 
 func (*collector) Describe(out chan<- *prometheus.Desc) {

@@ -19,7 +19,7 @@ import (
 	"cnmsql.co/operator/controllers/backup/bootstrap"
 	"cnmsql.co/operator/controllers/backup/jobs"
 	"cnmsql.co/operator/controllers/backup/stores"
-	"cnmsql.co/operator/controllers/runtime/memo"
+	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/controllers/runtime/status"
 )
 
@@ -44,7 +44,7 @@ type Reconciler struct {
 	OperatorImage string
 	Now           func() time.Time
 
-	memories memo.Map[*memory]
+	memories scope.Memo[*memory]
 }
 
 // memory is what the reconciler remembers about a Cluster. Losing it repeats an event or changes a delay, no more.

@@ -14,7 +14,6 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/backup/jobs"
-	"cnmsql.co/operator/controllers/runtime/memo"
 	"cnmsql.co/operator/controllers/runtime/register"
 	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/internal/protocol"
@@ -52,7 +51,7 @@ type reconciler struct {
 	instances Instances
 	events    events.EventRecorder
 	now       func() time.Time
-	memory    memo.Map[memory]
+	memory    scope.Memo[memory]
 }
 
 // memory only saves requests and writes.

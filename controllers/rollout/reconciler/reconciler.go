@@ -22,7 +22,6 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/controllers/rollout"
-	"cnmsql.co/operator/controllers/runtime/memo"
 	"cnmsql.co/operator/controllers/runtime/register"
 	"cnmsql.co/operator/controllers/runtime/scope"
 	"cnmsql.co/operator/controllers/runtime/status"
@@ -67,7 +66,7 @@ type reconciler struct {
 	now       func() time.Time
 
 	definitions Definitions
-	readings    memo.Map[reading]
+	readings    scope.Memo[reading]
 }
 
 // SetupWithManager registers the reconciler.

@@ -12,6 +12,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/primary"
 	"cnmsql.co/operator/controllers/topology/record"
 	"cnmsql.co/operator/controllers/topology/replicacluster"
+	"cnmsql.co/operator/controllers/topology/routing"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/controllers/topology/switchover"
 	"cnmsql.co/operator/controllers/topology/transition"
@@ -112,7 +113,7 @@ func (s standing) Removal(stay []string, leaving bool) plan.Removal {
 	return removal(s.p, s.name, stay, leaving)
 }
 
-func (s standing) Route() (role string, routable bool) { return route(s.p, s.i) }
+func (s standing) Route() (role string, routable bool) { return routing.Route(s.p, s.i) }
 func (s standing) UpToDate() bool                      { return health.HasRecorded(s.p.View, s.name) }
 func (s standing) Problem() string                     { return health.ReplicationProblem(s.p.View, s.i) }
 func (s standing) Handover() string                    { return switchover.Handover(s.p) }

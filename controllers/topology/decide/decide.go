@@ -13,6 +13,7 @@ import (
 	"cnmsql.co/operator/controllers/topology/quorum"
 	"cnmsql.co/operator/controllers/topology/record"
 	"cnmsql.co/operator/controllers/topology/replicacluster"
+	"cnmsql.co/operator/controllers/topology/routing"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/controllers/topology/switchover/catchup"
 )
@@ -60,7 +61,7 @@ func (m mode) run(s *snapshot.Snapshot) plan.Decision {
 	catchup.Finish(p)
 	quorum.RefuseRequests(p)
 	lifecycle.Reconcile(p)
-	updateLabels(p)
+	routing.UpdateLabels(p)
 	replicacluster.HandleForce(p)
 	m.finish(p)
 	if d.Refresh {

@@ -21,10 +21,10 @@ import (
 	"cnmsql.co/operator/instance/backup/basebackup"
 	"cnmsql.co/operator/instance/backup/recovery"
 	"cnmsql.co/operator/instance/backup/repository"
-	"cnmsql.co/operator/instance/backup/restore"
 	"cnmsql.co/operator/instance/backup/scratch"
 	"cnmsql.co/operator/instance/backup/snapshot"
 	"cnmsql.co/operator/instance/backup/store"
+	"cnmsql.co/operator/instance/backup/tablerestore"
 	"cnmsql.co/operator/instance/control"
 	"cnmsql.co/operator/instance/server/mysqld"
 	"cnmsql.co/operator/internal/mysql/gtid"
@@ -127,7 +127,7 @@ func (o Options) run(ctx context.Context, progress *progress, abort context.Canc
 
 func (o Options) runTask(ctx context.Context, job protocol.Job, space scratch.Scratch, progress store.ReportProgress) (protocol.JobResult, error) {
 	if job.Restore != nil {
-		r, err := restore.Run(ctx, space, *job.Restore, progress, o.Log)
+		r, err := tablerestore.Run(ctx, space, *job.Restore, progress, o.Log)
 		return protocol.JobResult{Restore: &r}, err
 	}
 	repo, err := repository.Open(job.Destination)

@@ -11,7 +11,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"cnmsql.co/operator/instance/backup/job"
-	"cnmsql.co/operator/instance/backup/restore"
+	"cnmsql.co/operator/instance/backup/tablerestore"
 	"cnmsql.co/operator/instance/testing/mysqltest"
 	"cnmsql.co/operator/internal/protocol"
 )
@@ -94,7 +94,7 @@ func TestARecoveryDoesNotInheritARunningRestore(t *testing.T) {
 		t.Run(fmt.Sprint("standby ", standby), func(t *testing.T) {
 			g, to := NewWithT(t), newTarget(t, s.request(protocol.Target{Kind: protocol.TargetLatest}), nil)
 			to.plan.Recovery.Seeds = func() bool { return standby }
-			to.plan.Recovery.CleanUpRestores = restore.CleanUpInherited
+			to.plan.Recovery.CleanUpRestores = tablerestore.CleanUpInherited
 			db, outcome := to.recover(t, 0)
 			g.Expect(outcome.Warning).To(BeEmpty())
 			g.Expect([]string{

@@ -55,7 +55,7 @@ type recovered struct {
 	executed gtid.Set
 }
 
-// recover does what package restore does, with the primary's version and the Secret's present key.
+// recover does what package recovery does, with the primary's version and the Secret's present key.
 func (w *world) recover(request protocol.Recovery) (r recovered, err error) {
 	release := w.production.primary.release
 	if request.Snapshots != elsewhere {

@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/internal/protocol"
 )
 
-// Catalog requests a list of a replica's objects. An older manager answers with an error.
+// Catalog requests a list of a replica's objects.
 func (p *Client) Catalog(ctx context.Context, instance string, q unlogged.Request) (unlogged.Catalog, error) {
 	body, err := json.Marshal(q)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"cnmsql.co/operator/instance/server/warmup"
 )
 
-// HotIndexes requests the indexes in an instance's buffer pool. An older manager answers with an error.
+// HotIndexes requests the indexes in an instance's buffer pool.
 func (p *Client) HotIndexes(ctx context.Context, instance string) ([]warmup.Index, error) {
 	answer, err := p.call(ctx, instance, http.MethodGet, warmup.Path, nil)
 	if err != nil {

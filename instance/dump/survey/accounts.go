@@ -14,12 +14,12 @@ import (
 	"cnmsql.co/operator/internal/mysql/errno"
 	"cnmsql.co/operator/internal/mysql/sqlconn"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 // account is a user or a role, with what was granted to it directly.
 type account struct {
-	verify.Object
+	tablecompare.Object
 	privileges []privilege
 	// revoked are the partial revokes of its global privileges.
 	revoked             []privilege
@@ -51,14 +51,14 @@ func (c *catalog) readAccounts(ctx context.Context) error {
 		err := c.each(ctx, t.query, func(r row) {
 			name := hosted.Account{User: r["USER"], Host: strings.ToLower(r["HOST"])}
 			if i == 0 {
-				all.byName[name] = &account{Object: verify.Object{ObjectKey: verify.ObjectKey{Kind: verify.KindAccount, Name: name.String()}}}
+				all.byName[name] = &account{Object: tablecompare.Object{ObjectKey: tablecompare.ObjectKey{Kind: tablecompare.KindAccount, Name: name.String()}}}
 			}
 			if a := all.byName[name]; a != nil {
 				t.visit(a, r)
 			}
 		})
 		if sqlconn.HasErrno(err, errno.TableDenied) {
-			c.hidden[verify.KindAccount] = "SELECT on mysql.*"
+			c.hidden[tablecompare.KindAccount] = "SELECT on mysql.*"
 			return nil
 		}
 		if err != nil {
@@ -129,12 +129,12 @@ func (a *account) addUser(r row) {
 		a.Add(strings.ToLower(name), text(unless(r[name], "N", "0", "0.000000")), 0)
 	}
 	// A role has the default plugin of the server that created it, and no client logs in with it.
-	var flags verify.PropertyFlags
+	var flags tablecompare.PropertyFlags
 	if r["ACCOUNT_LOCKED"] == "Y" {
-		flags = verify.Minor
+		flags = tablecompare.Minor
 	}
 	a.Add("authentication plugin", r["PLUGIN"], flags)
-	a.Add("password", digest(r["AUTHENTICATION_STRING"]), flags|verify.Secret)
+	a.Add("password", digest(r["AUTHENTICATION_STRING"]), flags|tablecompare.Secret)
 	if name := r["DEFAULT_ROLE"]; name != "" {
 		a.defaultRoles = append(a.defaultRoles, hosted.Account{User: name})
 	}
@@ -190,7 +190,7 @@ func (a *account) addAttributes(document string) {
 		a.Add("account_locked", "Y", 0)
 	}
 	if len(have.Alternatives) > 1 {
-		a.Add("alternative authentication", digest(fmt.Sprint(have.Alternatives)), verify.Secret)
+		a.Add("alternative authentication", digest(fmt.Sprint(have.Alternatives)), tablecompare.Secret)
 	}
-	a.Add("retained password", digest(have.SecondPassword), verify.Minor|verify.Secret)
+	a.Add("retained password", digest(have.SecondPassword), tablecompare.Minor|tablecompare.Secret)
 }

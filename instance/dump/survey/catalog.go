@@ -12,7 +12,7 @@ import (
 	"cnmsql.co/operator/internal/mysql/errno"
 	"cnmsql.co/operator/internal/mysql/grants"
 	"cnmsql.co/operator/internal/mysql/sqlconn"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 // catalog is one reading of the definitions and accounts.
@@ -20,8 +20,8 @@ type catalog struct {
 	Options
 	conn    *sql.Conn
 	series  string
-	hidden  map[verify.Kind]string
-	objects map[verify.ObjectKey]*verify.Object
+	hidden  map[tablecompare.Kind]string
+	objects map[tablecompare.ObjectKey]*tablecompare.Object
 	// databases are the user's. tables are by quoted name.
 	databases []string
 	tables    map[string]*table
@@ -48,7 +48,7 @@ type listing struct {
 }
 
 func readCatalog(ctx context.Context, conn *sql.Conn, o Options) (*catalog, error) {
-	c := &catalog{Options: o, conn: conn, objects: map[verify.ObjectKey]*verify.Object{}, tables: map[string]*table{}, texts: map[string]string{}}
+	c := &catalog{Options: o, conn: conn, objects: map[tablecompare.ObjectKey]*tablecompare.Object{}, tables: map[string]*table{}, texts: map[string]string{}}
 	if err := c.readServer(ctx); err != nil {
 		return nil, fmt.Errorf("reading the version and the account's privileges: %w", err)
 	}
@@ -65,7 +65,7 @@ func readCatalog(ctx context.Context, conn *sql.Conn, o Options) (*catalog, erro
 		return nil, fmt.Errorf("reading the accounts: %w", err)
 	}
 	for _, object := range c.objects {
-		slices.SortFunc(object.Properties, func(a, b verify.Property) int { return cmp.Compare(a.Name, b.Name) })
+		slices.SortFunc(object.Properties, func(a, b tablecompare.Property) int { return cmp.Compare(a.Name, b.Name) })
 	}
 	c.texts, c.details = nil, nil
 	return c, nil
@@ -76,15 +76,15 @@ func (c *catalog) readServer(ctx context.Context) error {
 	if err := c.conn.QueryRowContext(ctx, "SELECT SUBSTRING_INDEX(VERSION(), '.', 2)").Scan(&c.series); err != nil {
 		return err
 	}
-	c.hidden = map[verify.Kind]string{verify.KindView: "SHOW VIEW", verify.KindTrigger: "TRIGGER", verify.KindEvent: "EVENT"}
+	c.hidden = map[tablecompare.Kind]string{tablecompare.KindView: "SHOW VIEW", tablecompare.KindTrigger: "TRIGGER", tablecompare.KindEvent: "EVENT"}
 	if c.Dialect.IsMariaDB() { // it shows constraints only with another privilege than SELECT
-		c.hidden[verify.KindForeignKey], c.hidden[verify.KindCheck] = "TRIGGER", "TRIGGER"
+		c.hidden[tablecompare.KindForeignKey], c.hidden[tablecompare.KindCheck] = "TRIGGER", "TRIGGER"
 	}
 	granted, err := sqlconn.Rows(ctx, c.conn, "SHOW GRANTS")
 	for _, r := range granted {
 		if grant := grants.ParseRow(r[0]); grant.IsGlobal() {
 			for _, p := range grant.Privileges {
-				maps.DeleteFunc(c.hidden, func(_ verify.Kind, needed string) bool { return p.Name == needed || p.Name == "ALL PRIVILEGES" })
+				maps.DeleteFunc(c.hidden, func(_ tablecompare.Kind, needed string) bool { return p.Name == needed || p.Name == "ALL PRIVILEGES" })
 			}
 		}
 	}
@@ -133,10 +133,10 @@ func (c *catalog) each(ctx context.Context, query string, visit func(row)) error
 }
 
 // object returns the object with this name, which it adds if necessary.
-func (c *catalog) object(kind verify.Kind, name string) *verify.Object {
-	key := verify.ObjectKey{Kind: kind, Name: name}
+func (c *catalog) object(kind tablecompare.Kind, name string) *tablecompare.Object {
+	key := tablecompare.ObjectKey{Kind: kind, Name: name}
 	if c.objects[key] == nil {
-		c.objects[key] = &verify.Object{ObjectKey: key}
+		c.objects[key] = &tablecompare.Object{ObjectKey: key}
 	}
 	return c.objects[key]
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cnmsql.co/operator/internal/clock"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 const (
@@ -55,8 +55,8 @@ func (r *reader) sumTable(ctx context.Context, t *table) (err error) {
 	return r.sumIndexes(ctx, t)
 }
 
-func (r *reader) sum(ctx context.Context, query string) (*verify.Checksum, error) {
-	sum := &verify.Checksum{}
+func (r *reader) sum(ctx context.Context, query string) (*tablecompare.Checksum, error) {
+	sum := &tablecompare.Checksum{}
 	return sum, r.stream(ctx, query, func(hash uint64, _ []driver.Value) {
 		sum.Count++
 		sum.Sum += hash

@@ -9,12 +9,12 @@ import (
 
 	"cnmsql.co/operator/internal/mysql/sqlconn"
 	"cnmsql.co/operator/internal/mysql/sqltoken"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 // detail is a query for a property that information_schema omits, rounds or converts.
 type detail struct {
-	object          *verify.Object
+	object          *tablecompare.Object
 	property, query string
 	// value returns the empty string if the result does not show the property.
 	value func(rows [][]string) string
@@ -30,7 +30,7 @@ func (c *catalog) readDetails(ctx context.Context) error {
 		if len(rows) > 0 {
 			value = d.value(rows)
 		}
-		if d.object.Add(d.property, value, verify.Optional); value == "" {
+		if d.object.Add(d.property, value, tablecompare.Optional); value == "" {
 			d.object.Doubt = "its " + d.property + " could not be read on version " + c.series
 		}
 	}
@@ -47,11 +47,11 @@ func (c *catalog) askForSequence(t *table) {
 var literal = sqltoken.MustCompile(`^(?:[bx]?` + sqltoken.AnyString + `|-?[\d.]+(?:e[-+]?\d+)?)$`)
 
 // typedNull selects one NULL that has the type and the default of a column, without reading a row.
-func typedNull(o *verify.Object, col column) string {
+func typedNull(o *tablecompare.Object, col column) string {
 	return "SELECT t." + qualified(col.name) + " AS v, 0 AS n FROM (SELECT 1) AS one LEFT JOIN " + o.Table + " AS t ON FALSE"
 }
 
-func (c *catalog) askForDefault(o *verify.Object, col column) {
+func (c *catalog) askForDefault(o *tablecompare.Object, col column) {
 	value := "CONCAT('0x', HEX(DEFAULT(v)))"
 	switch col.dataType {
 	case "float":
@@ -65,7 +65,7 @@ func (c *catalog) askForDefault(o *verify.Object, col column) {
 }
 
 // askForLabels assigns each number to the column of a recursive query. MySQL 8.0 makes that a VARCHAR, and 5.7 has none.
-func (c *catalog) askForLabels(o *verify.Object, col column, columnType string) {
+func (c *catalog) askForLabels(o *tablecompare.Object, col column, columnType string) {
 	count, number := 1, "n + 1"
 	for t := range (sqltoken.Mode{}).Tokens(columnType) {
 		if t.Is(",") {
@@ -86,7 +86,7 @@ func (c *catalog) askForLabels(o *verify.Object, col column, columnType string) 
 }
 
 // askForCharacters finds what the question marks in the body of a view or program stand for.
-func (c *catalog) askForCharacters(o *verify.Object) {
+func (c *catalog) askForCharacters(o *tablecompare.Object) {
 	c.details = append(c.details, detail{o, "four-byte characters", "SHOW CREATE " + string(o.Kind) + " " + o.Name, func(rows [][]string) string {
 		wide := slices.DeleteFunc([]rune(strings.Join(rows[0], " ")), func(r rune) bool { return r <= 0xFFFF })
 		return strconv.Itoa(len(wide)) + ": " + string(wide)

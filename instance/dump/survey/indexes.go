@@ -13,7 +13,7 @@ import (
 	"cnmsql.co/operator/internal/mysql/errno"
 	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/mysql/sqlconn"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 // An index keeps the value that the writing session computed, for example DATE(ts) in that session's time zone. So two
@@ -67,7 +67,7 @@ type sample struct {
 var number = regexp.MustCompile(`^-?\d+(\.\d+)?$`)
 
 // lookUp sums the rows that an index finds for the values with the lowest hashes, which do not depend on the rows' order.
-func (r *reader) lookUp(ctx context.Context, t *table, query, expression string) (*verify.Checksum, error) {
+func (r *reader) lookUp(ctx context.Context, t *table, query, expression string) (*tablecompare.Checksum, error) {
 	var lowest []sample
 	numeric := true
 	scan := "SELECT 0, CONVERT(" + expression + " USING utf8mb4), COERCIBILITY(" + expression + ") FROM " + t.Name + " USE INDEX ()"
@@ -83,7 +83,7 @@ func (r *reader) lookUp(ctx context.Context, t *table, query, expression string)
 	if err != nil {
 		return nil, err
 	}
-	total := &verify.Checksum{}
+	total := &tablecompare.Checksum{}
 	for _, s := range lowest {
 		// The server uses the index only for a literal of the expression's type.
 		if !numeric {

@@ -8,7 +8,7 @@ import (
 	"cnmsql.co/operator/internal/mysql/reserved"
 	"cnmsql.co/operator/internal/mysql/sqltoken"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 const granted = "granted"
@@ -125,7 +125,7 @@ func (all *accounts) addEffectivePrivileges(a *account) {
 	}
 	atLogin := all.through(a, active)
 	for p := range all.through(a, available) {
-		value, flags := granted, verify.Minor
+		value, flags := granted, tablecompare.Minor
 		if !atLogin[p] {
 			value = "granted after SET ROLE"
 		}

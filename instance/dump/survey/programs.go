@@ -5,7 +5,7 @@ import (
 
 	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 const programColumns = " DEFINER SQL_MODE COLLATION_CONNECTION"
@@ -31,18 +31,18 @@ var programListings = []listing{
 }
 
 // program adds what views and all stored programs have.
-func (c *catalog) program(kind verify.Kind, schema, name, body string, r row) *verify.Object {
+func (c *catalog) program(kind tablecompare.Kind, schema, name, body string, r row) *tablecompare.Object {
 	o := c.object(kind, qualified(schema, name))
 	o.System = schema == hosted.Schema
 	o.Add("definer", r["DEFINER"], 0)
 	o.Add("SQL SECURITY", r["SECURITY_TYPE"], 0)
 	o.Add("sql_mode", c.sqlMode(r["SQL_MODE"]), 0)
 	o.Add("collation_connection", collation(r["COLLATION_CONNECTION"]), 0)
-	if kind == verify.KindView {
+	if kind == tablecompare.KindView {
 		// Whether a name has the view's own database depends on the series, and on the session that created the view.
-		o.Add("query", narrow(strings.ReplaceAll(body, qualified(schema)+".", "")), verify.PropertyExpression)
+		o.Add("query", narrow(strings.ReplaceAll(body, qualified(schema)+".", "")), tablecompare.PropertyExpression)
 	} else {
-		o.Add(verify.PropertyBody, narrow(strings.TrimSpace(body)), 0)
+		o.Add(tablecompare.PropertyBody, narrow(strings.TrimSpace(body)), 0)
 	}
 	if mayBeLossy(body) {
 		c.askForCharacters(o)
@@ -51,19 +51,19 @@ func (c *catalog) program(kind verify.Kind, schema, name, body string, r row) *v
 }
 
 func (c *catalog) addView(r row) {
-	o := c.program(verify.KindView, r["TABLE_SCHEMA"], r["TABLE_NAME"], r["VIEW_DEFINITION"], r)
+	o := c.program(tablecompare.KindView, r["TABLE_SCHEMA"], r["TABLE_NAME"], r["VIEW_DEFINITION"], r)
 	o.Add("CHECK OPTION", unless(r["CHECK_OPTION"], "NONE"), 0)
 }
 
 func (c *catalog) addTrigger(r row) {
-	o := c.program(verify.KindTrigger, r["TRIGGER_SCHEMA"], r["TRIGGER_NAME"], r["ACTION_STATEMENT"], r)
+	o := c.program(tablecompare.KindTrigger, r["TRIGGER_SCHEMA"], r["TRIGGER_NAME"], r["ACTION_STATEMENT"], r)
 	o.Table = qualified(r["TRIGGER_SCHEMA"], r["EVENT_OBJECT_TABLE"])
 	o.Add("event", r["ACTION_TIMING"]+" "+r["EVENT_MANIPULATION"]+" ON "+o.Table, 0)
 	o.Add("order", r["ACTION_ORDER"], 0)
 }
 
-func (r row) routineKind() verify.Kind {
-	return verify.Kind(strings.ToLower(r["ROUTINE_TYPE"]))
+func (r row) routineKind() tablecompare.Kind {
+	return tablecompare.Kind(strings.ToLower(r["ROUTINE_TYPE"]))
 }
 
 func (c *catalog) addRoutine(r row) {
@@ -85,16 +85,16 @@ func (c *catalog) addParameter(r row) {
 }
 
 func (c *catalog) addEvent(r row) {
-	o := c.program(verify.KindEvent, r["EVENT_SCHEMA"], r["EVENT_NAME"], r["EVENT_DEFINITION"], r)
+	o := c.program(tablecompare.KindEvent, r["EVENT_SCHEMA"], r["EVENT_NAME"], r["EVENT_DEFINITION"], r)
 	for _, name := range []string{"TIME_ZONE", "EXECUTE_AT", "INTERVAL_VALUE", "INTERVAL_FIELD", "STARTS", "ENDS", "ON_COMPLETION"} {
 		o.Add(name, strings.Trim(r[name], "'"), 0)
 	}
 	// A replica does not know whether a replicated event is enabled, or whether it has completed.
 	if !flavor.EventReplicated(r["STATUS"]) {
-		o.Add("status", r["STATUS"], verify.Minor|verify.Optional)
+		o.Add("status", r["STATUS"], tablecompare.Minor|tablecompare.Optional)
 	}
 }
 
 func (c *catalog) addLibrary(r row) {
-	c.program(verify.KindLibrary, r["LIBRARY_SCHEMA"], r["LIBRARY_NAME"], r["LIBRARY_DEFINITION"], r)
+	c.program(tablecompare.KindLibrary, r["LIBRARY_SCHEMA"], r["LIBRARY_NAME"], r["LIBRARY_DEFINITION"], r)
 }

@@ -15,7 +15,7 @@ import (
 
 	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/mysql/sqlconn"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 // Options configure a Survey.
@@ -62,25 +62,25 @@ func Tables[N ~struct{ Schema, Name string }](s *Survey) (names []N) {
 
 // Finish reads all rows, and disconnects the readers. They must share a snapshot that began after Begin. Calls of
 // progress do not overlap.
-func (s *Survey) Finish(ctx context.Context, readers []*sql.Conn, progress func(percent int32)) (verify.Inventory, error) {
+func (s *Survey) Finish(ctx context.Context, readers []*sql.Conn, progress func(percent int32)) (tablecompare.Inventory, error) {
 	conn, err := connect(ctx, s.db)
 	if err != nil {
-		return verify.Inventory{}, err
+		return tablecompare.Inventory{}, err
 	}
 	defer sqlconn.Discard(conn)
 	if err := s.readRows(ctx, conn, readers, progress); err != nil {
-		return verify.Inventory{}, err
+		return tablecompare.Inventory{}, err
 	}
 	alterations, err := countAlterations(ctx, conn)
 	if err != nil {
-		return verify.Inventory{}, err
+		return tablecompare.Inventory{}, err
 	}
 	after, err := readCatalog(ctx, conn, s.Options)
 	if err != nil {
-		return verify.Inventory{}, err
+		return tablecompare.Inventory{}, err
 	}
 	s.before.markChanges(after)
-	found := verify.Inventory{Series: s.before.series, Hidden: s.before.hidden, Altered: alterations != s.alterations}
+	found := tablecompare.Inventory{Series: s.before.series, Hidden: s.before.hidden, Altered: alterations != s.alterations}
 	for _, o := range s.before.objects {
 		found.Objects = append(found.Objects, o)
 	}
@@ -90,7 +90,7 @@ func (s *Survey) Finish(ctx context.Context, readers []*sql.Conn, progress func(
 const changedMeanwhile = "it changed during the comparison; compare again"
 
 func (c *catalog) markChanges(after *catalog) {
-	var changed []*verify.Object
+	var changed []*tablecompare.Object
 	for key, o := range after.objects {
 		if c.objects[key] == nil {
 			c.objects[key], changed = o, append(changed, o)
@@ -103,7 +103,7 @@ func (c *catalog) markChanges(after *catalog) {
 	}
 	for _, o := range changed {
 		o.Unread = changedMeanwhile
-		if t := c.objects[verify.ObjectKey{Kind: verify.KindTable, Name: o.Table}]; t != nil {
+		if t := c.objects[tablecompare.ObjectKey{Kind: tablecompare.KindTable, Name: o.Table}]; t != nil {
 			t.Unread = changedMeanwhile
 		}
 	}

@@ -9,14 +9,14 @@ import (
 	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/mysql/reserved"
 	"cnmsql.co/operator/internal/replicacluster/hosted"
-	"cnmsql.co/operator/internal/verify"
+	"cnmsql.co/operator/internal/tablecompare"
 )
 
 const ownedByOperator = "it belongs to the operator"
 
 // table adds what is needed to read the rows.
 type table struct {
-	*verify.Object
+	*tablecompare.Object
 	schema, name string
 	// estimate is a number of rows.
 	estimate int64
@@ -32,7 +32,7 @@ type column struct {
 }
 
 type index struct {
-	*verify.Object
+	*tablecompare.Object
 	// columns are those that it holds in full.
 	columns []string
 	// expressions are the parts of a functional index, by position.
@@ -40,7 +40,7 @@ type index struct {
 }
 
 func (t *table) inSnapshot() bool {
-	return t.Value(verify.PropertyEngine) == "InnoDB" && !t.IsSequence()
+	return t.Value(tablecompare.PropertyEngine) == "InnoDB" && !t.IsSequence()
 }
 
 var tableListings = []listing{
@@ -78,7 +78,7 @@ func (r row) table() string {
 }
 
 // part returns an object of the row's table.
-func (c *catalog) part(kind verify.Kind, r row, name string) *verify.Object {
+func (c *catalog) part(kind tablecompare.Kind, r row, name string) *tablecompare.Object {
 	owner := r.table()
 	o := c.object(kind, owner+"."+qualified(name))
 	o.Table = o.Name[:len(owner)]
@@ -87,7 +87,7 @@ func (c *catalog) part(kind verify.Kind, r row, name string) *verify.Object {
 
 func (c *catalog) addDatabase(r row) {
 	name := r["SCHEMA_NAME"]
-	o := c.object(verify.KindDatabase, qualified(name))
+	o := c.object(tablecompare.KindDatabase, qualified(name))
 	o.Add("collation", collation(r["DEFAULT_COLLATION_NAME"]), 0)
 	if reserved.OperatorSchemas().Contains(name) {
 		o.LeftOut = "the operator creates it; your own objects in it are compared"
@@ -100,15 +100,15 @@ func (c *catalog) addTable(r row) {
 	t := &table{schema: r["TABLE_SCHEMA"], name: r["TABLE_NAME"], indexes: map[string]*index{}}
 	if t.schema == hosted.Schema {
 		if hosted.AddedTable(t.schema, t.name) {
-			c.object(verify.KindTable, r.table()).LeftOut = "it was added to the server's schema mysql"
+			c.object(tablecompare.KindTable, r.table()).LeftOut = "it was added to the server's schema mysql"
 		}
 		return
 	}
-	t.Object = c.object(verify.KindTable, r.table())
+	t.Object = c.object(tablecompare.KindTable, r.table())
 	t.Table, c.tables[t.Name] = t.Name, t
 	t.estimate, _ = strconv.ParseInt(r["TABLE_ROWS"], 10, 64)
-	t.Add(verify.PropertyType, unless(r["TABLE_TYPE"], "BASE TABLE"), 0)
-	t.Add(verify.PropertyEngine, r["ENGINE"], 0)
+	t.Add(tablecompare.PropertyType, unless(r["TABLE_TYPE"], "BASE TABLE"), 0)
+	t.Add(tablecompare.PropertyEngine, r["ENGINE"], 0)
 	switch {
 	case r["ENGINE"] == "":
 		t.Unread = "the server cannot open it: " + r["TABLE_COMMENT"]
@@ -119,12 +119,12 @@ func (c *catalog) addTable(r row) {
 		t.Doubt = "its history is not compared"
 	}
 	t.Add("collation", collation(r["TABLE_COLLATION"]), 0)
-	t.Add("comment", narrow(r["TABLE_COMMENT"]), verify.Minor)
+	t.Add("comment", narrow(r["TABLE_COMMENT"]), tablecompare.Minor)
 }
 
 func (c *catalog) addColumn(r row) {
-	if view := c.objects[verify.ObjectKey{Kind: verify.KindView, Name: r.table()}]; view != nil {
-		view.Add("column "+r["ORDINAL_POSITION"], r["COLUMN_NAME"], verify.Optional) // an invalid view may show none
+	if view := c.objects[tablecompare.ObjectKey{Kind: tablecompare.KindView, Name: r.table()}]; view != nil {
+		view.Add("column "+r["ORDINAL_POSITION"], r["COLUMN_NAME"], tablecompare.Optional) // an invalid view may show none
 	}
 	t := c.tables[r.table()]
 	if t == nil || t.IsSequence() {
@@ -137,15 +137,15 @@ func (c *catalog) addColumn(r row) {
 	}
 	col.position, _ = strconv.Atoi(r["ORDINAL_POSITION"])
 	t.columns = append(t.columns, col)
-	o := c.part(verify.KindColumn, r, col.name)
-	o.Add(verify.PropertyType, dataType(r["COLUMN_TYPE"]), 0)
+	o := c.part(tablecompare.KindColumn, r, col.name)
+	o.Add(tablecompare.PropertyType, dataType(r["COLUMN_TYPE"]), 0)
 	o.Add("position", r["ORDINAL_POSITION"], 0)
 	o.Add("nullable", unless(r["IS_NULLABLE"], "YES"), 0)
 	o.Add("collation", collation(r["COLLATION_NAME"]), 0)
 	o.Add("attributes", strings.TrimSpace(strings.TrimPrefix(extra, "default_generated")), 0)
 	o.Add("SRID", r["SRS_ID"], 0)
-	o.Add("comment", narrow(r["COLUMN_COMMENT"]), verify.Minor)
-	o.Add("expression", c.tableExpression(generated), verify.PropertyExpression)
+	o.Add("comment", narrow(r["COLUMN_COMMENT"]), tablecompare.Minor)
+	o.Add("expression", c.tableExpression(generated), tablecompare.PropertyExpression)
 	c.addDefault(o, col, r)
 	if (col.dataType == "enum" || col.dataType == "set") && mayBeLossy(r["COLUMN_TYPE"]) {
 		c.askForLabels(o, col, r["COLUMN_TYPE"])
@@ -154,7 +154,7 @@ func (c *catalog) addColumn(r row) {
 
 func (c *catalog) tableExpression(shown string) string { return narrow(c.expression(shown)) }
 
-func (c *catalog) addDefault(o *verify.Object, col column, r row) {
+func (c *catalog) addDefault(o *tablecompare.Object, col column, r row) {
 	shown, has := r["COLUMN_DEFAULT"]
 	computed := strings.HasPrefix(r["EXTRA"], "DEFAULT_GENERATED") || strings.Contains(col.dataType, "time") && strings.HasPrefix(shown, "CURRENT_TIMESTAMP")
 	if c.Dialect.IsMariaDB() {
@@ -163,9 +163,9 @@ func (c *catalog) addDefault(o *verify.Object, col column, r row) {
 	switch {
 	case !has:
 	case computed:
-		o.Add("default", c.tableExpression(shown), verify.PropertyExpression)
+		o.Add("default", c.tableExpression(shown), tablecompare.PropertyExpression)
 	case strings.HasSuffix(col.dataType, "text") || strings.HasSuffix(col.dataType, "blob"): // MariaDB keeps these as expressions
-		o.Add("default", narrow(shown), verify.PropertyExpression)
+		o.Add("default", narrow(shown), tablecompare.PropertyExpression)
 	case mayBeLossy(shown), r["COLLATION_NAME"] == "binary", slices.Contains([]string{"float", "timestamp", "binary", "varbinary"}, col.dataType):
 		c.askForDefault(o, col)
 	default:
@@ -180,9 +180,9 @@ func (c *catalog) addIndexPart(r row) {
 	}
 	i := t.indexes[name]
 	if i == nil {
-		i = &index{Object: c.part(verify.KindIndex, r, name)}
+		i = &index{Object: c.part(tablecompare.KindIndex, r, name)}
 		t.indexes[name] = i
-		i.Add(verify.PropertyType, unless(r["INDEX_TYPE"], "BTREE"), 0)
+		i.Add(tablecompare.PropertyType, unless(r["INDEX_TYPE"], "BTREE"), 0)
 		if r["NON_UNIQUE"] == "0" {
 			i.Add("unique", "YES", 0)
 		}
@@ -191,7 +191,7 @@ func (c *catalog) addIndexPart(r row) {
 		}
 	}
 	i.Add("column "+position, r["COLUMN_NAME"], 0)
-	i.Add("expression "+position, c.tableExpression(r["EXPRESSION"]), verify.PropertyExpression)
+	i.Add("expression "+position, c.tableExpression(r["EXPRESSION"]), tablecompare.PropertyExpression)
 	i.Add("order "+position, unless(r["COLLATION"], "A"), 0)
 	switch {
 	case r["EXPRESSION"] != "":
@@ -209,11 +209,11 @@ func (c *catalog) addIndexPart(r row) {
 func (c *catalog) addForeignKeyPart(r row) {
 	// Older servers keep the case in which a column was written.
 	parent := qualified(r["REFERENCED_TABLE_SCHEMA"], r["REFERENCED_TABLE_NAME"], strings.ToLower(r["REFERENCED_COLUMN_NAME"]))
-	c.part(verify.KindForeignKey, r, r["CONSTRAINT_NAME"]).Add("column "+r["ORDINAL_POSITION"], qualified(strings.ToLower(r["COLUMN_NAME"]))+" to "+parent, 0)
+	c.part(tablecompare.KindForeignKey, r, r["CONSTRAINT_NAME"]).Add("column "+r["ORDINAL_POSITION"], qualified(strings.ToLower(r["COLUMN_NAME"]))+" to "+parent, 0)
 }
 
 func (c *catalog) addForeignKeyRules(r row) {
-	o := c.part(verify.KindForeignKey, r, r["CONSTRAINT_NAME"])
+	o := c.part(tablecompare.KindForeignKey, r, r["CONSTRAINT_NAME"])
 	o.Add("ON UPDATE", unless(r["UPDATE_RULE"], "RESTRICT", "NO ACTION"), 0)
 	o.Add("ON DELETE", unless(r["DELETE_RULE"], "RESTRICT", "NO ACTION"), 0)
 }
@@ -223,17 +223,17 @@ func (c *catalog) addCheck(r row) {
 	name, clause := r["CONSTRAINT_NAME"], c.tableExpression(r["CHECK_CLAUSE"])
 	switch {
 	case !c.Dialect.IsMariaDB():
-		c.object(verify.KindCheck, qualified(r["CONSTRAINT_SCHEMA"], name)).Add("condition", clause, verify.PropertyExpression)
+		c.object(tablecompare.KindCheck, qualified(r["CONSTRAINT_SCHEMA"], name)).Add("condition", clause, tablecompare.PropertyExpression)
 	case r["LEVEL"] == "Column":
-		c.part(verify.KindCheck, r, name).Add("column condition", clause, verify.PropertyExpression)
+		c.part(tablecompare.KindCheck, r, name).Add("column condition", clause, tablecompare.PropertyExpression)
 	default:
-		c.part(verify.KindCheck, r, name).Add("condition", clause, verify.PropertyExpression)
+		c.part(tablecompare.KindCheck, r, name).Add("condition", clause, tablecompare.PropertyExpression)
 	}
 }
 
 func (c *catalog) addEnforcement(r row) {
 	if !c.Dialect.IsMariaDB() {
-		o := c.object(verify.KindCheck, qualified(r["TABLE_SCHEMA"], r["CONSTRAINT_NAME"]))
+		o := c.object(tablecompare.KindCheck, qualified(r["TABLE_SCHEMA"], r["CONSTRAINT_NAME"]))
 		o.Table = r.table()
 		o.Add("table", o.Table, 0)
 		o.Add("enforced", unless(r["ENFORCED"], "YES"), 0)
@@ -241,13 +241,13 @@ func (c *catalog) addEnforcement(r row) {
 }
 
 func (c *catalog) addPartition(r row) {
-	o := c.part(verify.KindPartition, r, cmp.Or(r["SUBPARTITION_NAME"], r["PARTITION_NAME"]))
+	o := c.part(tablecompare.KindPartition, r, cmp.Or(r["SUBPARTITION_NAME"], r["PARTITION_NAME"]))
 	o.Add("position", r["PARTITION_ORDINAL_POSITION"]+" "+qualified(r["PARTITION_NAME"]), 0)
-	o.Add("values", narrow(r["PARTITION_DESCRIPTION"]), verify.PropertyExpression)
+	o.Add("values", narrow(r["PARTITION_DESCRIPTION"]), tablecompare.PropertyExpression)
 	if t := c.tables[o.Table]; t != nil {
 		// MySQL 5.7 shows the expression as it was written.
 		method := r["PARTITION_METHOD"] + " " + r["PARTITION_EXPRESSION"] + " " + r["SUBPARTITION_METHOD"] + " " + r["SUBPARTITION_EXPRESSION"]
-		t.Set("partitioning", strings.ToLower(strings.TrimSpace(c.tableExpression(method))), verify.PropertyExpression)
+		t.Set("partitioning", strings.ToLower(strings.TrimSpace(c.tableExpression(method))), tablecompare.PropertyExpression)
 	}
 }
 

@@ -15,7 +15,6 @@ import (
 )
 
 // clients is the part whose catalog has the object allLogged if no client is known to have set sql_log_bin on this volume.
-// An older manager never returns that object.
 const (
 	clients   Part   = "clients"
 	allLogged Object = "all logged"

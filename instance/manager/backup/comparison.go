@@ -19,8 +19,8 @@ import (
 	"cnmsql.co/operator/instance/server/mysql"
 	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/protocol"
-	"cnmsql.co/operator/internal/verify"
-	"cnmsql.co/operator/internal/verify/instances"
+	"cnmsql.co/operator/internal/tablecompare"
+	"cnmsql.co/operator/internal/tablecompare/instances"
 )
 
 // The code in comparison*.go is an instance's part in a comparison of the instances of its Cluster; see package instances.
@@ -85,7 +85,7 @@ func (p *Participant) Deliver(c instances.Command) error {
 }
 
 // Run carries out commands until it has replied with the inventory. The callbacks must not block.
-func (p *Participant) Run(ctx context.Context, q instances.Request, progress func(verify.Progress), reply func(instances.Reply)) error {
+func (p *Participant) Run(ctx context.Context, q instances.Request, progress func(tablecompare.Progress), reply func(instances.Reply)) error {
 	s := &session{Participant: p, id: q.ID, commands: make(chan instances.Command, 1), reply: reply}
 	if !p.current.CompareAndSwap(nil, s) {
 		return errors.New("another comparison is running; wait until it ends")
@@ -129,7 +129,7 @@ func eligible(c *api.Cluster, r *protocol.Report, primary string) error {
 	return nil
 }
 
-func (s *session) serve(ctx context.Context, progress func(verify.Progress)) error {
+func (s *session) serve(ctx context.Context, progress func(tablecompare.Progress)) error {
 	for {
 		c, err := s.next(ctx, idleLimit)
 		switch {
@@ -142,7 +142,7 @@ func (s *session) serve(ctx context.Context, progress func(verify.Progress)) err
 			err = s.snapshotPrimary(ctx, c.Point)
 		case c.Action == instances.Read && len(s.readers.Sessions) > 0:
 			found, err := s.survey.Finish(ctx, s.readers.Sessions, func(percent int32) {
-				progress(verify.Progress{Step: verify.StepReading, Percent: percent})
+				progress(tablecompare.Progress{Step: tablecompare.StepReading, Percent: percent})
 			})
 			if err == nil {
 				s.reply(instances.Reply{Inventory: found})

@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/internal/clock"
 	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/mysql/gtid"
-	"cnmsql.co/operator/internal/verify/instances"
+	"cnmsql.co/operator/internal/tablecompare/instances"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"cnmsql.co/operator/instance/testing/mysqltest"
-	"cnmsql.co/operator/internal/verify"
-	"cnmsql.co/operator/internal/verify/instances"
+	"cnmsql.co/operator/internal/tablecompare"
+	"cnmsql.co/operator/internal/tablecompare/instances"
 )
 
 var tableCount = flag.Int("tables", 200, "the larger number of tables in BenchmarkTables")
@@ -44,7 +44,7 @@ func (c *cluster) measure(b *testing.B) (seconds, peakMiB float64) {
 	started, done := time.Now(), make(chan struct{})
 	go func() {
 		defer close(done)
-		c.expect(b.Context(), b, instances.DefaultBytesPerSecond, verify.Same)
+		c.expect(b.Context(), b, instances.DefaultBytesPerSecond, tablecompare.Same)
 	}()
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	for tick := time.Tick(10 * time.Millisecond); ; {

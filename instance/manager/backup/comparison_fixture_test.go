@@ -23,8 +23,8 @@ import (
 	groupsql "cnmsql.co/operator/instance/replication/group"
 	"cnmsql.co/operator/instance/testing/mysqltest"
 	"cnmsql.co/operator/internal/protocol"
-	"cnmsql.co/operator/internal/verify"
-	"cnmsql.co/operator/internal/verify/instances"
+	"cnmsql.co/operator/internal/tablecompare"
+	"cnmsql.co/operator/internal/tablecompare/instances"
 )
 
 func must(t testing.TB, err error) {
@@ -94,7 +94,7 @@ type counted struct {
 	running *atomic.Int32
 }
 
-func (c counted) Run(ctx context.Context, q instances.Request, progress func(verify.Progress), reply func(instances.Reply)) error {
+func (c counted) Run(ctx context.Context, q instances.Request, progress func(tablecompare.Progress), reply func(instances.Reply)) error {
 	c.running.Add(1)
 	defer c.running.Add(-1)
 	return c.Participant.Run(ctx, q, progress, reply)
@@ -133,10 +133,10 @@ func (c *cluster) Do(ctx context.Context, instance, method, path string, body []
 	return http.DefaultClient.Do(request)
 }
 
-func (c *cluster) expect(ctx context.Context, t testing.TB, rate int64, want verify.Verdict) instances.Outcome {
+func (c *cluster) expect(ctx context.Context, t testing.TB, rate int64, want tablecompare.Verdict) instances.Outcome {
 	t.Helper()
-	got := instances.Compare(ctx, instances.Options{Client: c, Primary: "a", Replicas: []string{"b", "old"}, BytesPerSecond: rate, Progress: func(verify.Progress) {}})
-	if c.before = nil; got[0].Verdict != want || got[1].Verdict != verify.Incomplete {
+	got := instances.Compare(ctx, instances.Options{Client: c, Primary: "a", Replicas: []string{"b", "old"}, BytesPerSecond: rate, Progress: func(tablecompare.Progress) {}})
+	if c.before = nil; got[0].Verdict != want || got[1].Verdict != tablecompare.Incomplete {
 		t.Errorf("got %+v with %+v, want %s", got, got[0].Result, want)
 	}
 	eventually(t, "the instances stop their work", func() bool { return c.running.Load() == 0 })

@@ -11,7 +11,7 @@ import (
 	"cnmsql.co/operator/instance/server/mysql"
 	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/mysql/gtid"
-	"cnmsql.co/operator/internal/verify/instances"
+	"cnmsql.co/operator/internal/tablecompare/instances"
 )
 
 // MySQL 9.7 refuses to stop a member's applier. So the primary blocks commits until the secondaries have their snapshots.

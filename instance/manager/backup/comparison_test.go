@@ -13,8 +13,8 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/testing/mysqltest"
-	"cnmsql.co/operator/internal/verify"
-	"cnmsql.co/operator/internal/verify/instances"
+	"cnmsql.co/operator/internal/tablecompare"
+	"cnmsql.co/operator/internal/tablecompare/instances"
 )
 
 const insert = "INSERT INTO d.ledger VALUES ()"
@@ -36,7 +36,7 @@ func (c *cluster) scenarios(t *testing.T, pauseEnds func(*testing.T)) {
 	c.a.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.ledger (id int PRIMARY KEY AUTO_INCREMENT)", "CREATE USER u IDENTIFIED BY 'p'",
 		"CREATE EVENT d.e ON SCHEDULE EVERY 1 DAY DO DO 1")
 	c.caughtUp(t)
-	t.Run("idle", func(t *testing.T) { c.expect(t.Context(), t, 0, verify.Same) })
+	t.Run("idle", func(t *testing.T) { c.expect(t.Context(), t, 0, tablecompare.Same) })
 	t.Run("under writes", c.underWrites)
 	t.Run("a pause always ends", pauseEnds)
 	t.Run("a reader yields to DDL", c.yields)
@@ -65,7 +65,7 @@ func (c *cluster) underWrites(t *testing.T) {
 		var written atomic.Bool
 		first := sync.OnceValue(commits.Load)
 		c.before = func(string, instances.Action) { written.Store(first() < commits.Load()) }
-		if c.expect(t.Context(), t, 0, verify.Same); written.Load() {
+		if c.expect(t.Context(), t, 0, tablecompare.Same); written.Load() {
 			overlapped++
 		}
 	}
@@ -89,7 +89,7 @@ func (c *cluster) whilePaused(t *testing.T, do func()) {
 
 func (c *cluster) pauseEnds(t *testing.T) {
 	c.whilePaused(t, func() {})
-	c.expect(t.Context(), t, 0, verify.Same)
+	c.expect(t.Context(), t, 0, tablecompare.Same)
 	healthy := c.object.Load()
 	for name, interrupt := range map[string]func(context.CancelFunc){
 		"the client dies":     func(cancel context.CancelFunc) { cancel() },
@@ -100,7 +100,7 @@ func (c *cluster) pauseEnds(t *testing.T) {
 	} {
 		ctx, cancel := context.WithCancel(t.Context())
 		c.whilePaused(t, func() { interrupt(cancel); c.caughtUp(t) })
-		t.Log(name+":", c.expect(ctx, t, 0, verify.Incomplete).Reason)
+		t.Log(name+":", c.expect(ctx, t, 0, tablecompare.Incomplete).Reason)
 		cancel()
 		c.object.Store(healthy)
 	}
@@ -114,7 +114,7 @@ func (c *cluster) blockEnds(t *testing.T) {
 			once.Do(func() { c.a.Exec(t, insert); c.caughtUp(t) })
 		}
 	}
-	c.expect(t.Context(), t, 0, verify.Same)
+	c.expect(t.Context(), t, 0, tablecompare.Same)
 }
 
 func (c *cluster) yields(t *testing.T) {
@@ -124,7 +124,7 @@ func (c *cluster) yields(t *testing.T) {
 	var comparing sync.WaitGroup
 	defer comparing.Wait()
 	// At this rate the table would take longer than the DROP waits.
-	comparing.Go(func() { c.expect(t.Context(), t, 50_000, verify.Incomplete) })
+	comparing.Go(func() { c.expect(t.Context(), t, 50_000, tablecompare.Incomplete) })
 	db := c.a.DB(t)
 	eventually(t, "a reads the table", func() bool {
 		return db.QueryRow("SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE 'SELECT 0%`big`%'").Scan(new(int)) == nil
@@ -138,13 +138,13 @@ func (c *cluster) yields(t *testing.T) {
 
 func (c *cluster) unloggedChanges(t *testing.T) {
 	unlogged(t, c.a, "CREATE DATABASE loaded", "CREATE TABLE loaded.t (id int PRIMARY KEY)", "DELETE FROM d.ledger LIMIT 1")
-	got := map[string]verify.Outcome{}
-	if result := c.expect(t.Context(), t, 0, verify.Different).Result; result != nil {
+	got := map[string]tablecompare.Outcome{}
+	if result := c.expect(t.Context(), t, 0, tablecompare.Different).Result; result != nil {
 		for _, table := range result.Tables {
 			got[table.Name] = table.Outcome
 		}
 	}
-	if !maps.Equal(got, map[string]verify.Outcome{"`d`.`ledger`": verify.RowsDiffer, "`loaded`.`t`": verify.OnlyOnSource}) {
+	if !maps.Equal(got, map[string]tablecompare.Outcome{"`d`.`ledger`": tablecompare.RowsDiffer, "`loaded`.`t`": tablecompare.OnlyOnSource}) {
 		t.Errorf("got %v", got)
 	}
 }
@@ -152,7 +152,7 @@ func (c *cluster) unloggedChanges(t *testing.T) {
 func (c *cluster) keepsTheRelayLog(t *testing.T) {
 	mysqltest.OnlyMariaDB(t, "relay log that the start of a thread discards")
 	c.whilePaused(t, func() { must(t, c.b.SQL.SetSemiSync(t.Context(), false, false, 0)) })
-	c.expect(t.Context(), t, 0, verify.Incomplete)
+	c.expect(t.Context(), t, 0, tablecompare.Incomplete)
 	m, err := c.b.SQL.Read(t.Context())
 	if must(t, err); m.Replication.IORunning || m.Replication.SQLRunning || m.Unapplied().IsEmpty() {
 		t.Errorf("a thread was started without the role loop: %+v", m.Replication)

@@ -10,7 +10,7 @@ import (
 	"os"
 
 	api "cnmsql.co/operator/api/v1alpha1"
-	"cnmsql.co/operator/instance/backup/restore"
+	"cnmsql.co/operator/instance/backup/tablerestore"
 	"cnmsql.co/operator/instance/control/kube"
 	"cnmsql.co/operator/instance/provision"
 	"cnmsql.co/operator/internal/mysql/mycnf"
@@ -32,7 +32,7 @@ func (s *Subsystem) recovery() *provision.Recovery {
 		MaxBytes: s.maxDataBytes,
 		Seeds:    func() bool { return s.Cluster().Status.ReadOnly() },
 
-		CleanUpRestores: restore.CleanUpInherited,
+		CleanUpRestores: tablerestore.CleanUpInherited,
 	}
 }
 

@@ -1,6 +1,6 @@
 // Package proxies is the subsystem that serves the role stream to proxy sidecars.
 //
-// Its socket is not passed on in an in-place upgrade, because an older manager would keep it open without serving it.
+// Its socket is not passed on in an in-place upgrade.
 // Proxies keep their route and reconnect.
 package proxies
 

@@ -14,7 +14,7 @@ import (
 	"cnmsql.co/operator/instance/replication"
 	"cnmsql.co/operator/instance/replication/cancelguard"
 	"cnmsql.co/operator/instance/replication/gtidhistory"
-	"cnmsql.co/operator/instance/replication/holder"
+	"cnmsql.co/operator/instance/replication/leaseholder"
 	"cnmsql.co/operator/instance/replication/liveness"
 	"cnmsql.co/operator/instance/replication/relaylog"
 	"cnmsql.co/operator/instance/replication/rewind"
@@ -31,7 +31,7 @@ import (
 type Async struct {
 	*replication.Loop
 	*Options
-	Holder *holder.Holder
+	Holder *leaseholder.Holder
 
 	rewinder    *rewind.Rewinder // nil on MariaDB
 	relayLog    *relaylog.Guard

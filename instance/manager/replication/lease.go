@@ -10,19 +10,19 @@ import (
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/replicacluster"
 	"cnmsql.co/operator/instance/replication"
-	"cnmsql.co/operator/instance/replication/holder"
+	"cnmsql.co/operator/instance/replication/leaseholder"
 	"cnmsql.co/operator/instance/role/lease"
 	"cnmsql.co/operator/internal/clock"
 	"cnmsql.co/operator/internal/protocol"
 )
 
 // newHolder creates the lease holder.
-func (o *Options) newHolder(source *replicacluster.Follower) *holder.Holder {
-	options := holder.Options{
+func (o *Options) newHolder(source *replicacluster.Follower) *leaseholder.Holder {
+	options := leaseholder.Options{
 		API: o.API, Clock: clock.Boot{}, Instance: o.Instance, Holder: api.LeaseHolder(o.Instance, o.PodUID), Boot: o.Boot,
 		Fencer:   fencer{replication.ServerFencer{Instance: o.Server.Process, Server: o.Server.SQL, Source: o.Watcher}, source},
 		Voters:   o.Control.Peers,
-		View:     func() lease.View { return holder.ViewOf(o.Cluster(), o.Instance) },
+		View:     func() lease.View { return leaseholder.ViewOf(o.Cluster(), o.Instance) },
 		Attached: o.attached, Changed: o.WakeAll, Log: o.Log.WithName("lease"),
 		Blocked: o.Reports.Blocked,
 		Stopping: func() bool {
@@ -33,7 +33,7 @@ func (o *Options) newHolder(source *replicacluster.Follower) *holder.Holder {
 	if o.Watchdog != nil {
 		options.Switch = o.Watchdog
 	}
-	return holder.New(options)
+	return leaseholder.New(options)
 }
 
 // fencer also ends the role of a read-only primary.
@@ -42,7 +42,7 @@ type fencer struct {
 	follower *replicacluster.Follower
 }
 
-// Demote implements holder.Fencer.
+// Demote implements leaseholder.Fencer.
 func (f fencer) Demote(ctx context.Context, drain time.Duration, admit bool) error {
 	return f.follower.Withdraw(ctx, func(ctx context.Context) error { return f.ServerFencer.Demote(ctx, drain, admit) })
 }

@@ -7,7 +7,7 @@ import (
 	"cnmsql.co/operator/instance/accounts/rotation"
 	"cnmsql.co/operator/instance/config"
 	"cnmsql.co/operator/instance/control/report"
-	"cnmsql.co/operator/instance/replication/holder"
+	"cnmsql.co/operator/instance/replication/leaseholder"
 	"cnmsql.co/operator/instance/replication/watchdog"
 	"cnmsql.co/operator/instance/server/mysqld"
 )
@@ -32,9 +32,9 @@ type State struct {
 	Passwords  rotation.Handover `json:"passwords"`
 	Reports    report.Handover   `json:"reports"`
 	// The rest is absent in a group.
-	Lease     holder.Handover    `json:"lease,omitzero"`
-	Watchdog  *watchdog.Handover `json:"watchdog,omitempty"`
-	Reasserts int64              `json:"reasserts,omitempty"`
+	Lease     leaseholder.Handover `json:"lease,omitzero"`
+	Watchdog  *watchdog.Handover   `json:"watchdog,omitempty"`
+	Reasserts int64                `json:"reasserts,omitempty"`
 }
 
 // Exec is one attempt to replace the manager.

@@ -224,7 +224,7 @@ func (t *Tracker) adopt(ctx context.Context) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	// A primary with an older manager reports none, and starts with the first when it is upgraded.
+	// A primary that has recorded no history yet starts with the first.
 	t.record.join(max(primary.History, first), m)
 }
 

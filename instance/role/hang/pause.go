@@ -25,7 +25,7 @@ func DiskStalls(r *protocol.Report) bool {
 }
 
 // WroteSince reports whether an instance has written to all its volumes since another's disk stalled. age is that of
-// its report, and known is how long ago the stall was detected. An older manager counts unless it reports a problem.
+// its report, and known is how long ago the stall was detected.
 func WroteSince(r *protocol.Report, age, known time.Duration) bool {
 	within := min(known+writeLead, writeLasts) - age
 	return r != nil && r.NoRoom() == "" && !slices.ContainsFunc(r.Volumes, func(v protocol.Volume) bool {

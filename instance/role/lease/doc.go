@@ -4,7 +4,7 @@
 //
 // Every function maps a State and a reading of the owner's clock to a new State. The clock may have any origin, and
 // must keep running while the machine is suspended. Readings of different clocks are never compared.
-// instance/replication/holder runs the requests and timers.
+// instance/replication/leaseholder runs the requests and timers.
 //
 // Invariants, even if calls fail, hang or return late:
 //   - A holder whose calls return in time never appears expired to another instance.

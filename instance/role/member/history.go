@@ -60,7 +60,7 @@ func (p *pass) historyOf(members []protocol.Report) protocol.GroupHistory {
 		}
 	}
 	if !known {
-		return p.history() // They all have older managers.
+		return p.history() // No member has recorded one yet.
 	}
 	return group
 }

@@ -10,7 +10,7 @@ import (
 	"cnmsql.co/operator/internal/mysql/sqlconn"
 )
 
-// Path answers GET with the instance's hot indexes, a JSON list of Index. Older managers do not serve it.
+// Path answers GET with the instance's hot indexes, a JSON list of Index.
 const Path = "/v1/hot-indexes"
 
 const (

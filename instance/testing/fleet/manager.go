@@ -18,7 +18,7 @@ import (
 	"cnmsql.co/operator/instance/control/kube"
 	"cnmsql.co/operator/instance/control/report"
 	"cnmsql.co/operator/instance/replication"
-	"cnmsql.co/operator/instance/replication/holder"
+	"cnmsql.co/operator/instance/replication/leaseholder"
 	"cnmsql.co/operator/instance/role/lease"
 	"cnmsql.co/operator/internal/clock"
 	"cnmsql.co/operator/internal/mysql/flavor"
@@ -32,7 +32,7 @@ type manager struct {
 	server   *mysqlServer
 	instance *replication.Instance
 	watcher  *kube.Watcher
-	holder   *holder.Holder
+	holder   *leaseholder.Holder
 	reporter *report.Reporter
 	loop     *replication.Loop
 	// stop ends everything but the sockets.
@@ -71,10 +71,10 @@ func (m *manager) assemble(f *Fleet, client kube.API, pod *corev1.Pod, secrets *
 		m.loop.Wake()
 	}
 	m.instance = replication.NewInstance(m.server, wake)
-	m.holder = holder.New(holder.Options{
+	m.holder = leaseholder.New(leaseholder.Options{
 		API: client, Clock: clock.Boot{}, Instance: m.name, Holder: api.LeaseHolder(m.name, string(pod.UID)), Boot: boot,
 		Fencer: replication.ServerFencer{Instance: m.instance, Server: m.server}, Voters: peers{f},
-		View: func() lease.View { return holder.ViewOf(m.watcher.Cluster(), m.name) }, Changed: wake, Log: log,
+		View: func() lease.View { return leaseholder.ViewOf(m.watcher.Cluster(), m.name) }, Changed: wake, Log: log,
 	})
 	m.watcher = kube.NewWatcher(client, clock.Boot{}, m.holder, wake, log)
 	const configHash = "5f0c6d1e9a3b7c24"

@@ -15,8 +15,8 @@ import (
 	"cnmsql.co/operator/instance/backup/format"
 	"cnmsql.co/operator/instance/backup/logical"
 	"cnmsql.co/operator/instance/backup/repository"
-	"cnmsql.co/operator/instance/backup/restore"
 	"cnmsql.co/operator/instance/backup/store"
+	"cnmsql.co/operator/instance/backup/tablerestore"
 	"cnmsql.co/operator/instance/dump"
 	"cnmsql.co/operator/instance/dump/schema"
 	"cnmsql.co/operator/instance/testing/mysqltest"
@@ -152,7 +152,7 @@ func (w *world) restore(t *testing.T, c generate.Case) (copied, error) {
 	for i, replace := range slices.Compact([]bool{false, c.Replace}) {
 		job.ID, job.Replace = fmt.Sprintf("%016x", i+1), replace
 		w.admit(t, &job)
-		outcome, err := restore.FromServer(t.Context(), from.admin, mysqltest.Dialect(t), job, logr.Discard())
+		outcome, err := tablerestore.FromServer(t.Context(), from.admin, mysqltest.Dialect(t), job, logr.Discard())
 		if err != nil {
 			return result, refusedIf(protocol.CauseOf(err) == protocol.CauseTableUnsupported, err)
 		}

@@ -12,11 +12,11 @@ import (
 	"cnmsql.co/operator/instance/dump/survey"
 	"cnmsql.co/operator/instance/testing/mysqltest"
 	"cnmsql.co/operator/instance/testing/samedata/generate"
+	"cnmsql.co/operator/internal/tablecompare"
 	"cnmsql.co/operator/internal/testing/hostedtest"
-	"cnmsql.co/operator/internal/verify"
 )
 
-func inventoryOf(t *testing.T, db *sql.DB, source bool) verify.Inventory {
+func inventoryOf(t *testing.T, db *sql.DB, source bool) tablecompare.Inventory {
 	t.Helper()
 	s, err := survey.Begin(t.Context(), db, survey.Options{Dialect: mysqltest.Dialect(t), Source: source})
 	check(t, err)
@@ -29,28 +29,28 @@ func inventoryOf(t *testing.T, db *sql.DB, source bool) verify.Inventory {
 }
 
 // verify returns the objects that replica verify would not call equal.
-func (w *world) verify(t *testing.T, source *sql.DB) map[verify.Verdict][]string {
+func (w *world) verify(t *testing.T, source *sql.DB) map[tablecompare.Verdict][]string {
 	t.Helper()
-	result := verify.Compare(inventoryOf(t, source, true), inventoryOf(t, w.scratch.admin, false), verify.Sides{Source: "A", Copy: "B"})
-	found := map[verify.Verdict][]string{}
+	result := tablecompare.Compare(inventoryOf(t, source, true), inventoryOf(t, w.scratch.admin, false), tablecompare.Sides{Source: "A", Copy: "B"})
+	found := map[tablecompare.Verdict][]string{}
 	for _, table := range result.Tables {
-		if v := table.Outcome.Verdict(); v != verify.Same {
+		if v := table.Outcome.Verdict(); v != tablecompare.Same {
 			found[v] = append(found[v], table.Name)
 			t.Logf("%v", table)
 		}
 	}
 	for _, f := range result.Findings {
-		if found[f.Verdict] = append(found[f.Verdict], f.Name); f.Verdict != verify.LeftOut {
+		if found[f.Verdict] = append(found[f.Verdict], f.Name); f.Verdict != tablecompare.LeftOut {
 			t.Logf("%v", f)
 		}
 	}
 	return found
 }
 
-func (w *world) expectEqual(t *testing.T, source *sql.DB) map[verify.Verdict][]string {
+func (w *world) expectEqual(t *testing.T, source *sql.DB) map[tablecompare.Verdict][]string {
 	t.Helper()
 	found := w.verify(t, source)
-	if names := slices.Concat(found[verify.Different], found[verify.Incomplete]); len(names) > 0 {
+	if names := slices.Concat(found[tablecompare.Different], found[tablecompare.Incomplete]); len(names) > 0 {
 		t.Errorf("an exact copy differs in %s", names)
 	}
 	return found
@@ -112,13 +112,13 @@ func (w *world) verifyChanges(t *testing.T) {
 	_, err := w.seed(t, generate.Case{})
 	check(t, err)
 	w.expectEqual(t, w.hosted)
-	if found := w.expectEqual(t, mysqltest.Connect(t, w.source.socket, "reader", "")); !slices.Contains(found[verify.Warning], "") {
+	if found := w.expectEqual(t, mysqltest.Connect(t, w.source.socket, "reader", "")); !slices.Contains(found[tablecompare.Warning], "") {
 		t.Error("no warning about the kinds that the account cannot see")
 	}
 	for _, change := range applied {
 		w.scratch.do(t, strings.Split("USE v;"+change, ";")...)
 	}
-	different := w.verify(t, w.hosted)[verify.Different]
+	different := w.verify(t, w.hosted)[tablecompare.Different]
 	for name := range applied {
 		if !slices.Contains(different, name) {
 			t.Errorf("the change of %s was not found", name)
@@ -153,7 +153,7 @@ func TestVerifyFindsOnlyRealDifferences(t *testing.T) {
 		w.source.do(t, slices.Concat(fixture.Setup, fixture.User("admin", "secret"), []string{"CREATE DATABASE my_shop"})...)
 		_, err := w.seed(t, generate.Case{})
 		check(t, err)
-		if leftOut := w.expectEqual(t, w.hosted)[verify.LeftOut]; !slices.ContainsFunc(leftOut, func(name string) bool { return strings.HasPrefix(name, "`mysql`.") }) {
+		if leftOut := w.expectEqual(t, w.hosted)[tablecompare.LeftOut]; !slices.ContainsFunc(leftOut, func(name string) bool { return strings.HasPrefix(name, "`mysql`.") }) {
 			t.Errorf("the provider's tables are not among %s", leftOut)
 		}
 	})

@@ -68,7 +68,7 @@ const (
 type State struct {
 	Phase Phase `json:"phase"`
 	// Pod identifies the sender's Pod and its node's boot, which no connection outlasts. An instance's address does not,
-	// because it may be that of a Service. Older managers send none.
+	// because it may be that of a Service.
 	Pod string `json:"pod,omitempty"`
 	// Drain identifies the drain while Draining.
 	Drain uint64 `json:"drain,omitempty"`
