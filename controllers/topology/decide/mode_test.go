@@ -17,7 +17,7 @@ func TestSharedStepsSeeReplicationOnlyThroughTheJudge(t *testing.T) {
 		t.Fatalf("no files in lifecycle: %v", err)
 	}
 	files = slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") })
-	for _, name := range append(files, "routing.go", "summary.go", "blockers.go", "accounts.go") {
+	for _, name := range append(files, "../routing/labels.go", "summary.go", "blockers.go", "accounts.go") {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
 		if err != nil {
 			t.Fatal(err)

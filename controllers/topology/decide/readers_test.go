@@ -16,6 +16,7 @@ var modeReaders = strings.Fields(`
 	api/v1alpha1/group_types.go
 	api/v1alpha1/profile.go
 	api/v1alpha1/semisync.go
+	api/v1alpha1/stored_defaults.go
 	controllers/backup/start.go
 	controllers/rollout/step.go
 	controllers/volumes/claims/record.go
