@@ -156,7 +156,6 @@ func TestTheChartInstallsWhatTheOverlaysInstall(t *testing.T) {
 		{name: "defaults", resources: []string{"../default"}},
 		{name: "without the CRD", values: "crds: {install: false}", resources: []string{"../operator"}},
 		{name: "two operators", values: "replicas: 2", resources: []string{"../default"}, components: []string{"../components/high-availability"}},
-		{name: "owner references", values: "ownerReferencePermissions: true", resources: []string{"../default"}},
 		{name: "a network policy", values: "networkPolicy: {enabled: true}", resources: []string{"../default"}, components: []string{"../components/network-policy"}},
 		{name: "monitoring", values: "monitoring: {enabled: true}", resources: []string{"../default", "../monitoring"}},
 		{

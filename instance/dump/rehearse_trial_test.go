@@ -19,7 +19,7 @@ import (
 	"cnmsql.co/operator/internal/rehearsal"
 )
 
-// This test needs the reaper, which would take the exit statuses from the tests of package trial.
+// This test needs the reaper, which would take the exit statuses from the tests of package imagecheck.
 func TestARehearsalStartsItsOwnServerAndLogsEveryFinding(t *testing.T) {
 	mysqltest.Extended(t)
 	g, dir, instance := NewWithT(t), t.TempDir(), mysqltest.Start(t, "primary", mysqltest.Options{})

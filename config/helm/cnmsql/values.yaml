@@ -17,9 +17,6 @@ watchNamespaces: []
 # that, cordoning a node does not start a switchover, missing policies are not reported, and those catalogs are unusable.
 clusterReads: true
 
-# Deprecated and ignored: the operator's role always has these permissions.
-ownerReferencePermissions: false
-
 # error, info or debug.
 logLevel: info
 # Number of Clusters that each controller reconciles concurrently.

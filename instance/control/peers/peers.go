@@ -79,7 +79,7 @@ func (p *Client) ask(ctx context.Context, instance string) (*protocol.Report, er
 	return report, nil
 }
 
-// Vouch requests a peer lease confirmation; see holder.Voters.
+// Vouch requests a peer lease confirmation; see leaseholder.Voters.
 func (p *Client) Vouch(ctx context.Context, instance string, q protocol.VouchQuestion) (protocol.VouchAnswer, error) {
 	var a protocol.VouchAnswer
 	body, err := json.Marshal(q)

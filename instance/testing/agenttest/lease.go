@@ -25,7 +25,7 @@ type Voters struct {
 	Live    func(instance string, q protocol.VouchQuestion) (protocol.VouchAnswer, bool)
 }
 
-// Vouch implements holder.Voters.
+// Vouch implements leaseholder.Voters.
 func (v *Voters) Vouch(ctx context.Context, instance string, q protocol.VouchQuestion) (protocol.VouchAnswer, error) {
 	v.Mu.Lock()
 	v.Asked = append(v.Asked, v.Clock.Now())
@@ -80,17 +80,17 @@ type Switch struct {
 	Broken bool
 }
 
-// Arm implements holder.Switch.
+// Arm implements leaseholder.Switch.
 func (s *Switch) Arm(at time.Duration) {
 	s.Mu.Lock()
 	defer s.Mu.Unlock()
 	s.at = at
 }
 
-// Disarm implements holder.Switch.
+// Disarm implements leaseholder.Switch.
 func (s *Switch) Disarm() { s.Arm(0) }
 
-// Trusted implements holder.Switch.
+// Trusted implements leaseholder.Switch.
 func (s *Switch) Trusted() bool {
 	s.Mu.Lock()
 	defer s.Mu.Unlock()
