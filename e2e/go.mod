@@ -25,6 +25,7 @@ require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/creack/pty v1.1.24
 	github.com/go-mysql-org/go-mysql v1.17.1
+	golang.org/x/sync v0.25.0
 )
 
 require (

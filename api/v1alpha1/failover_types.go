@@ -60,8 +60,8 @@ type FailoverPolicy struct {
 	PrimaryStabilityWindow *metav1.Duration `json:"primaryStabilityWindow,omitempty"`
 
 	// Fencing is how a failover makes sure that an unreachable primary commits nothing more. lease waits 15 s for its
-	// lease to expire. acknowledgements makes the replicas stop acknowledging its commits, and promotes one at once; until
-	// the old primary fences itself, it can serve stale reads. acknowledgements requires semi-sync. Default: lease.
+	// lease to expire. With acknowledgements, which requires semi-sync, the primary serves only while its replicas allow it,
+	// and one is promoted after failureTimeout. Default: acknowledgements with semi-sync that has no timeoutMillis, else lease.
 	// +optional
 	Fencing FencingMethod `json:"fencing,omitempty"`
 
@@ -139,10 +139,12 @@ const (
 const DefaultAutoReinitAfter = 5 * time.Minute
 
 // FencesByAcknowledgements reports whether a failover may revoke the primary's acknowledgements instead of waiting for
-// its lease.
+// its lease. That is the default if commits wait without a timeout and every manager can grant.
 func (c *Cluster) FencesByAcknowledgements() bool {
-	f := c.Spec.FailoverPolicy
-	return f != nil && f.Fencing == FencingAcknowledgements && c.SemiSyncEnabled() && !c.MayGoAlone()
+	if f := c.Spec.FailoverPolicy; f != nil && f.Fencing != "" {
+		return f.Fencing == FencingAcknowledgements && c.SemiSyncEnabled()
+	}
+	return c.SemiSyncEnabled() && !c.Spec.MySQL.SemiSync.timesOut() && !c.ManagersOutdated()
 }
 
 // FailureTimeout is failoverPolicy.failureTimeout or its default, clamped to its bounds.

@@ -78,6 +78,9 @@ const (
 	AnnotationHibernation = "mysql.cnmsql.co/hibernation"
 	// AnnotationHandoffAttempt is the transition attempt for which AnnotationHandoffGTID was recorded.
 	AnnotationHandoffAttempt = "mysql.cnmsql.co/handoff-attempt"
+	// AnnotationLeaseGrant on the primary Lease has the terms on which the holder pauses its server without grants of its
+	// replicas. Only such a Lease is taken over before it expires.
+	AnnotationLeaseGrant = "mysql.cnmsql.co/grant"
 	// AnnotationLeaseKept on the primary Lease is "true" if the holder does not renew it, so it never expires.
 	AnnotationLeaseKept = "mysql.cnmsql.co/kept"
 	// AnnotationLeaseBoot on the primary Lease identifies the instance manager process that acquired it. When a

@@ -62,12 +62,10 @@ func (s *ClusterSpec) productionSemiSync() {
 	s.MySQL.SemiSync.Enabled = new(true)
 	orDefault(&s.MySQL.SemiSync.DataDurability, DurabilityRequired)
 	orDefault(&s.MySQL.SemiSync.RelayLogFlush, FlushBackground)
-	fencing := FencingAcknowledgements
-	if s.Flavor == FlavorMariaDB {
-		fencing = FencingLease
+	// On MariaDB the profile accepts any timeoutMillis, so it leaves the method to the default.
+	if s.Flavor != FlavorMariaDB {
+		orDefault(&block(&s.FailoverPolicy).Fencing, FencingAcknowledgements)
 	}
-	orDefault(&s.FailoverPolicy, &FailoverPolicy{})
-	orDefault(&s.FailoverPolicy.Fencing, fencing)
 }
 
 // productionRepairs keeps an explicit empty list, which turns them off.

@@ -41,8 +41,12 @@ func (c *Cluster) AcceptsLoss() bool {
 	if s != nil && s.DataDurability == DurabilityRequired {
 		return false
 	}
-	timesOut := s != nil && s.TimeoutMillis > 0 && s.TimeoutMillis < LongestSemiSyncTimeout
-	return timesOut || f != nil && f.allowsLoss() || !c.SemiSyncEnabled()
+	return s.timesOut() || f != nil && f.allowsLoss() || !c.SemiSyncEnabled()
+}
+
+// timesOut reports whether a commit may stop waiting for its acknowledgement. s may be nil.
+func (s *SemiSyncConfiguration) timesOut() bool {
+	return s != nil && s.TimeoutMillis > 0 && s.TimeoutMillis < LongestSemiSyncTimeout
 }
 
 // allowsLoss reports whether there is a loss limit, and none is zero.

@@ -83,9 +83,9 @@ spec:
       variables.notesBefore.filter(a, !(a in variables.notesAfter))
   - name: handoff
     expression: "['mysql.cnmsql.co/handoff-gtid', 'mysql.cnmsql.co/handoff-attempt']"
-  # The holder also records whether it renews the Lease, and which of its processes acquired it.
+  # The holder also records whether it renews the Lease, the terms of its grants, and which of its processes acquired it.
   - name: own
-    expression: "variables.handoff + ['mysql.cnmsql.co/reasserted', 'mysql.cnmsql.co/kept', 'mysql.cnmsql.co/boot', 'mysql.cnmsql.co/source-loss', 'mysql.cnmsql.co/left-out']"
+    expression: "variables.handoff + ['mysql.cnmsql.co/reasserted', 'mysql.cnmsql.co/kept', 'mysql.cnmsql.co/grant', 'mysql.cnmsql.co/boot', 'mysql.cnmsql.co/source-loss', 'mysql.cnmsql.co/left-out']"
   validations:
   - expression: request.operation == 'UPDATE'
     message: an instance may not create or delete a Lease, only update that of its Cluster

@@ -8,9 +8,6 @@ spec:
   flavor: mariadb
   instances: 3
   imageName: docker.io/library/mariadb:11.8
-  failoverPolicy:
-    # With acknowledgements, KILL on a replaced MariaDB primary can confirm commits that are lost.
-    fencing: lease
   minSyncReplicas: 1
   mysql:
     semiSync:

@@ -79,7 +79,7 @@ func (r *Reconciler) observe(ctx context.Context, read *api.Cluster, asked *answ
 		f.Lease = lease.snapshot(f.Now)
 		f.Lease.Surrendered = r.surrendered(key, f.Lease)
 	}
-	f.Fresh = asked != nil && (!read.UsesLease() || known && lease.same(asked.lease)) && f.Now.Sub(asked.at) < snapshot.AnswersHold
+	f.Fresh = asked != nil && (!read.UsesLease() || known && lease.SameTerm(asked.lease.LeaseRecord)) && f.Now.Sub(asked.at) < snapshot.AnswersHold
 	for _, name := range f.Names() {
 		text, reason := r.refusals.shown(key, name)
 		f.Refusals[name] = facts.Refusal{Text: text, Reason: reason}

@@ -18,23 +18,17 @@ import (
 	"cnmsql.co/operator/e2e/framework"
 )
 
-const (
-	// staleWithin is how stale the manual lets a read be after a partition, with fencing by acknowledgements.
-	staleWithin = 4 * time.Second
-	// decidedWithin is how long Porcupine may take for one register of one round.
-	decidedWithin = time.Minute
-)
+// decidedWithin is how long Porcupine may take for one register of one round.
+const decidedWithin = time.Minute
 
-// partitions are the faults that make a server unreachable and let it live. To the others, a pause is a partition.
-var partitions = []plan.Kind{plan.CutAll, plan.CutPeers, plan.CutAPI, plan.CutReader, plan.CancelThenLose, plan.FreezeContainer, plan.HangServer}
-
-// staleWindow returns the stale reads that a round may have: none with the lease, and none before its first partition.
+// staleWindow returns the stale reads that a round may have: none with the lease, and none before a Pod was frozen. Its
+// server wakes together with its watchdog, and may answer first.
 func (o *options) staleWindow(outcomes []*outcome) judge.Window {
-	first := slices.IndexFunc(outcomes, func(o *outcome) bool { return o.impossible == nil && slices.Contains(partitions, o.fault.Kind) })
+	first := slices.IndexFunc(outcomes, func(o *outcome) bool { return o.impossible == nil && o.fault.Kind == plan.FreezeContainer })
 	if o.fencing != api.FencingAcknowledgements || first < 0 {
 		return judge.Window{}
 	}
-	return judge.Window{Partition: outcomes[first].began, Length: staleWithin}
+	return judge.Window{Partition: outcomes[first].began, Length: outcomes[first].fault.For}
 }
 
 // judgeRegisters checks the operations on the round's registers. It saves a history that fails.

@@ -39,19 +39,19 @@ func TestOnlyRunsNothingButItsScenarios(t *testing.T) {
 	}
 }
 
-func TestStaleReadsAreAllowedOnlyAfterAPartitionWithoutTheLease(t *testing.T) {
+func TestStaleReadsAreAllowedOnlyAfterAFrozenPodWithoutTheLease(t *testing.T) {
 	began := time.Now()
 	for _, c := range []struct {
 		fencing api.FencingMethod
 		kind    plan.Kind
 		want    judge.Window
 	}{
-		{api.FencingAcknowledgements, plan.CutReader, judge.Window{Partition: began, Length: 4 * time.Second}},
-		{api.FencingAcknowledgements, plan.Switchover, judge.Window{}},
-		{api.FencingLease, plan.CutReader, judge.Window{}},
+		{api.FencingAcknowledgements, plan.FreezeContainer, judge.Window{Partition: began, Length: 4 * time.Second}},
+		{api.FencingAcknowledgements, plan.CutReader, judge.Window{}},
+		{api.FencingLease, plan.FreezeContainer, judge.Window{}},
 	} {
 		o := options{fencing: c.fencing}
-		if got := o.staleWindow([]*outcome{{fault: plan.Fault{Kind: c.kind}, began: began}}); got != c.want {
+		if got := o.staleWindow([]*outcome{{fault: plan.Fault{Kind: c.kind, For: 4 * time.Second}, began: began}}); got != c.want {
 			t.Errorf("%s with fencing %s: got %v, want %v", c.kind, c.fencing, got, c.want)
 		}
 	}

@@ -23,8 +23,8 @@
 //
 // Porcupine checks each round's registers, and a check that times out fails. A compare-and-set without an answer may
 // take effect at any later time. A read is stale by the time since the first answer that showed a newer value. With
-// fencing by acknowledgements, reads that are stale by at most 4 s are left out once the round has partitioned or
-// paused a server. With the lease, none are.
+// fencing by acknowledgements, stale reads are left out only once the round has frozen a Pod, and only up to the length
+// of that freeze. With the lease, none are.
 //
 // The writers of -proxy have no effective read timeout, and must resume after every round without any statement running
 // twice. The load of -sysbench must commit in every round, and the checksums include its tables.

@@ -97,9 +97,9 @@ func main() {
 		var given []string
 		flag.Visit(func(f *flag.Flag) { given = append(given, f.Name) })
 		o.defaultToProfile(given)
-		o.expectProfile()
 		o.proxy = o.proxy || o.hasApps()
 		err = errors.Join(o.choose(*kinds), o.selectScenarios(*only), o.validate(), o.validateSmallest())
+		o.expectDefaults()
 	}
 	if err == nil {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -122,10 +122,10 @@ func (o *options) defaultToProfile(given []string) {
 	}
 }
 
-// expectProfile sets the options by which the checks know what the profile promises.
-func (o *options) expectProfile() {
+// expectDefaults sets the options by which the checks know what the profile and the defaults promise.
+func (o *options) expectDefaults() {
 	o.autoReinit = o.autoReinit || o.profile
-	if o.profile && !o.group && o.flavor.Name == api.FlavorMySQL {
+	if o.smallest || o.profile && !o.group {
 		o.fencing = api.FencingAcknowledgements
 	}
 }

@@ -286,7 +286,7 @@ func (r *runner) only() string {
 	if r.flush != api.FlushBackground {
 		text += " with -relay-log-flush " + string(r.flush)
 	}
-	if r.fencing != api.FencingLease {
+	if r.fencing != api.FencingLease && !r.smallest && !r.profile {
 		text += " with -fencing " + string(r.fencing)
 	}
 	if r.autoReinit {
@@ -340,7 +340,7 @@ func (o *options) withReplication(c *api.Cluster) *api.Cluster {
 	if o.group {
 		c = framework.AsGroup(c)
 	}
-	if o.fencing != api.FencingLease {
+	if !o.async && !o.group {
 		c = framework.WithFencing(c, o.fencing)
 	}
 	if o.autoReinit {

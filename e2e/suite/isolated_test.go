@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"database/sql"
 	"strconv"
 	"strings"
 	"testing"
@@ -33,19 +34,26 @@ func partitionedPrimaryIsReplaced(t *testing.T, e *framework.Environment, key cl
 	}
 }
 
-// clientBeside connects to a primary from its own node, which is its side of a partition. commit inserts a row into the
-// table partitioned, waits for as long as the server does, and sends the result to answer.
-func clientBeside(t *testing.T, e *framework.Environment, key client.ObjectKey, primary *corev1.Pod) (commit func(), answer <-chan error) {
+// connectionBeside connects to a primary from its own node, which is its side of a partition.
+func connectionBeside(t *testing.T, e *framework.Environment, key client.ObjectKey, primary *corev1.Pod) *sql.DB {
 	t.Helper()
-	ctx := t.Context()
-	db, err := e.Database(ctx, key)
+	db, err := e.Database(t.Context(), key)
 	must(t, err)
 	db.Patience = readyWithin
 	db.From, db.Resolve = func(string) string { return primary.Spec.NodeName }, func(string) string { return primary.Status.PodIP }
 	server, err := db.Open(primary.Name)
 	must(t, err)
 	t.Cleanup(func() { _ = server.Close() })
-	_, err = server.ExecContext(ctx, "CREATE TABLE IF NOT EXISTS partitioned (id BIGINT PRIMARY KEY)")
+	must(t, server.PingContext(t.Context()))
+	return server
+}
+
+// clientBeside returns a commit on a connectionBeside. It inserts a row into the table partitioned, waits for as long as
+// the server does, and sends the result to answer.
+func clientBeside(t *testing.T, e *framework.Environment, key client.ObjectKey, primary *corev1.Pod) (commit func(), answer <-chan error) {
+	t.Helper()
+	ctx, server := t.Context(), connectionBeside(t, e, key, primary)
+	_, err := server.ExecContext(ctx, "CREATE TABLE IF NOT EXISTS partitioned (id BIGINT PRIMARY KEY)")
 	must(t, err)
 	result := make(chan error, 1)
 	return func() {

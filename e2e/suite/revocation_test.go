@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
@@ -28,7 +29,7 @@ func TestFencingByAcknowledgements(t *testing.T) {
 	c.Spec.MySQL.SemiSync.DataDurability = api.DurabilityRequired
 	key := createReady(t, e, c)
 	for _, step := range []groupStep{
-		{"a partitioned primary acknowledges nothing and is rewound", partitionedPrimaryIsRevokedAndRewound},
+		{"a partitioned primary answers nothing and is rewound", partitionedPrimaryIsRevokedAndRewound},
 		{"no replica is promoted while another is unreachable", unreachableReplicaPreventsEarlyPromotion},
 		{"the standby fails over when the leader is lost with the primary", leaderIsLostWithThePrimary},
 	} {
@@ -49,11 +50,16 @@ func partitionedPrimaryIsRevokedAndRewound(t *testing.T, e *framework.Environmen
 	old := expendablePrimary(t, e, key)
 	volume, transitions := claimUID(t, e, key, old.Name), watchTransitions(t, e, key)
 	commit, answer := clientBeside(t, e, key, old)
+	reader := connectionBeside(t, e, key, old)
 	whileWritingWithoutDivergence(t, e, key, func() {
 		heal := restoreOnce(t, e, "heal", old.Spec.NodeName)
 		must(t, e.Lab.Node(ctx, "cut", old.Spec.NodeName))
 		go commit()
 		awaitSuccessor(t, e, key, old.Name)
+		bounded, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		_, err := reader.ExecContext(bounded, "SELECT 1")
+		g.Expect(err).To(HaveOccurred(), "a read on the replaced primary")
 		heal()
 	})
 	g.Expect(transitions()).To(ContainElement(Satisfy(revokes)))

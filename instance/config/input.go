@@ -47,12 +47,16 @@ func (c *Configurer) input(server flavor.Server, cluster *api.Cluster) mycnf.Inp
 	return in
 }
 
-// componentArgs returns the arguments with which mysqld installs the components of this my.cnf and sets its time zone.
+// componentArgs returns the arguments with which mysqld installs the components of this my.cnf, sets its time zone,
+// and refuses the clients that my.cnf cannot refuse.
 //
 // A new database gets them from provision.Database instead, after its accounts: a password policy must not refuse a
 // generated password.
 func (c *Configurer) componentArgs(optionFile string) ([]string, error) {
 	statements := mycnf.InitFile(optionFile)
+	if w := c.Dialect.OrDefault().Writes; w.LoginCheck != "" {
+		statements = w.RefuseClients + ";\n" + statements
+	}
 	if statements == "" || c.Stage() == volume.Initialising {
 		return nil, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -41,9 +42,11 @@ type Settings interface {
 	SetSemiSync(ctx context.Context, want protocol.SemiSyncSettings) error
 }
 
-// Voter answers requests to confirm the primary lease.
+// Voter answers requests to confirm the primary lease, and takes the grants of replicas.
 type Voter interface {
 	Vouch(q protocol.VouchQuestion) protocol.VouchAnswer
+	// Ping takes the token that an instance returns, or 0, and issues the next.
+	Ping(instance string, returned time.Duration) (token time.Duration)
 }
 
 // Control is the control API.
@@ -55,7 +58,7 @@ type Control struct {
 	Preflight Preflight
 	// Schemas may be nil. It is refreshed along with Preflight.
 	Schemas interface{ Refresh(ctx context.Context) }
-	// Settings and Voter may be nil; protocol.PathSemiSync and protocol.PathVouch are then not served.
+	// Settings and Voter may be nil; protocol.PathSemiSync, protocol.PathVouch and protocol.PathGrant are then not served.
 	Settings Settings
 	Voter    Voter
 	// Binlogs may be nil; protocol.PathBinlog is then not served.
@@ -106,6 +109,7 @@ func (c *Control) Handler() http.Handler {
 	}
 	if c.Voter != nil {
 		mux.HandleFunc("POST "+protocol.PathVouch, c.vouch)
+		mux.HandleFunc("PUT "+protocol.PathGrant, c.reader(c.grant))
 	}
 	if c.Binlogs != nil {
 		mux.HandleFunc("POST "+protocol.PathBinlog, func(w http.ResponseWriter, r *http.Request) { c.export(c.Binlogs, w, r) })
@@ -246,6 +250,13 @@ func (c *Control) vouch(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	answer(w, http.StatusOK, c.Voter.Vouch(q))
+}
+
+// grant answers a replica's ping. The certificate names the grantor.
+func (c *Control) grant(w http.ResponseWriter, r *http.Request) {
+	returned, _ := strconv.ParseInt(r.Header.Get(protocol.HeaderGrant), 10, 64) // a ping without a token grants nothing
+	w.Header().Set(protocol.HeaderGrant, strconv.FormatInt(int64(c.Voter.Ping(subject(r), time.Duration(returned))), 10))
+	w.WriteHeader(http.StatusNoContent)
 }
 
 func (c *Control) semiSync(w http.ResponseWriter, r *http.Request) {

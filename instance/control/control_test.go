@@ -34,6 +34,11 @@ type fakeInstance struct {
 	err   error
 }
 
+// Ping issues the returned token plus the length of the grantor's name.
+func (*fakeInstance) Ping(instance string, returned time.Duration) time.Duration {
+	return returned + time.Duration(len(instance))
+}
+
 func (f *fakeInstance) Vouch(q protocol.VouchQuestion) protocol.VouchAnswer {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -39,6 +39,8 @@ var (
 	roleInfo     = description("role", "1 for the current role of this instance.", "role")
 	generation   = description("generation", "The primary generation that this instance last saw.")
 	leaseHeld    = description("lease_held", "1 when this instance holds the primary lease and renews it in time.")
+	grantGap     = description("longest_grant_gap_seconds", "The longest time that this primary went without a grant of its replicas or a renewal of its lease, since the instance manager started.")
+	pauses       = description("pauses_total", "Times the watchdog paused mysqld because it had no grant, since the container started.")
 	selfFenced   = description("self_fenced", "1 when the manager made the server read-only because it could not renew the lease.")
 	fenced       = description("fenced", "1 while mysqld is kept stopped because the instance is fenced.")
 	provisioning = description("provisioning", "1 while the data directory is being initialized, cloned or restored.")
@@ -71,7 +73,7 @@ type instance struct{ present Present }
 
 // Describe implements prometheus.Collector.
 func (instance) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{up, writable, standsBy, roleInfo, generation, leaseHeld, selfFenced, fenced, provisioning, restarts, ioRunning, sqlRunning, unapplied, lag, stampWait, stampFails, available, size, configOld, reasserts, memberState, memberMajority, memberBacklog, sourceStreaming, sourceLag} {
+	for _, d := range []*prometheus.Desc{up, writable, standsBy, roleInfo, generation, leaseHeld, grantGap, pauses, selfFenced, fenced, provisioning, restarts, ioRunning, sqlRunning, unapplied, lag, stampWait, stampFails, available, size, configOld, reasserts, memberState, memberMajority, memberBacklog, sourceStreaming, sourceLag} {
 		ch <- d
 	}
 }
@@ -90,6 +92,8 @@ func (c instance) Collect(ch chan<- prometheus.Metric) {
 	}
 	gauge(generation, float64(r.Role.Generation))
 	gauge(leaseHeld, number(r.Lease.Held))
+	gauge(grantGap, float64(r.Lease.LongestGrantGapMillis)/1000)
+	ch <- prometheus.MustNewConstMetric(pauses, prometheus.CounterValue, float64(r.Lease.Pauses))
 	gauge(selfFenced, number(r.Lease.Fenced))
 	gauge(fenced, number(r.Server.State == protocol.ServerFenced))
 	gauge(provisioning, number(r.Provision.Busy()))

@@ -87,6 +87,7 @@ func assemble(c Config, client kube.API, reaper *mysqld.Reaper, guard *watchdog.
 	})
 	m.monitoring = monitoring.New(monitoring.Options{
 		Env: env, Server: m.dbServer, Credentials: logins, Control: m.control, Declared: m.accounts.Declared, Paused: m.backup.Pauser.Active,
+		Watchdog: guard,
 	})
 	m.provisioning = provisioning.New(provisioning.Options{
 		Env: env, Server: m.dbServer, Credentials: logins, Configuration: m.configuration, Backup: m.backup,

@@ -48,9 +48,17 @@ type session struct {
 	id int
 }
 
-func (m *member) session() session {
+func (m *member) session() session { return m.sessionOf(m.client()) }
+
+// sparedSession is a session of the manager's account, which the guard does not disconnect. It stands for one that cancels
+// before the guard has started.
+func (m *member) sparedSession() session {
+	return m.sessionOf(mysqltest.Connect(m.c.t, m.paths().Socket(), api.AccountControl, "control-secret"))
+}
+
+func (m *member) sessionOf(db *sql.DB) session {
 	m.c.t.Helper()
-	conn, err := m.client().Conn(m.c.t.Context())
+	conn, err := db.Conn(m.c.t.Context())
 	m.c.must(err)
 	s := session{Conn: conn}
 	m.c.must(conn.QueryRowContext(m.c.t.Context(), "SELECT CONNECTION_ID()").Scan(&s.id))
@@ -91,6 +99,7 @@ func TestADriverCannotCancelCommitsThatNoReplicaAnswers(t *testing.T) {
 		for range 6 {
 			sessions = append(sessions, one.session())
 		}
+		pooled := one.session()
 		fault.stop()
 		began := time.Now()
 		var results []<-chan error
@@ -101,21 +110,17 @@ func TestADriverCannotCancelCommitsThatNoReplicaAnswers(t *testing.T) {
 		t.Logf("%s: logins are refused after %s", fault.name, time.Since(began).Round(time.Millisecond))
 		for n, s := range sessions {
 			g.Expect(one.onNewConnection(fmt.Sprintf("KILL QUERY %d", s.id))).To(WithTransform(sqlconn.Errno, BeEquivalentTo(errno.UserConnections)))
-			g.Expect(results[n]).NotTo(Receive(), "the insert still waits")
+			g.Eventually(results[n]).Should(Receive(HaveOccurred()), "the insert's client is disconnected")
 		}
+		g.Eventually(pooled.PingContext).WithContext(t.Context()).ShouldNot(Succeed(), "an open connection that could cancel")
+		g.Expect(one.reporter.Fresh(t.Context())).To(Satisfy(commitWaits))
 		code, body := one.probe("/readyz")
 		g.Expect(code).To(Equal(http.StatusOK), body)
 		one.asRoot("DO 0")
 
 		fault.start()
-		for _, result := range results {
-			g.Eventually(result).Should(Receive(Succeed()), fault.name)
-		}
 		g.Eventually(one.onNewConnection).WithArguments("DO 0").Should(Succeed(), fault.name)
 		g.Expect(one.reporter.Report().Lapse).To(BeNil())
-		for _, s := range sessions {
-			g.Expect(s.Close()).To(Succeed())
-		}
 	}
 }
 
@@ -175,9 +180,9 @@ func TestALargeTransactionDoesNotLimitLogins(t *testing.T) {
 
 // cancelOnOpenConnection stops the replica, and makes an insert succeed that only the primary has.
 func cancelOnOpenConnection(g *WithT, primary, replica *member) {
-	ctx, writer, killer := primary.c.t.Context(), primary.session(), primary.session()
+	ctx, writer, killer := primary.c.t.Context(), primary.sparedSession(), primary.sparedSession()
 	replica.stop()
-	result := writer.begin(ctx, "INSERT INTO t VALUES ()")
+	result := writer.begin(ctx, "INSERT INTO app.t VALUES ()")
 	before := primary.await("waiting", cancelTimeout, commitWaits).MySQL.SemiSync.Done
 	g.Expect(<-killer.begin(ctx, fmt.Sprintf("KILL QUERY %d", writer.id))).To(Succeed())
 	g.Eventually(result).Should(Receive(Succeed()), "the server reports success")
@@ -206,10 +211,10 @@ func TestACancelledCommitIsALapseUntilAReplicaHasIt(t *testing.T) {
 // The operator did not learn of the lapse, as in a partition.
 func TestCrashRecoveryKeepsACancelledCommitAfterALosslessFailover(t *testing.T) {
 	g, one, two := cancelPair(t)
-	c, handoff, later := one.c, one.reporter.Fresh(t.Context()).MySQL.Executed, one.session()
+	c, handoff, later := one.c, one.reporter.Fresh(t.Context()).MySQL.Executed, one.sparedSession()
 	cancelOnOpenConnection(g, one, two)
 	// Truncation is certain to remove this one, so its survival shows that there was none.
-	later.begin(t.Context(), "INSERT INTO t VALUES ()")
+	later.begin(t.Context(), "INSERT INTO app.t VALUES ()")
 	logged := one.await("waiting", cancelTimeout, func(r protocol.Report) bool {
 		return commitWaits(r) && r.MySQL.Executed.String() != r.Lapse.Executed
 	}).MySQL.Executed

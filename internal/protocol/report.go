@@ -1,6 +1,10 @@
 package protocol
 
-import "time"
+import (
+	"time"
+
+	api "cnmsql.co/operator/api/v1alpha1"
+)
 
 // Paths of the control API.
 const (
@@ -109,6 +113,8 @@ type Report struct {
 	Preflight *Preflight `json:"preflight,omitempty"`
 	// Membership is present with Group Replication.
 	Membership *Membership `json:"membership,omitempty"`
+	// Withheld is the pending revocation, once the primary can rely on no grant of this instance any more.
+	Withheld api.RevocationID `json:"withheld,omitempty"`
 	// PrimaryContact is present on a replica that probes the primary.
 	PrimaryContact *PrimaryContact `json:"primaryContact,omitempty"`
 	// Partition is present on a semi-sync replica that cannot connect to the primary.

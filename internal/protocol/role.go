@@ -68,6 +68,10 @@ type Lease struct {
 	// restarted too recently to know. A holder needs all its peers, so one false proves that no primary is writable
 	// through peer confirmation.
 	Vouching bool `json:"vouching,omitempty"`
+	// LongestGrantGapMillis is the greatest age that a grant or a renewal had reached when the next one came. Pauses counts
+	// how often the watchdog has paused the server for lack of one.
+	LongestGrantGapMillis int64 `json:"longestGrantGapMillis,omitempty"`
+	Pauses                int64 `json:"pauses,omitempty"`
 	// Surrendered asks the operator to release the lease, because this manager is stopping and could not. Its server is
 	// read-only or has exited, and this process never acquires the lease again.
 	Surrendered bool `json:"surrendered,omitempty"`

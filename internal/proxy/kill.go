@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cnmsql.co/operator/internal/mysql/errno"
+	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/proxy/wire"
 )
 
@@ -19,6 +20,9 @@ func killDenied(why string) *wire.Error {
 
 // translateKill returns what to send for a text with a KILL statement, or a refusal.
 func (s *session) translateKill(text string) (string, *wire.Error) {
+	if s.history.mariaDB {
+		text = softenKill(s.history.mode(), text)
+	}
 	k, understood := parseKill(s.history.mode(), text)
 	if !understood && s.proxy.directory.anyMoved() {
 		return "", killDenied(computedKill)
@@ -60,8 +64,11 @@ func (s *session) killProcess(h wire.Head) error {
 		return s.refuse(refusal)
 	}
 	payload := binary.LittleEndian.AppendUint32(wire.ProcessKill.With(""), id)
-	if done {
+	switch {
+	case done:
 		payload = wire.Query.With(doNothing)
+	case s.history.mariaDB:
+		payload = wire.Query.With(flavor.MariaDB.KillSoftly(int64(id)))
 	}
 	_, err := s.exchange(h, replaceWith(h, payload))
 	return err

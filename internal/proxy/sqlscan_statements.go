@@ -39,6 +39,16 @@ func parseKill(mode sqltoken.Mode, text string) (k killStatement, ok bool) {
 	return k, r.Done()
 }
 
+// softenKill returns the text with SOFT added, if it begins with a KILL that says neither HARD nor SOFT. On MariaDB a hard kill
+// reports success for commits that no replica has acknowledged.
+func softenKill(mode sqltoken.Mode, text string) string {
+	r := mode.Reader(text)
+	if skipPrefix(r); !r.Take("KILL") || r.TakeAny("HARD", "SOFT") {
+		return text
+	}
+	return text[:r.Taken] + " SOFT " + text[r.Taken:]
+}
+
 // parseUse returns the schema of a text that is one USE statement.
 func parseUse(mode sqltoken.Mode, text string) (schema string, ok bool) {
 	r := mode.Reader(text)

@@ -8,8 +8,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"sigs.k8s.io/yaml"
-
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/objects"
 	"cnmsql.co/operator/internal/mysql/flavor"
@@ -47,9 +45,6 @@ func TestTheManifestOfAMariaDBCluster(t *testing.T) {
 	out, err := w.call("cluster", "create", "shop", "--flavor", "mariadb")
 	if err != nil || !strings.Contains(out, "  flavor: mariadb\n  imageName: docker.io/library/"+api.DefaultMariaDBImageName+"\n") {
 		t.Errorf("%v:\n%s", err, out)
-	}
-	if c := (&api.Cluster{}); yaml.Unmarshal([]byte(out), c) != nil || c.WithImplied().Spec.FailoverPolicy.Fencing != api.FencingLease {
-		t.Errorf("a replaced primary could confirm commits:\n%s", out)
 	}
 	for want, args := range map[string][]string{
 		"--flavor":       {"--flavor", "postgres"},

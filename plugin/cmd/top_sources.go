@@ -60,7 +60,7 @@ func (s topSources) topology(ctx context.Context) (top.Topology, error) {
 
 func (s topSources) topologyOf(c *api.Cluster) top.Topology {
 	t := top.Topology{
-		Namespace: c.Namespace, Cluster: c.Name, Phase: string(c.Status.Phase), Primary: c.Status.CurrentPrimary,
+		Namespace: c.Namespace, Cluster: c.Name, Phase: string(c.Status.Phase), Primary: c.Status.CurrentPrimary, Flavor: flavor.Flavor(c.Spec.Flavor),
 		Instances: c.Status.InstanceNames, Diverged: c.Status.DivergedInstances, Lag: map[string]time.Duration{},
 	}
 	if len(s.only) > 0 {

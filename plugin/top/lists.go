@@ -63,7 +63,7 @@ func (r Report) lists(flags string) []list {
 func (r Report) number(i Instance) string { return strings.TrimPrefix(i.Name, r.Cluster+"-") }
 
 func (r Report) killCommand(flags string, i Instance, id int64) string {
-	return fmt.Sprintf("kubectl cnmsql mysql %s %s %s -- -e 'KILL %d'", strings.TrimSpace(flags+" -n "+r.Namespace), r.Cluster, r.number(i), id)
+	return fmt.Sprintf("kubectl cnmsql mysql %s %s %s -- -e '%s'", strings.TrimSpace(flags+" -n "+r.Namespace), r.Cluster, r.number(i), r.flavor.KillSoftly(id))
 }
 
 func (r Report) sessions(flags string) list {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/internal/mysql/activity"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 // Event is a Topology, a Reading or a Tick.
@@ -18,6 +19,7 @@ type Event interface{ apply(*Model) }
 // Topology is what the Cluster's status reports.
 type Topology struct {
 	Namespace, Cluster, Phase, Primary string
+	Flavor                             flavor.Flavor
 	Instances, Diverged                []string
 	Lag                                map[string]time.Duration
 	// Failure is why the Cluster could not be read again.

@@ -6,6 +6,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/internal/mysql/activity"
+	"cnmsql.co/operator/internal/mysql/flavor"
 )
 
 // Report is a Cluster's activity. Its JSON is the output of top.
@@ -15,6 +16,8 @@ type Report struct {
 	Phase     string     `json:"phase"`
 	Instances []Instance `json:"instances"`
 	Notes     []string   `json:"notes,omitempty"`
+
+	flavor flavor.Flavor
 }
 
 // Instance is one server's activity.
@@ -66,7 +69,7 @@ func (p *Problem) Is(r Reason) bool { return p != nil && p.Reason == r }
 // Report returns the current state. Later events do not change it.
 func (m *Model) Report() Report {
 	t := m.topology
-	r := Report{Namespace: t.Namespace, Cluster: t.Cluster, Phase: t.Phase, Instances: []Instance{}}
+	r := Report{Namespace: t.Namespace, Cluster: t.Cluster, Phase: t.Phase, Instances: []Instance{}, flavor: t.Flavor}
 	if t.Failure != "" {
 		r.Notes = append(r.Notes, "roles may be outdated: "+t.Failure)
 	}

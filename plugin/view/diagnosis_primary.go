@@ -21,7 +21,7 @@ func (r Readings) LongWrites(c *api.Cluster) (problems []string) {
 	if sample == nil || report == nil || report.MySQL == nil {
 		return nil
 	}
-	if lock := metadataLock(replicaReading{sample: sample, client: r.client(c, c.Status.CurrentPrimary)}); lock != "" {
+	if lock := metadataLock(replicaReading{cluster: c, sample: sample, client: r.client(c, c.Status.CurrentPrimary)}); lock != "" {
 		problems = append(problems, lock)
 	}
 	// Without enough replicas or disk space, every commit waits, whatever its size.

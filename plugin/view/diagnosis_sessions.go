@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cnmsql.co/operator/internal/mysql/activity"
+	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/mysql/sqltoken"
 	"cnmsql.co/operator/internal/text/redact"
 	"cnmsql.co/operator/internal/text/shortlist"
@@ -85,7 +86,7 @@ func (e replicaReading) describeWaits(who string, waits []activity.Wait) *Lag {
 	case first.Probable:
 		l.Message += "; the server does not name the holder, so check the session before you kill it"
 	default:
-		l.Message += fmt.Sprintf("; to stop that session: %s -- -e 'KILL %d'", e.client, holder.ID)
+		l.Message += fmt.Sprintf("; to stop that session: %s -- -e '%s'", e.client, flavor.Flavor(e.cluster.Spec.Flavor).KillSoftly(holder.ID))
 	}
 	return l
 }

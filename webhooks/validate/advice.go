@@ -30,7 +30,6 @@ var advice = []func(*api.Cluster) string{
 	groupCooldown,
 	recreateOutage,
 	ignoredFailureTimeout,
-	weakFencing,
 	untestedSeries,
 	ignoredImageVariables,
 	sharedNode,

@@ -21,8 +21,8 @@ func fencingMethod(c *api.Cluster) field.ErrorList {
 	case c.UsesGroup():
 		return field.ErrorList{field.Invalid(path, method, "is for semi-sync; Group Replication expels a failed primary itself: remove this field")}
 	case !c.FencesByAcknowledgements():
-		return field.ErrorList{field.Invalid(path, method, "needs commits that always wait, because a primary that waits for no acknowledgement "+
-			"cannot be stopped by its replicas: set mysql.semiSync.enabled to true and minSyncReplicas to 1 or more, or set this field to lease")}
+		return field.ErrorList{field.Invalid(path, method, "needs semi-sync, because a primary that waits for no acknowledgement "+
+			"cannot be stopped by its replicas: set mysql.semiSync.enabled to true and minSyncReplicas to 1 or more, or remove this field")}
 	case timeout < shortest:
 		return field.ErrorList{field.Invalid(spec.Child("mysql", "semiSync", "timeoutMillis"), timeout, fmt.Sprintf(
 			"is too short for failoverPolicy.fencing: acknowledgements, because a replaced primary would commit again after it: "+
@@ -44,20 +44,7 @@ func ignoredFailureTimeout(c *api.Cluster) string {
 	if c.Spec.FailoverPolicy.FailureTimeout == nil || c.FencesByAcknowledgements() || c.UsesGroup() {
 		return ""
 	}
-	remedy := "Set failoverPolicy.fencing to acknowledgements, or remove it"
-	if isMariaDB(c) {
-		remedy = "Remove it"
-	}
-	return "spec.failoverPolicy.failureTimeout: has no effect while a failover waits for the lease. " + remedy
-}
-
-// weakFencing warns that MariaDB can report success for a commit without its acknowledgement.
-func weakFencing(c *api.Cluster) string {
-	if !isMariaDB(c) || !c.FencesByAcknowledgements() {
-		return ""
-	}
-	return "spec.failoverPolicy.fencing: on MariaDB, KILL of a session that waits for its acknowledgement makes a replaced primary " +
-		"confirm other clients' commits, which are then lost. Use lease, unless no tool or driver kills sessions or queries"
+	return "spec.failoverPolicy.failureTimeout: has no effect while a failover waits for the lease. Set failoverPolicy.fencing to acknowledgements, or remove it"
 }
 
 // autoReinit checks that each cause is known and listed once.

@@ -42,14 +42,23 @@ func TestFailureTimeoutWithTheLeaseGetsAWarning(t *testing.T) {
 	g.Expect(validate.Advice(c)).To(ConsistOf(HavePrefix("spec.failoverPolicy.failureTimeout: ")))
 }
 
-func TestFencingByAcknowledgementsGetsAWarningOnMariaDB(t *testing.T) {
-	g := NewWithT(t)
-	c := fencedByAcknowledgements()
-	c.Spec.Flavor, c.Spec.ImageName = api.FlavorMariaDB, api.DefaultMariaDBImageName
-	warning := ContainElement(HavePrefix("spec.failoverPolicy.fencing: "))
-	g.Expect(validate.Cluster(c)).To(BeEmpty())
-	g.Expect(validate.Advice(c)).To(warning)
-
-	c.Spec.FailoverPolicy.Fencing = api.FencingLease
-	g.Expect(validate.Advice(c)).NotTo(warning)
+func TestFencingByAcknowledgementsIsTheDefaultWhereverCommitsAlwaysWait(t *testing.T) {
+	for written, want := range map[string]bool{
+		`instances: 1`:                                              false,
+		`instances: 2`:                                              true,
+		`instances: 3, flavor: mariadb`:                             true,
+		production + `instances: 3, flavor: mariadb`:                true,
+		`instances: 3, failoverPolicy: {fencing: lease}`:            false,
+		`instances: 3, mysql: {semiSync: {enabled: false}}`:         false,
+		`instances: 3, replication: {mode: groupReplication}`:       false,
+		`instances: 2, failoverPolicy: {fencing: acknowledgements}`: true,
+		`instances: 3, minSyncReplicas: 1, mysql: {semiSync: {enabled: true, timeoutMillis: 120000}}`: false,
+	} {
+		g, c := NewWithT(t), shopWith(t, written)
+		g.Expect(validate.Cluster(c)).To(BeEmpty(), written)
+		g.Expect(c.Resolved().FencesByAcknowledgements()).To(Equal(want), written)
+	}
+	old := shopWith(t, production+`instances: 3, flavor: mariadb`)
+	old.Status.CurrentPrimary = "shop-1"
+	NewWithT(t).Expect(old.Resolved().FencesByAcknowledgements()).To(BeFalse(), "with managers that cannot grant")
 }

@@ -38,7 +38,7 @@ func TestWhatTheProductionProfileMeans(t *testing.T) {
 		`instances: 1`:                  plain,
 		`instances: 2`:                  `mysql: {loadTimeZones: true, semiSync: {relayLogFlush: background}}, `,
 		`instances: 3`:                  semiSync + `failoverPolicy: {fencing: acknowledgements, ` + repairs + `}, `,
-		`instances: 5, flavor: mariadb`: semiSync + `failoverPolicy: {fencing: lease, ` + repairs + `}, `,
+		`instances: 5, flavor: mariadb`: semiSync + `failoverPolicy: {` + repairs + `}, `,
 		`instances: 3, replication: {mode: groupReplication}`:            plain + `failoverPolicy: {` + repairs + `}, `,
 		`instances: 3, failoverPolicy: {fencing: lease, autoReinit: []}`: semiSync,
 	} {

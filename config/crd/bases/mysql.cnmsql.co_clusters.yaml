@@ -2549,8 +2549,8 @@ spec:
                   fencing:
                     description: |-
                       Fencing is how a failover makes sure that an unreachable primary commits nothing more. lease waits 15 s for its
-                      lease to expire. acknowledgements makes the replicas stop acknowledging its commits, and promotes one at once; until
-                      the old primary fences itself, it can serve stale reads. acknowledgements requires semi-sync. Default: lease.
+                      lease to expire. With acknowledgements, which requires semi-sync, the primary serves only while its replicas allow it,
+                      and one is promoted after failureTimeout. Default: acknowledgements with semi-sync that has no timeoutMillis, else lease.
                     enum:
                     - lease
                     - acknowledgements

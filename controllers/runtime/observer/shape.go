@@ -17,7 +17,7 @@ func shapeOf(r *protocol.Report) shape {
 	s := *r
 	s.Sequence, s.ReadAt = 0, time.Time{}
 	s.Role.Doing, s.Role.IntentAgeMillis = "", 0
-	s.Lease.RenewedAgoMillis, s.Preflight = 0, nil
+	s.Lease.RenewedAgoMillis, s.Lease.LongestGrantGapMillis, s.Preflight = 0, 0, nil
 	if s.Provision != nil {
 		p := *s.Provision
 		p.Percent, p.SecondsLeft = p.Percent/10*10, 0

@@ -151,6 +151,8 @@ func (v revocation) view() *plan.View {
 	r, s := primary.Report, &primary.Report.MySQL.SemiSync
 	s.WaitFor, s.TimeoutMillis, s.Blocked = v.reported, v.reportedTimeout.Milliseconds(), v.blocked
 	r.PodUID, primary.Unread = "pod", v.age
+	// The grants are not the subject here, and block nothing that the acknowledgements allow.
+	view.Snapshot.Lease.Grant = protocol.GrantTerms{Period: api.DefaultFailureTimeout, Needs: 1}
 	if v.leaseReleased {
 		view.Snapshot.Lease.Holder = ""
 	}

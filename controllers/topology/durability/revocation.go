@@ -2,6 +2,7 @@ package durability
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,12 +12,35 @@ import (
 	"cnmsql.co/operator/internal/protocol"
 )
 
-// RevocationBlocker returns why the primary could still commit after its reachable replicas have stopped acknowledging.
+// RevocationBlocker returns why the primary could still commit or serve after its reachable replicas have stopped
+// acknowledging and granting.
 func RevocationBlocker(view *plan.View) plan.Fallback {
 	if f := commitsAlone(view); f.Applies() {
 		return f
 	}
-	return TooFewReplicas(view, "cannot confirm", func(*snapshot.Instance) bool { return true })
+	if f := TooFewReplicas(view, "cannot confirm", func(*snapshot.Instance) bool { return true }); f.Applies() {
+		return f
+	}
+	return TooFewGrantors(view, "cannot confirm", func(*protocol.Report) bool { return true })
+}
+
+// TooFewGrantors returns a cause unless the primary's lease has terms, and too few grantors remain to meet them. what
+// describes those that remain.
+func TooFewGrantors(view *plan.View, what string, withholds func(*protocol.Report) bool) plan.Fallback {
+	terms := view.Snapshot.Lease.Grant
+	// A replica waits for the failure timeout after its last grant.
+	if !terms.Apply() || terms.Period > view.Cluster.Spec.FailureTimeout() {
+		return plan.NewFallback(plan.FallbackNoGrant, "%s does not pause without its replicas yet, so it could serve stale reads", view.Status.CurrentPrimary)
+	}
+	remaining := slices.DeleteFunc(terms.Names(), func(name string) bool {
+		r := view.InstanceOrEmpty(name).Report
+		return r != nil && withholds(r)
+	})
+	if len(remaining) < terms.Needs {
+		return plan.Fallback{}
+	}
+	return plan.NewFallback(plan.FallbackUnconfirmed, "%s may still let %s serve, and %s a request to stop",
+		strings.Join(remaining, ", "), view.Status.CurrentPrimary, what)
 }
 
 // TooFewReplicas returns a cause unless every possible set of ackers includes a replica that confirms and still holds

@@ -10,11 +10,12 @@ import (
 	"cnmsql.co/operator/controllers/topology/plan"
 	"cnmsql.co/operator/controllers/topology/snapshot"
 	"cnmsql.co/operator/controllers/topology/transition"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // A semi-sync primary commits nothing once too few replicas can acknowledge. With fencing by acknowledgements, a
 // failover therefore starts with a transition that has a revocation and no target. The replicas stop their receivers and
-// confirm. The winner of the election then takes over the lease before it expires.
+// their grants, and confirm. The primary is then paused, and the winner of the election takes over the lease before it expires.
 //
 // From that election on, a free lease no longer proves that the old primary is read-only. So the revocation stays in
 // every later transition of this failover, and is abandoned only while there is no target and the old primary holds
@@ -84,7 +85,7 @@ func revocationRunning(p *plan.Plan, t *api.PrimaryTransition) {
 	case !f.Applies():
 	case probed && silence == 0:
 		abandon(p, t, "a replica")
-	case f.Cause == plan.FallbackUnconfirmed && p.Snapshot.Now.Sub(t.StartedAt.Time) < confirmTimeout:
+	case (f.Cause == plan.FallbackUnconfirmed || f.Cause == plan.FallbackNoGrant) && p.Snapshot.Now.Sub(t.StartedAt.Time) < confirmTimeout:
 		awaitConfirmations(p, t)
 	default:
 		awaitStop(p, t.Reason)
@@ -119,6 +120,9 @@ func electRevoked(p *plan.Plan, why string) plan.Fallback {
 	if f := durability.TooFewReplicas(p.View, "did not confirm", confirms); f.Applies() {
 		return f
 	}
+	if f := mayStillServe(p, id); f.Applies() {
+		return f
+	}
 	if !p.Snapshot.Fresh {
 		p.Decision.Refresh = true
 		return plan.Fallback{}
@@ -135,5 +139,17 @@ func electRevoked(p *plan.Plan, why string) plan.Fallback {
 	p.Status.LastElection = election.Record(p.View, e)
 	promoteWinner(p, e, why)
 	transition.GrantLease(p)
+	return plan.Fallback{}
+}
+
+// mayStillServe returns why the revoked primary may not be paused yet.
+func mayStillServe(p *plan.Plan, id api.RevocationID) plan.Fallback {
+	if f := durability.TooFewGrantors(p.View, "did not confirm", func(r *protocol.Report) bool { return r.Withheld == id }); f.Applies() {
+		return f
+	}
+	if l := p.Snapshot.Lease; l.Unchanged < l.Grant.Period {
+		p.Recheck(l.Grant.Period - l.Unchanged)
+		return plan.NewFallback(plan.FallbackNoGrant, "%s has renewed its lease within %s", p.Status.CurrentPrimary, l.Grant.Period)
+	}
 	return plan.Fallback{}
 }

@@ -15,6 +15,8 @@ const (
 	FallbackExternalReplica FallbackCause = "ExternalReplica"
 	// FallbackTimeout means that its semi-sync timeout could expire before it self-fences.
 	FallbackTimeout FallbackCause = "SemiSyncTimeout"
+	// FallbackNoGrant means that it may serve without grants of its replicas, or still renews its lease.
+	FallbackNoGrant FallbackCause = "NoGrant"
 	// FallbackUnconfirmed means that too few replicas can confirm the revocation, or have.
 	FallbackUnconfirmed FallbackCause = "TooFewReplicas"
 	// FallbackNoCandidate means that an election has no winner yet.

@@ -13,6 +13,7 @@ func Revocable(effective int32) *World {
 	w := Healthy().SemiSync(effective, api.DurabilityRequired)
 	w.Cluster.Spec.FailoverPolicy = &api.FailoverPolicy{Fencing: api.FencingAcknowledgements}
 	w.Cluster.Status.SemiSync.Active, w.Lease.Version = true, "70"
+	w.Lease.Grant = protocol.GrantTerms{Period: api.DefaultFailureTimeout, Needs: int(effective), Grantors: "c1-2,c1-3"}
 	for n := range w.Instances {
 		r := w.Instances[n].Report
 		r.Role.SpecGeneration = w.Cluster.Generation
@@ -51,6 +52,7 @@ func (w *World) ConfirmRevocation(ordinals ...int) *World {
 	for _, n := range ordinals {
 		r := w.Inst(n).Report
 		r.Role.Revoked = w.Cluster.Status.PendingRevocation().ID
+		r.Withheld = r.Role.Revoked
 		r.MySQL.Replication.IORunning, r.MySQL.Replication.Connected = false, false
 	}
 	return w

@@ -40,6 +40,8 @@ func (w *World) answeredUnheld(s *server, id txn) {
 	w.answered(s, id)
 	if w.api.cluster.c.Status.CurrentPrimary == name(s.n) {
 		w.committed()
+	} else if w.cancels.through.has(id) {
+		return // The election is over, so no lapse that is recorded later can keep it.
 	}
 	if w.api.cluster.c.SemiSyncEnabled() {
 		w.led.alone.add(id)

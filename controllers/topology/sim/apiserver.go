@@ -22,6 +22,8 @@ type stored struct {
 	promoted *gtid.Set
 	timeline gtid.Timeline
 	replica  *role.ReplicaIntent
+	// terms are the primary's, once they were needed.
+	terms *protocol.GrantTerms
 	// revisions caches World.revisionOf.
 	revisions [MaxInstances]string
 }
@@ -35,6 +37,7 @@ type leaseObject struct {
 	holder   string
 	renewals int
 	kept     bool
+	grant    protocol.GrantTerms
 	// boot identifies the manager process that acquired the lease.
 	boot           string
 	transitions    int

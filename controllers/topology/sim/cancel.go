@@ -15,24 +15,24 @@ import (
 
 // While one of these faults lasts, the application sends KILL QUERY for each commit that has waited for queryTimeout.
 const (
-	cancelOnNew  FaultKind = "the application cancels slow statements on a new connection"
-	cancelOnOpen FaultKind = "the application cancels slow statements on an open connection"
+	cancelAsUser FaultKind = "the application cancels slow statements"
+	cancelAsRoot FaultKind = "the application cancels slow statements as root"
 )
 
 const queryTimeout = time.Second
 
 // cancelKinds are the faults of Cancelling.
-var cancelKinds = []FaultKind{cancelOnNew, cancelOnOpen}
+var cancelKinds = []FaultKind{cancelAsUser, cancelAsRoot}
 
 // Cancelling returns a seed's plan in which the application cancels statements, and the primary's commits wait before
-// the other faults begin. One application in four uses open connections.
+// the other faults begin. One application in four uses root, which no limit refuses.
 func Cancelling(seed uint64, rules *Rules) Plan {
 	p := Random(seed, rules)
 	r := rand.New(rand.NewPCG(seed, 84)) // #nosec G404 -- runs must be repeatable
-	p.Config.SemiSync, p.Config.Revoking = max(p.Config.SemiSync, 1), false
-	kind := cancelOnNew
+	p.Config.SemiSync, p.Config.Revoking = max(p.Config.SemiSync, 1), seed%2 == 0
+	kind := cancelAsUser
 	if r.IntN(4) == 0 {
-		kind = cancelOnOpen
+		kind = cancelAsRoot
 	}
 	at := time.Second + time.Duration(r.Int64N(int64(p.Faults[0].At)))
 	stall := Fault{Kind: []FaultKind{cutPeers, Isolate}[r.IntN(2)], At: at, For: 2*time.Second + time.Duration(r.Int64N(int64(25*time.Second)))}
@@ -45,8 +45,8 @@ func Cancelling(seed uint64, rules *Rules) Plan {
 
 // cancels is what the application does, and what the checks know about its cancels.
 type cancels struct {
-	// onNew and onOpen count the faults that last.
-	onNew, onOpen int
+	// asUser and asRoot count the faults that last.
+	asUser, asRoot int
 	// through are the commits that a cancel made succeed although no guard had to prevent that. unnoticed are those that
 	// their server's manager has not had the time to notice.
 	through, unnoticed content
@@ -65,9 +65,9 @@ type cancelGuard struct {
 
 // startCancelling injects one of cancelKinds.
 func (w *World) startCancelling(kind FaultKind) (repair func()) {
-	count := &w.cancels.onNew
-	if kind == cancelOnOpen {
-		count = &w.cancels.onOpen
+	count := &w.cancels.asUser
+	if kind == cancelAsRoot {
+		count = &w.cancels.asRoot
 	}
 	*count++
 	return func() { *count-- }
@@ -76,31 +76,31 @@ func (w *World) startCancelling(kind FaultKind) (repair func()) {
 // mayCancel starts the query timeout of the commit that has just begun to wait. On MySQL, a kill does not end that wait.
 func (s *server) mayCancel() {
 	w := s.w
-	if !w.cfg.MariaDB || w.cancels.onNew+w.cancels.onOpen == 0 && s.storedLapse == nil {
+	if !w.cfg.MariaDB || w.cancels.asUser+w.cancels.asRoot == 0 && s.storedLapse == nil {
 		return
 	}
 	s.pod.mgr.guardCommits()
-	if w.cancels.onNew+w.cancels.onOpen > 0 {
-		end, open := len(s.log), w.cancels.onOpen > 0
-		w.after(s.p, queryTimeout, func() { s.killQuery(end, open) })
+	if w.cancels.asUser+w.cancels.asRoot > 0 {
+		end, root := len(s.log), w.cancels.asRoot > 0
+		w.after(s.p, queryTimeout, func() { s.killQuery(end, root) })
 	}
 }
 
-// mustLimitAfter is the number of readings without contact after which no cancel may arrive on a new connection.
+// mustLimitAfter is the number of readings without contact after which only root may cancel.
 const mustLimitAfter = 8
 
 // killQuery ends the wait of the commits up to a position of the log, if the client of the last still waits and gets in.
 //
 // I2: if the manager should have kept the cancel away, the commits count as acknowledged.
-func (s *server) killQuery(end int, open bool) {
+func (s *server) killQuery(end int, root bool) {
 	w, g := s.w, &s.guard
-	if end <= len(s.log)-s.clients || !open && (s.offline || g.stall.Limited && !w.rules.noLoginLimit) {
+	if end <= len(s.log)-s.clients || !root && (s.offline || g.stall.Limited && !w.rules.noLoginLimit) {
 		return
 	}
 	tell := w.acknowledged
 	switch {
-	case open:
-		tell = func(s *server, id txn) { w.answeredCancelled(s, id, cancelledOnOpen) }
+	case root:
+		tell = func(s *server, id txn) { w.answeredCancelled(s, id, cancelledByRoot) }
 	case g.silent < mustLimitAfter:
 		tell = func(s *server, id txn) { w.answeredCancelled(s, id, cancelledBeforeLimit) }
 	}
@@ -154,7 +154,7 @@ func (m *manager) readCounters() bool {
 		g.silent = -afterContact
 	}
 	if g.stall.Limited && !before.Limited {
-		m.say("limits logins: commits wait, and no replica answers")
+		m.say("limits logins and disconnects clients: commits wait, and no replica answers")
 	}
 	was, grew := s.storedLapse, false
 	g.watch.Open = was != nil

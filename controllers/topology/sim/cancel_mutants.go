@@ -12,10 +12,10 @@ import (
 
 // cancelMutants each remove one guard against cancelled commits on MariaDB.
 var cancelMutants = []Mutant{
-	{Name: "logins are limited while no replica answers", change: func(r *Rules) { r.noLoginLimit = true }, config: mariadbProfile, scene: cancelledInAPartition(cancelOnNew)},
+	{Name: "logins are limited while no replica answers", change: func(r *Rules) { r.noLoginLimit = true }, config: mariadbProfile, scene: cancelledInAPartition(cancelAsUser)},
 	{Name: "a cancelled commit is reported", change: func(r *Rules) { r.hideLapse = true }, config: mariadbProfile, scene: cancelledAndLost},
-	{Name: "crash recovery keeps a cancelled commit", change: truncateDespiteLapse, config: mariadbProfile, scene: cancelledInAPartition(cancelOnOpen)},
-	{Name: "an instance with a cancelled commit is not re-cloned", change: ignoreReportedLapses, config: Config{MariaDB: true, ReinitAfter: 1}, scene: cancelledInAPartition(cancelOnOpen)},
+	{Name: "crash recovery keeps a cancelled commit", change: truncateDespiteLapse, config: mariadbProfile, scene: cancelledInAPartition(cancelAsRoot)},
+	{Name: "an instance with a cancelled commit is not re-cloned", change: ignoreReportedLapses, config: Config{MariaDB: true, ReinitAfter: 1}, scene: cancelledInAPartition(cancelAsRoot)},
 }
 
 var mariadbProfile = Config{MariaDB: true, Profile: true}
@@ -28,7 +28,7 @@ func cancelledInAPartition(how FaultKind) []Fault {
 // In cancelledAndLost, the operator reaches a primary whose commits are cancelled. The replicas are down, so it cannot
 // replace that primary before it is lost.
 var cancelledAndLost = []Fault{
-	{Kind: cancelOnOpen, For: 40 * time.Second},
+	{Kind: cancelAsRoot, For: 40 * time.Second},
 	{Kind: PauseMachine, A: 1, At: 2 * time.Second, For: 22 * time.Second},
 	{Kind: PauseMachine, A: 2, At: 2 * time.Second, For: 22 * time.Second},
 	{Kind: LoseMachine, At: 22 * time.Second},

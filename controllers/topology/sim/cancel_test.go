@@ -10,17 +10,17 @@ func TestSchedulesWithCancelsViolateNothing(t *testing.T) {
 	harmless(t, plans)
 }
 
-func TestAPartitionedPrimaryLosesOnlyWhatIsCancelledOnAnOpenConnection(t *testing.T) {
+func TestAPartitionedPrimaryLosesOnlyWhatRootCancels(t *testing.T) {
 	for _, tc := range []struct {
-		mariadb bool
-		how     FaultKind
-		lost    bool
-	}{{true, cancelOnNew, false}, {true, cancelOnOpen, true}, {false, cancelOnOpen, false}} {
-		p := Plan{Config: Config{Instances: 3, SemiSync: 1, Profile: true, MariaDB: tc.mariadb}, Faults: cancelledInAPartition(tc.how)}
+		mariadb        bool
+		how            FaultKind
+		revoking, lost bool
+	}{{true, cancelAsUser, true, false}, {true, cancelAsUser, false, false}, {true, cancelAsRoot, false, true}, {false, cancelAsRoot, false, false}} {
+		p := Plan{Config: Config{Instances: 3, SemiSync: 1, Revoking: tc.revoking, MariaDB: tc.mariadb}, Faults: cancelledInAPartition(tc.how)}
 		for p.Seed = range 5 {
 			r := Run(p, &Sets{}, nil)
-			if r.Violation != nil || r.Promotions != 1 || r.used[cancelledOnOpen] != tc.lost || r.used[cancelledBeforeLimit] || r.used[cancelUnnoticed] {
-				t.Errorf("%d promotions, commits lost: %t, want %t; %v\n%s", r.Promotions, r.used[cancelledOnOpen], tc.lost, r.Violation, p)
+			if r.Violation != nil || r.Promotions != 1 || r.used[cancelledByRoot] != tc.lost || r.used[cancelledBeforeLimit] || r.used[cancelUnnoticed] {
+				t.Errorf("%d promotions, commits lost: %t, want %t; %v\n%s", r.Promotions, r.used[cancelledByRoot], tc.lost, r.Violation, p)
 			}
 		}
 	}

@@ -24,6 +24,7 @@ func (w *World) watchContacts() {
 		if m := i.mgr; m.p.alive && m.cluster != nil {
 			m.probePrimary()
 			m.noteBlocked()
+			m.keepPinging()
 		}
 	}
 	if o := w.op; o.p.alive && !o.p.paused {
@@ -93,17 +94,12 @@ func (s *server) blockedFor() time.Duration {
 	return s.w.t - s.movedAt
 }
 
-// noteBlocked tells the lease holder and the operator when commits become blocked, or no longer are.
+// noteBlocked tells the operator when commits become blocked, or no longer are.
 func (m *manager) noteBlocked() {
 	if m.p.paused {
 		return
 	}
-	k, c, waited := &m.leaseHolder, m.cluster.c, m.srv().blockedFor()
-	if blocked := c.FencesByAcknowledgements() && m.unacknowledgedFor() >= c.Spec.FailureTimeout()+blockedNoticed; blocked != k.state.Blocked() {
-		k.state = k.state.WithBlocked(m.now(), blocked)
-		m.w.after(m.p, 0, k.tick)
-	}
-	if blocked := waited >= protocol.BlockedAfter; blocked != m.blocked {
+	if blocked := m.srv().blockedFor() >= protocol.BlockedAfter; blocked != m.blocked {
 		m.blocked = blocked
 		m.w.after(m.p, 0, func() { m.publish(m.decision) })
 	}

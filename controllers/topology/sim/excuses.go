@@ -19,7 +19,7 @@ const (
 	ackTimedOut
 	pluginMissing
 	shutdownConfirmed
-	cancelledOnOpen
+	cancelledByRoot
 	cancelledBeforeLimit
 	cancelUnnoticed
 	externalAcker
@@ -91,7 +91,7 @@ var limits = [excuseCount]limit{
 	ackTimedOut:          {"a commit whose acknowledgement timed out is lost", guaranteesPage, "Commits [timed out]"},
 	pluginMissing:        {"a commit of a server without the semi-sync plugin is lost", guaranteesPage, "on a server that lacks the semi-sync plugin"},
 	shutdownConfirmed:    {"a commit that SHUTDOWN confirmed is lost", guaranteesPage, "The operator misses such a `SHUTDOWN` during a change of primary"},
-	cancelledOnOpen:      {"a commit that was cancelled on an open connection is lost", mariadbPage, "on a connection that was already open"},
+	cancelledByRoot:      {"a commit that root cancelled is lost", mariadbPage, "has `CONNECTION ADMIN`, as root does"},
 	cancelledBeforeLimit: {"a commit is lost that was cancelled while a replica answered or the manager did not run", mariadbPage, "or while a replica answers"},
 	cancelUnnoticed:      {"a cancelled commit is discarded before its manager noticed it", guaranteesPage, "unless it crashes before its manager has noticed them"},
 	externalAcker:        {"a commit that an external replica acknowledged is lost", guaranteesPage, "An [external replica]"},

@@ -65,6 +65,7 @@ func (m *manager) mayExec() bool {
 func (m *manager) renewThen(then func()) {
 	k := &m.leaseHolder
 	if k.state.Holding() {
+		k.state = k.state.Waive(m.now())
 		k.renew()
 	}
 	k.enter(func() {

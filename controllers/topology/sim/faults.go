@@ -131,8 +131,10 @@ func (w *World) strikeByKind(f Fault) (repair func()) {
 		i.serverDied()
 	case runShutdown:
 		i.runShutdown()
-	case cancelOnNew, cancelOnOpen:
+	case cancelAsUser, cancelAsRoot:
 		return w.startCancelling(f.Kind)
+	case delayPause:
+		return i.delayPause()
 	case DamageFiles:
 		i.damageFiles()
 	case DamageRelayLog:

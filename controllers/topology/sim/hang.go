@@ -26,7 +26,7 @@ var (
 )
 
 func (s *server) impaired() bool {
-	return s.p.alive && (s.p.paused || s.deadlocked || s.hangs || s.diskStalled())
+	return s.p.alive && !s.p.suspended && (s.p.paused || s.deadlocked || s.hangs || s.diskStalled())
 }
 
 // watchHang starts the sampling.

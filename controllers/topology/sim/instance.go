@@ -12,8 +12,7 @@ import (
 // instance is a Pod's processes and the node's kubelet.
 type instance struct {
 	reader reader
-	// heartbeatBlockedAt is when its heartbeat writes stopped being acknowledged; 0 while they are.
-	heartbeatBlockedAt time.Duration
+	pause  grantPause
 
 	w *World
 	n int
@@ -66,6 +65,7 @@ func newPod(w *World, n int, v *volume, kubelet *proc) *instance {
 // arm moves the watchdog's deadline.
 func (i *instance) arm(by time.Duration, due bool) {
 	i.killAt, i.armed = by, due
+	i.watchPause()
 	i.timer++
 	if !due || i.w.rules.NoWatchdog {
 		return
@@ -80,6 +80,7 @@ func (i *instance) arm(by time.Duration, due bool) {
 
 // watchdogFires kills the server if the deadline has passed.
 func (i *instance) watchdogFires() {
+	i.pauseOrResume()
 	switch {
 	case !i.armed || i.w.rules.NoWatchdog || !i.srv.p.alive:
 	case i.w.now(i.watchdog) < i.killAt:

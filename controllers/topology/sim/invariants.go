@@ -35,7 +35,7 @@ func (w *World) violate(invariant, format string, args ...any) {
 // I1: at most one instance accepts writes, and only the current primary. A machine that has just resumed from a pause
 // is exempt for the few milliseconds until its watchdog wakes.
 func (w *World) check() {
-	if w.cfg.Revoking {
+	if w.cfg.Revoking || w.cfg.leftToProduct() {
 		w.watchContacts()
 	}
 	if w.onlyExecs && w.execs > 0 {
@@ -77,7 +77,7 @@ func (w *World) check() {
 
 // mayOverlap reports whether a writable server is exempt from I1.
 func (w *World) mayOverlap(i *instance) bool {
-	if i.revoked() {
+	if i.revoked() && i.watchdogLate() {
 		return w.excuse(revokedWritable)
 	}
 	return w.waking(i.n) && w.primaryNow() != i.n && w.excuse(justResumed)

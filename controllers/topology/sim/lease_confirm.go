@@ -21,7 +21,7 @@ func (k *leaseHolder) confirm() {
 		switch {
 		case v.Newer:
 			k.state = k.state.Displaced()
-		case k.state.Accepts(v):
+		case k.state.Accepts(m.now(), v):
 			m.say("all peers confirm its lease")
 			k.state = k.state.Agreed(k.asked(started))
 		default:

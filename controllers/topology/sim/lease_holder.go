@@ -27,6 +27,8 @@ type leaseHolder struct {
 	skippedAt time.Duration
 	// fence counts the fences, so that a later one cancels the retries of an earlier one.
 	fence int
+	// tokens are those that the replicas have returned.
+	tokens lease.Tokens
 }
 
 func (k *leaseHolder) w() *World { return k.m.w }
@@ -68,7 +70,7 @@ func (k *leaseHolder) facts() role.LeaseFacts {
 // tick does what is due now, and schedules itself for the next deadline.
 func (k *leaseHolder) tick() {
 	now := k.m.now()
-	k.state = k.state.WithAlone(k.alone())
+	k.state = k.state.WithAlone(k.alone()).WithTerms(k.terms())
 	d := k.state.Due(now)
 	k.killIfDue(now)
 	if d.Fence && !k.w().rules.NoFence {
@@ -88,9 +90,18 @@ func (k *leaseHolder) tick() {
 	if next == lease.Never {
 		return
 	}
-	k.w().later(k.m.p, min(max(next-now, time.Millisecond), 30*time.Second), func() {
-		if k.timer == timer {
-			k.tick()
+	k.await(timer, next)
+}
+
+// await ticks at a time, unless grants have postponed what was due then.
+func (k *leaseHolder) await(timer int, at time.Duration) {
+	k.w().quietly(k.m.p, min(max(at-k.m.now(), time.Millisecond), 30*time.Second), func() {
+		switch d := k.state.Due(k.m.now()); {
+		case k.timer != timer:
+		case d == lease.Due{Next: d.Next} && d.Next != lease.Never:
+			k.await(timer, d.Next)
+		default:
+			k.w().after(k.m.p, 0, k.tick)
 		}
 	})
 }
@@ -107,6 +118,7 @@ func (k *leaseHolder) killIfDue(now time.Duration) {
 func (k *leaseHolder) arm() {
 	by, due := k.state.KillBy()
 	k.m.pod.arm(by, due && by != lease.Never)
+	k.m.pod.pauseFrom(k.state.PauseAt())
 }
 
 // alone reports whether the manager knows that it can have no successor.
@@ -116,7 +128,7 @@ func (k *leaseHolder) alone() bool {
 
 // notePeers suspends or restores the deadlines after a change of the Cluster.
 func (k *leaseHolder) notePeers() {
-	if k.state.Holding() && k.state.Alone() != k.alone() {
+	if k.state.Holding() && (k.state.Alone() != k.alone() || k.state.WithTerms(k.terms()) != k.state) {
 		k.tick()
 	}
 }
@@ -128,6 +140,8 @@ func (k *leaseHolder) write(change func(*leaseObject), done func(stored *leaseOb
 	read := k.seen.version
 	change(&next)
 	next.renewTime = w.date(m.p)
+	started := m.now()
+	next.grant = k.offer(next.holder)
 	var stored, present *leaseObject
 	conflict := false
 	w.call(m.p, m.n, w.net.api, nil, w.rules.Times.Call, func() bool {
@@ -144,6 +158,8 @@ func (k *leaseHolder) write(change func(*leaseObject), done func(stored *leaseOb
 			stored = nil
 		} else if conflict {
 			k.saw(present)
+		} else if stored.version >= k.seen.version || stored.holder == k.seen.holder {
+			k.state = k.state.Wrote(k.asked(started), stored.grant)
 		}
 		done(stored, ok && conflict, ok)
 	})
@@ -318,12 +334,8 @@ func (k *leaseHolder) tryFence(fence int) {
 		k.tick()
 		return
 	}
-	drain := pace.FenceDrain
-	if k.state.Blocked() {
-		drain = 0
-	}
 	demote := func(done func(bool)) {
-		k.m.demote(drain, 5*time.Second, role.FenceKillsBlocked(k.m.cluster.cluster()), false, done)
+		k.m.demote(pace.FenceDrain, 5*time.Second, role.FenceKillsBlocked(k.m.cluster.cluster()), false, done)
 	}
 	k.m.withdraw(demote, func(ok bool) {
 		switch {

@@ -105,6 +105,7 @@ type manager struct {
 	// probe watches the primary, and blocked is the reported SemiSync.Blocked.
 	probe   probe
 	blocked bool
+	pings   pings
 
 	hang      hangWatch
 	partition partitionProbe
@@ -129,6 +130,8 @@ func (m *manager) boot() {
 	p.start()
 	m.leaseHolder = leaseHolder{m: m, state: lease.New(m.pod.holder(), w.rules.Times)}
 	m.leaseHolder.reportPromiseEnd()
+	m.pings.grantor = w.rules.grants.newGrantor(m.now())
+	m.pod.pauseFrom(lease.Never)
 	w.after(p, w.between(time.Millisecond, 50*time.Millisecond), m.list)
 	m.checkStore()
 	m.wake()

@@ -44,7 +44,7 @@ func FindMutant(name string) (Mutant, bool) {
 
 // Mutants lists all mutants.
 var Mutants = slices.Concat(sharedMutants, readableMutants, historyMutants, slowMutants, hangMutants, mariadbMutants, flushMutants, noDataMutants, rolloutMutants, rewindMutants, revocationMutants, recloneMutants, neverPromoteMutants, faultyReplicaMutants, sourceMutants, execMutants,
-	staleMutants, skipMutants, shutdownMutants, cancelMutants, limitMutants, moveMutants, resumeMutants, aloneMutants)
+	grantMutants, staleMutants, skipMutants, shutdownMutants, cancelMutants, limitMutants, moveMutants, resumeMutants, aloneMutants)
 
 var sharedMutants = []Mutant{
 	{Name: "elections compare received transactions too", change: executedOnly, scene: unapplied},

@@ -38,35 +38,42 @@ var revocationMutants = []Mutant{
 	}), config: revoking, scene: hurriedUnseen},
 	{Name: "a revocation outlasts the first election", change: dropRevocation, config: revoking, scene: backWith(
 		Fault{Kind: LoseWatchdog, A: 1, For: 30 * time.Second}), contract: "C5"},
-	{Name: "only the lease version of the election is taken over", change: takeAnyVersion, config: Config{Revoking: true, AckTimeout: fencingAckTimeout}, scene: renewsUnaware},
+	{Name: "only the lease version of the election is taken over", change: takeAnyVersion, config: revoking, scene: renewsAfterTheElection},
 }
 
-// backWith silences the primary for 4 s. It then reaches the other instances again, but not the API server.
+// backWith silences the primary for 4 s. It then reaches the other instances again, but not the API server. Its
+// watchdog does not pause it, so only the revocation keeps it from committing.
 func backWith(more ...Fault) []Fault {
-	return append(more, Fault{Kind: Isolate, At: 6 * time.Second, For: 4 * time.Second}, Fault{Kind: CutAPI, At: 6 * time.Second, For: 20 * time.Second})
+	return append(more, neverPaused, Fault{Kind: Isolate, At: 6 * time.Second, For: 4 * time.Second}, Fault{Kind: CutAPI, At: 6 * time.Second, For: 20 * time.Second})
 }
+
+var neverPaused = Fault{Kind: delayPause, At: time.Second, For: 90 * time.Second}
 
 // blockedForLong lets commits wait for most of their timeout before the operator loses the primary too. The last fault
 // only prolongs the run.
 var blockedForLong = []Fault{
 	{Kind: CutInstances, B: 1, At: time.Second, For: 80 * time.Second}, {Kind: CutInstances, B: 2, At: time.Second, For: 80 * time.Second},
 	{Kind: CutInstances, A: 1, B: 2, At: time.Second, For: 56 * time.Second}, // or the primary would step down
-	{Kind: Isolate, At: 58 * time.Second, For: 20 * time.Second},
+	{Kind: Isolate, At: 58 * time.Second, For: 20 * time.Second}, neverPaused,
 }
 
 // hurriedUnseen shortens the timeout for a moment that only the primary sees.
 var hurriedUnseen = []Fault{
 	{Kind: CutOperator, At: 5 * time.Second, For: 20 * time.Second}, {Kind: HurryCommits, At: 5500 * time.Millisecond, For: time.Second},
-	{Kind: Isolate, At: 6 * time.Second, For: 20 * time.Second},
+	{Kind: Isolate, At: 6 * time.Second, For: 20 * time.Second}, neverPaused,
 }
 
-// renewsUnaware has a primary that renews its lease and sees no revocation, and a winner that stalls for most of the
-// semi-sync timeout after it has confirmed.
-var renewsUnaware = []Fault{
-	{Kind: StaleInstance, At: time.Second, For: 90 * time.Second}, {Kind: CutOperator, At: 6 * time.Second, For: 90 * time.Second},
-	{Kind: CutInstances, B: 1, At: 6 * time.Second, For: 90 * time.Second}, {Kind: CutInstances, B: 2, At: 6 * time.Second, For: 90 * time.Second},
-	{Kind: CutAPI, A: 1, At: 8035 * time.Millisecond, For: 57 * time.Second}, {Kind: PauseOperator, At: 8100 * time.Millisecond, For: 65 * time.Second},
-	{Kind: SlowApplier, A: 2, At: 60 * time.Second, For: 25 * time.Second},
+// In renewsAfterTheElection, the primary reaches the API server again before the winner does, and sees no revocation.
+var renewsAfterTheElection = slices.Concat(unheard, []Fault{
+	{Kind: StaleInstance, At: time.Second, For: 30 * time.Second}, {Kind: CutAPI, At: 6 * time.Second, For: 2500 * time.Millisecond},
+	{Kind: PauseOperator, At: 8100 * time.Millisecond, For: 10 * time.Second},
+	{Kind: CutAPI, A: 1, At: 8035 * time.Millisecond, For: 4 * time.Second},
+})
+
+// unheard cuts the primary off from the operator and the replicas at 6 s.
+var unheard = []Fault{
+	{Kind: CutOperator, At: 6 * time.Second, For: 30 * time.Second},
+	{Kind: CutInstances, B: 1, At: 6 * time.Second, For: 30 * time.Second}, {Kind: CutInstances, B: 2, At: 6 * time.Second, For: 30 * time.Second},
 }
 
 // edited changes copies of the reports that the operator decides on.
@@ -86,7 +93,7 @@ func current(i *snapshot.Instance) **protocol.Report { return &i.Report }
 
 // assumeConfirmed makes a report confirm a revocation.
 func assumeConfirmed(r *protocol.Report, id api.RevocationID) {
-	if r.Role.Revoked = id; r.MySQL.Replication != nil {
+	if r.Role.Revoked, r.Withheld = id, id; r.MySQL.Replication != nil {
 		stopped := *r.MySQL.Replication
 		stopped.IORunning, stopped.Connected, r.MySQL.Replication = false, false, &stopped
 	}

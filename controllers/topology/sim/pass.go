@@ -96,13 +96,13 @@ func (o *operator) snapshot(asked *answers) snapshot.Snapshot {
 		Now: w.date(o.p), NewAttempt: "attempt-" + strconv.Itoa(o.attempts), Cluster: o.cluster.c,
 		Lease: snapshot.Lease{
 			Known: true, Holder: o.lease.holder, Unchanged: now - o.leaseSince,
-			Handoff: o.lease.handoff, HandoffAttempt: o.lease.handoffAttempt, Kept: o.lease.kept, Boot: o.lease.boot,
+			Handoff: o.lease.handoff, HandoffAttempt: o.lease.handoffAttempt, Kept: o.lease.kept, Boot: o.lease.boot, Grant: o.lease.grant,
 			Version: strconv.Itoa(o.lease.version),
 		},
 		Instances: make([]snapshot.Instance, 0, len(w.inst)),
 	}
 	w.rules.lease(w, o, &s.Lease)
-	s.Fresh = asked != nil && now-asked.at < snapshot.AnswersHold && asked.lease.holder == o.lease.holder && asked.lease.renewals == o.lease.renewals && asked.lease.transitions == o.lease.transitions
+	s.Fresh = asked != nil && now-asked.at < snapshot.AnswersHold && asked.lease.holder == o.lease.holder && asked.lease.boot == o.lease.boot && asked.lease.transitions == o.lease.transitions
 	for i := range w.inst {
 		in := o.instance(i, asked, now)
 		if w.cfg.Rollouts && in.Pod != nil {

@@ -42,7 +42,7 @@ func (c Config) expanded() Config {
 	c = c.leftToProfile()
 	c.SemiSync = int(cluster.MinSyncReplicas())
 	c.Background = inBackground(cluster)
-	c.Revoking = policy.Fencing == api.FencingAcknowledgements
+	c.Revoking = cluster.FencesByAcknowledgements()
 	c.Rewind = !c.MariaDB && policy.Rewind != nil && *policy.Rewind
 	for _, rule := range policy.AutoReinit {
 		c.ReinitAfter = max(c.ReinitAfter, int(rule.After.Duration/time.Second))

@@ -19,7 +19,7 @@ func TestSchedulesOfTheDefaultRunViolateNothing(t *testing.T) {
 func TestTheProductChoosesTheSettingsOfTheProfile(t *testing.T) {
 	for _, mariadb := range []bool{false, true} {
 		written := Config{Instances: 3, MariaDB: mariadb, Profile: true, Preferred: true, AckTimeout: 1}
-		want := Config{Instances: 3, MariaDB: mariadb, Profile: true, SemiSync: 1, Background: true, Revoking: !mariadb, Rewind: !mariadb, ReinitAfter: 300}
+		want := Config{Instances: 3, MariaDB: mariadb, Profile: true, SemiSync: 1, Background: true, Revoking: true, Rewind: !mariadb, ReinitAfter: 300}
 		if got := written.expanded(); got != want {
 			t.Errorf("%q is expanded to %q, want %q", written, got, want)
 		}

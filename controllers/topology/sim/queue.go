@@ -12,6 +12,8 @@ type proc struct {
 	paused bool
 	// frozen is true if it is paused with its whole Pod. The end of another pause does not resume it.
 	frozen bool
+	// suspended is true while the watchdog has paused it. faulted is true if a fault had paused it before, and lasts.
+	suspended, faulted bool
 	// unauthorized is true if the API server rejects its requests.
 	unauthorized bool
 	// resumed is when it last resumed from a pause.
@@ -26,14 +28,25 @@ type event struct {
 	p    *proc
 	boot int
 	do   func()
+	// quiet is true if the event changes nothing that is checked.
+	quiet bool
 }
 
 // after schedules do after d of world time. A nil process is the world itself.
 func (w *World) after(p *proc, d time.Duration, do func()) {
-	e := event{at: w.t + max(d, 0), seq: w.seq, p: p, do: do}
+	w.push(event{at: w.t + max(d, 0), p: p, do: do})
+}
+
+// quietly is later for a frequent event. It leaves anything that is checked to further events.
+func (w *World) quietly(p *proc, d time.Duration, do func()) {
+	w.push(event{at: w.t + max(w.nodes[p.node].real(d), 0), p: p, do: do, quiet: true})
+}
+
+func (w *World) push(e event) {
+	e.seq = w.seq
 	w.seq++
-	if p != nil {
-		e.boot = p.boot
+	if e.p != nil {
+		e.boot = e.p.boot
 	}
 	w.q.Push(e.at, e.seq, e)
 }
@@ -60,8 +73,11 @@ func (w *World) step(until time.Duration) bool {
 			return true
 		}
 	}
-	w.events++
 	e.do()
+	if e.quiet {
+		return true
+	}
+	w.events++
 	w.check()
 	if w.cfg.Source != NoSource {
 		w.checkWithSource()
@@ -72,16 +88,21 @@ func (w *World) step(until time.Duration) bool {
 // start starts or restarts a process.
 func (p *proc) start() {
 	p.boot, p.alive, p.paused, p.frozen, p.held = p.boot+1, true, false, false, nil
+	p.suspended = false
 }
 
 // kill kills the process.
 func (p *proc) kill() {
 	p.boot, p.alive, p.paused, p.frozen, p.held = p.boot+1, false, false, false, nil
+	p.suspended = false
 }
 
 // resume resumes a paused process, and runs the events that became due meanwhile, in order.
 func (w *World) resume(p *proc) {
 	if p.frozen {
+		return
+	}
+	if p.faulted = false; p.suspended {
 		return
 	}
 	p.paused, p.resumed = false, w.t

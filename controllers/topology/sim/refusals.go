@@ -24,6 +24,7 @@ func (i *instance) guard() {
 		return
 	}
 	i.watchdog.start()
+	i.watchdog.resumed = i.w.t
 }
 
 // unwatched reports whether the watchdog has been missing for too long.

@@ -36,7 +36,7 @@ type outline struct {
 	lapse                         *protocol.Lapse
 	cloneFailed, stopping         bool
 	// These are set only with fencing by acknowledgements.
-	revoked                      api.RevocationID
+	revoked, withheld            api.RevocationID
 	specGeneration, silentMillis int64
 	blocked                      bool
 }
@@ -114,6 +114,7 @@ func (m *manager) draft() protocol.Report {
 		r.Role.Name = protocol.RoleNone
 	}
 	r.PrimaryContact, r.StoreAccess = m.probe.contact(), m.storeAccess()
+	r.Withheld = m.withheld()
 	r.Volumes, r.Lapse = s.volumes(), m.reportedLapse()
 	r.Stopping, r.Rewind, r.Server.ShutDown = m.stopping, s.rewind, m.reportsShutdown()
 	if m.cluster != nil {
@@ -145,6 +146,7 @@ func outlineOf(r *protocol.Report) outline {
 		following: followingOutlineOf(r), hang: r.Server.Hang, partition: r.Partition, errantSaved: r.ErrantCopy != nil, shutDown: r.Server.ShutDown,
 	}
 	o.cloneFailed, o.damaged = r.Provision == cloneFails, r.Server.DamagedExits > 0
+	o.withheld = r.Withheld
 	o.lapse, o.stopping, o.storeChecked = r.Lapse, r.Stopping, r.StoreAccess != nil
 	if c := r.PrimaryContact; c != nil {
 		o.silentMillis = c.SilentMillis

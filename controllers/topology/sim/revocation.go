@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -14,6 +15,8 @@ type Revocations struct {
 	// Started counts the revocations, TakenOver the leases that were taken before they expired, and Overlapped those among
 	// them whose holder was still writable. Abandoned counts the revocations that ended without a promotion.
 	Started, TakenOver, Overlapped, Abandoned int
+	// Pauses counts how often a watchdog paused a server that had no grant.
+	Pauses int
 	// Fallbacks counts, by cause, the schedules in which a failover waited for the lease.
 	Fallbacks map[plan.FallbackCause]int
 }
@@ -23,6 +26,7 @@ func (r *Revocations) add(more Revocations) {
 	r.TakenOver += more.TakenOver
 	r.Overlapped += more.Overlapped
 	r.Abandoned += more.Abandoned
+	r.Pauses += more.Pauses
 	for cause, n := range more.Fallbacks {
 		r.countFallback(cause, r.Fallbacks[cause]+n)
 	}
@@ -59,6 +63,17 @@ func (p Plan) drawFencing() Plan {
 	return p
 }
 
+// withFencing writes the method of a configuration that does not leave it to the product.
+func withFencing(c *api.Cluster, cfg Config) {
+	if cfg.SemiSync == 0 || cfg.leftToProduct() {
+		return
+	}
+	c.Spec.FailoverPolicy = cmp.Or(c.Spec.FailoverPolicy, &api.FailoverPolicy{})
+	if c.Spec.FailoverPolicy.Fencing = api.FencingLease; cfg.Revoking {
+		c.Spec.FailoverPolicy.Fencing = api.FencingAcknowledgements
+	}
+}
+
 // withLease undoes drawFencing.
 func (p Plan) withLease() Plan {
 	if p.Config.Revoking = false; p.Config.AckTimeout == fencingAckTimeout {
@@ -91,6 +106,9 @@ func Revoking(seed uint64, rules *Rules) Plan {
 		silence.Kind = CutOperator
 	}
 	add(silence)
+	if r.IntN(4) == 0 {
+		add(Fault{Kind: delayPause, At: at, For: within(20 * time.Second)})
+	}
 	slices.SortStableFunc(p.Faults, func(a, b Fault) int { return int(a.At - b.At) })
 	return p
 }
@@ -119,8 +137,8 @@ func (w *World) leaseMoved(before, after *leaseObject) {
 	}
 }
 
-// revoked reports whether a Pod's lease was taken over. Its server may then accept writes, but only until that lease
-// would have expired.
+// revoked reports whether a Pod's lease was taken over. If its watchdog is late, its server may then accept writes until
+// that lease would have expired.
 //
 // I1, with fencing by acknowledgements: two instances never acknowledge writes at the same time; see answered.
 func (i *instance) revoked() bool {
@@ -129,10 +147,12 @@ func (i *instance) revoked() bool {
 
 // answered checks a commit that returns success.
 //
-// I1: a server confirms no transaction that began after its lease was taken over.
+// I1: a server confirms no transaction that began after its lease was taken over. On MariaDB, a cancel can make it
+// do so while its watchdog is late.
 func (w *World) answered(s *server, id txn) {
 	w.outdateReaders(s)
-	if d := s.pod.deposed; d.at > 0 && int(id) >= d.first {
+	cancelled := w.cancels.through.has(id) && s.pod.watchdogLate()
+	if d := s.pod.deposed; d.at > 0 && int(id) >= d.first && !cancelled {
 		w.violate("I1", "%s confirms transaction %d, which began after its lease was taken over", name(s.n), id)
 	}
 }

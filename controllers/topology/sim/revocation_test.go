@@ -70,17 +70,13 @@ func TestNoRevocationWhileAnyoneReachesThePrimary(t *testing.T) {
 	}
 }
 
-func TestAnIsolatedPrimarySelfFencesSoonAfterItsCommitsBlock(t *testing.T) {
+func TestAnIsolatedPrimaryIsPausedWithinItsGrant(t *testing.T) {
 	for seed := range uint64(20) {
-		blockedAt := time.Duration(0)
 		w, _ := runUntil(t, Config{Instances: 3, SemiSync: 1, Revoking: true}, seed, []Fault{{Kind: Isolate}}, time.Minute, func(w *World) bool {
-			if blockedAt == 0 && w.inst[0].mgr.leaseHolder.state.Blocked() {
-				blockedAt = w.t
-			}
 			return !w.inst[0].srv.accepting()
 		})
-		if blockedAt == 0 || w.t-blockedAt > 3100*time.Millisecond {
-			t.Errorf("seed %d: blocked at %s, read-only at %s", seed, blockedAt, w.t)
+		if !w.inst[0].srv.p.suspended || w.revocations.Started > 0 {
+			t.Errorf("seed %d: at %s, paused %t and %+v; want a pause before any revocation", seed, w.t, w.inst[0].srv.p.suspended, w.revocations)
 		}
 	}
 }

@@ -77,8 +77,9 @@ type Rules struct {
 	killDue func(hang.Verdict, *api.Cluster, string, int) bool
 	// reportWhileSkipping lets a lease holder report its peers although it relies on a round that skipped one.
 	reportWhileSkipping bool
-	// readmitFenced admits readers after self-fencing. ignoreHeartbeat counts only clients' commits as blocked.
-	readmitFenced, ignoreHeartbeat bool
+	// readmitFenced admits readers after self-fencing.
+	readmitFenced bool
+	grants        grantRules
 	// noLoginLimit admits the connection that cancels a commit. hideLapse does not report a cancelled commit.
 	noLoginLimit, hideLapse bool
 	// actFirst runs all actions before the status is committed.

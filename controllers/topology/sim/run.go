@@ -71,7 +71,7 @@ type Result struct {
 	excuse excuse
 	// used are all excuses that the run needed.
 	used  excuses
-	stale staleReads
+	stale time.Duration
 	// postponed counts the status writes that waited for a surge.
 	postponed int
 	volumes   volumeCases
@@ -82,7 +82,7 @@ func Run(p Plan, sets *Sets, tell func(at time.Duration, who, what string)) Resu
 	w := newWorld(p.Config, rand.New(rand.NewPCG(p.Seed, 1)), sets, tell) // #nosec G404 -- runs must be repeatable
 	p.Config = w.cfg
 	w.onlyExecs, w.lasting = p.onlyExecs(), p.lasting() != "" && p.Config.Source == NoSource
-	w.onlyPlanned, w.onlyCutsOff = p.onlyPlanned(), p.onlyCutsOff()
+	w.onlyPlanned = p.onlyPlanned()
 	w.watchRestart(p.restartsAfterHeavyWork())
 	repairs := map[int]func(){}
 	end := time.Duration(0)

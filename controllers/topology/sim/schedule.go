@@ -225,7 +225,7 @@ func readFault(line string, instances int) (f Fault, err error) {
 			return f, fmt.Errorf("reading for how long: %w", err)
 		}
 	}
-	if _, lasting := lastingOf(f.Kind); !lasting && !slices.Contains(slices.Concat(Kinds, RolloutKinds, ReplicaKinds, execKinds, cancelKinds, volumeKinds, heavyKinds, []FaultKind{ListNeverPromote, TearDisk, DamageRelayLog, ChangeFlush, LosePower, DamageFiles, runShutdown}), f.Kind) {
+	if _, lasting := lastingOf(f.Kind); !lasting && !slices.Contains(slices.Concat(Kinds, RolloutKinds, ReplicaKinds, execKinds, cancelKinds, volumeKinds, heavyKinds, []FaultKind{ListNeverPromote, TearDisk, DamageRelayLog, ChangeFlush, LosePower, DamageFiles, runShutdown, delayPause}), f.Kind) {
 		return f, fmt.Errorf("there is no fault %q", what)
 	}
 	if min(f.A, f.B) < 0 || max(f.A, f.B) >= instances || two != f.Kind.ofTwo() {

@@ -27,8 +27,6 @@ var cutOff = []Fault{{Kind: Isolate, At: 3 * time.Second, For: 50 * time.Second}
 // staleMutants each remove one limit of stale reads.
 var staleMutants = []Mutant{
 	{Name: "a primary that has lost its lease refuses readers", change: readmit, config: Config{MariaDB: true, Readers: true}, scene: cutOff},
-	{Name: "a revoked primary refuses readers", change: readmit, config: Config{Revoking: true, Readers: true}, scene: cutOff},
-	{Name: "a heartbeat write counts as a blocked commit", change: func(r *Rules) { r.ignoreHeartbeat = true }, config: Config{Revoking: true, Readers: true}, scene: cutOff},
 }
 
 // readmit admits readers after self-fencing. The role loop does not refuse them either.

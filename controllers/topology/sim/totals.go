@@ -32,7 +32,7 @@ type Totals struct {
 	Slowest time.Duration
 	Seed    uint64
 	lasting lastingTotals
-	stale   staleReads
+	stale   time.Duration
 	excuses excuseTotals
 }
 
@@ -44,7 +44,7 @@ func (t *Totals) Add(p Plan, r Result) {
 	p.Config = p.Config.expanded()
 	t.Schedules++
 	t.lasting.add(p, r)
-	t.stale.add(r.stale)
+	t.stale = max(t.stale, r.stale)
 	t.excuses.add(r.used)
 	t.Events += r.Events
 	t.Passes += r.Passes
@@ -110,7 +110,7 @@ func (t *Totals) String() string {
 	fmt.Fprintf(&b, "automatic re-clones %d, execs %d\n%s\n", t.Reclones, t.Execs, &t.Replica)
 	b.WriteString(t.volumes.String())
 	b.WriteString(t.lasting.String())
-	b.WriteString(t.stale.String())
+	fmt.Fprintf(&b, "pauses without a grant %d, longest stale read under a late watchdog %s\n", t.Revocations.Pauses, t.stale.Round(time.Millisecond))
 	b.WriteString(t.excuses.String())
 	fmt.Fprintf(&b, "longest from the last repair to a writable primary: %s (seed %d); schedules that left no eligible instance: %d", t.Slowest.Round(time.Millisecond), t.Seed, t.Excused)
 	var names []string

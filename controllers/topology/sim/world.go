@@ -139,9 +139,8 @@ type World struct {
 	// execs counts the managers' execs. onlyExecs is true if nothing else disturbs the primary.
 	execs     int
 	onlyExecs bool
-	// staleReads is what readers saw. onlyCutsOff is true if its strict limit applies.
-	staleReads  staleReads
-	onlyCutsOff bool
+	// staleReads is the longest time for which a reader saw old values because a watchdog was late.
+	staleReads time.Duration
 	// onlyPlanned is true if nothing in the plan fails, so that L2 applies.
 	onlyPlanned bool
 	// applyTimes is how long a replica takes for each heavy transaction. takenBack counts the promotions that were
@@ -349,10 +348,7 @@ func specOf(cfg Config) *api.Cluster {
 		c.Spec.FailoverPolicy = cmp.Or(c.Spec.FailoverPolicy, &api.FailoverPolicy{})
 		c.Spec.FailoverPolicy.Rewind = new(true)
 	}
-	if cfg.Revoking {
-		c.Spec.FailoverPolicy = cmp.Or(c.Spec.FailoverPolicy, &api.FailoverPolicy{})
-		c.Spec.FailoverPolicy.Fencing = api.FencingAcknowledgements
-	}
+	withFencing(c, cfg)
 	withAutoReinit(c, cfg.ReinitAfter)
 	withLimits(c, cfg)
 	withProfile(c, cfg)

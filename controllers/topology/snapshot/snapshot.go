@@ -196,6 +196,8 @@ type Lease struct {
 	Kept bool `json:"kept,omitempty"`
 	// Boot is the boot ID of the manager process that acquired it.
 	Boot string `json:"boot,omitempty"`
+	// Grant has the terms on which the holder pauses its server.
+	Grant protocol.GrantTerms `json:"grant,omitzero"`
 	// Surrendered is set if that process has asked the operator to release it; see protocol.Lease.
 	Surrendered bool `json:"surrendered,omitempty"`
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -101,10 +102,11 @@ func (p *primary) takeOver(ctx context.Context) error {
 		return fmt.Errorf("listing the sessions of earlier attempts: %w", err)
 	}
 	for _, r := range rows {
-		if id, user := r[0], r[1]; id == own[0][0] || user != p.job.Cluster.User {
+		id, err := strconv.ParseUint(r[0], 10, 64)
+		if err != nil || r[0] == own[0][0] || r[1] != p.job.Cluster.User {
 			continue
 		}
-		if err := p.Exec(ctx, "KILL CONNECTION "+r[0]); err != nil && sqlconn.Errno(err) != errno.UnknownThread {
+		if err := p.Exec(ctx, p.Dialect().Sessions.KillSoftly(id)); err != nil && sqlconn.Errno(err) != errno.UnknownThread {
 			return fmt.Errorf("ending a session of an earlier attempt: %w", err)
 		}
 	}

@@ -15,16 +15,15 @@ import (
 
 func TestBlockedMeansNoAcknowledgementForAWhile(t *testing.T) {
 	for name, tc := range map[string]struct {
-		fencing         api.FencingMethod
-		after           time.Duration
-		done            uint64
-		fences, reports bool
+		fencing api.FencingMethod
+		after   time.Duration
+		done    uint64
+		reports bool
 	}{
-		"for a moment":            {api.FencingAcknowledgements, time.Second, 0, false, false},
-		"for the failure timeout": {api.FencingAcknowledgements, api.DefaultFailureTimeout, 0, true, false},
-		"for long":                {api.FencingAcknowledgements, protocol.BlockedAfter, 0, true, true},
-		"commits complete":        {api.FencingAcknowledgements, time.Minute, 1, false, false},
-		"fencing by lease":        {api.FencingLease, api.DefaultFailureTimeout, 0, false, false},
+		"for a moment":            {api.FencingAcknowledgements, time.Second, 0, false},
+		"for the failure timeout": {api.FencingAcknowledgements, api.DefaultFailureTimeout, 0, false},
+		"for long":                {api.FencingAcknowledgements, protocol.BlockedAfter, 0, true},
+		"commits complete":        {api.FencingAcknowledgements, time.Minute, 1, false},
 	} {
 		now, c := agenttest.NewClock(), &api.Cluster{}
 		c.Spec.MinSyncReplicas, c.Spec.MySQL.SemiSync = 1, &api.SemiSyncConfiguration{Enabled: new(true)}
@@ -34,8 +33,8 @@ func TestBlockedMeansNoAcknowledgementForAWhile(t *testing.T) {
 		r := New(Options{Watcher: w, Clock: now})
 		r.Publish(&protocol.MySQL{SemiSync: protocol.SemiSync{Waiting: 1}}, time.Hour, role.Decision{})
 		r.Publish(&protocol.MySQL{SemiSync: protocol.SemiSync{Waiting: 1, Done: tc.done}}, time.Hour+tc.after, role.Decision{})
-		if fences, reports := r.Blocked(), r.withBlocked(r.facts).SemiSync.Blocked; fences != tc.fences || reports != tc.reports {
-			t.Errorf("%s: for the lease %t, in the report %t", name, fences, reports)
+		if reports := r.withBlocked(r.facts).SemiSync.Blocked; reports != tc.reports {
+			t.Errorf("%s: the report has Blocked %t", name, reports)
 		}
 	}
 }

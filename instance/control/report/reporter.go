@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/instance/control/kube"
 	"cnmsql.co/operator/instance/role"
 	"cnmsql.co/operator/instance/server/mysql"
@@ -82,6 +83,8 @@ type Options struct {
 	Heartbeat func() *protocol.Heartbeat
 	// PrimaryContact returns Report.PrimaryContact; nil for none.
 	PrimaryContact func() *protocol.PrimaryContact
+	// Withheld returns Report.Withheld; nil for none.
+	Withheld func() api.RevocationID
 	// Partition returns Report.Partition; nil for none.
 	Partition func() *protocol.Partition
 	// Hang returns how the server hangs, and otherwise whether it works; nil for neither.
@@ -148,8 +151,6 @@ type Reporter struct {
 	// acks measures blockedFor: how long a primary had gone without acknowledgements at the last read.
 	acks       clock.Stall
 	blockedFor time.Duration
-	// unacknowledged is the last result of watchBlocked.
-	unacknowledged bool
 	// timeouts keeps a former semi-sync timeout in the reports while a commit may still be waiting under it.
 	timeouts role.TimeoutWatch
 	// decidedAt is when the facts of decision were read.
@@ -216,7 +217,6 @@ func (r *Reporter) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	group.Go(func() { r.watchServer(ctx) })
 	group.Go(func() { r.watchCommits(ctx) })
-	group.Go(func() { r.watchBlocked(ctx) })
 	// These are not awaited: a hung file system would keep the manager from exiting.
 	for n := range r.volumes {
 		go r.measure(ctx, n)
@@ -395,6 +395,9 @@ func (r *Reporter) addParts(out *protocol.Report) {
 	}
 	if r.o.PrimaryContact != nil {
 		out.PrimaryContact = r.o.PrimaryContact()
+	}
+	if r.o.Withheld != nil {
+		out.Withheld = r.o.Withheld()
 	}
 	if r.o.Partition != nil {
 		out.Partition = r.o.Partition()

@@ -11,7 +11,7 @@ import (
 // within a second (content). Values that only grow with time are in neither.
 func shape(r protocol.Report) (material, content []byte) {
 	r.Sequence, r.ReadAt = 0, time.Time{}
-	r.Role.IntentAgeMillis, r.Lease.RenewedAgoMillis = 0, 0
+	r.Role.IntentAgeMillis, r.Lease.RenewedAgoMillis, r.Lease.LongestGrantGapMillis = 0, 0, 0
 	r.MySQL = r.MySQL.Steady()
 	r.Volumes, r.Binlogs = protocol.CoarseVolumes(r.Volumes), nil
 	r.Heartbeat = r.Heartbeat.Coarse()

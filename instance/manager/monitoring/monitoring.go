@@ -13,6 +13,7 @@ import (
 	"cnmsql.co/operator/instance/manager/subsystem"
 	"cnmsql.co/operator/instance/monitoring"
 	"cnmsql.co/operator/instance/replication/liveness"
+	"cnmsql.co/operator/instance/replication/watchdog"
 	"cnmsql.co/operator/internal/clock"
 )
 
@@ -26,6 +27,8 @@ type Options struct {
 	Declared *declared.Applier
 	// Paused reports whether the server is paused for a volume snapshot, which is not a hang.
 	Paused func() bool
+	// Watchdog is nil if it is disabled.
+	Watchdog *watchdog.Guard
 }
 
 // Subsystem observes the server.
@@ -65,6 +68,7 @@ func (s *Subsystem) newHangWatcher() *liveness.HangWatcher {
 	return liveness.NewHangWatcher(liveness.HangOptions{
 		Instance: s.Instance, Process: s.Server.Supervisor, Socket: p.Socket(), Volumes: dirs, PendingWrite: s.Reports.PendingWrite,
 		Paused:     s.Paused,
+		Suspended:  func() bool { return s.Watchdog != nil && s.Watchdog.Paused() },
 		Peers:      s.Control.Peers.Ask,
 		Committing: s.Server.SQL.Committing,
 		Cluster:    s.Cluster, Report: s.Reports.Report, Changed: s.Reports.Send, Clock: clock.Boot{}, Log: s.Log.WithName("hang"),

@@ -40,6 +40,7 @@ type Async struct {
 	follower    *replicacluster.Follower
 	heartbeat   lagMeter
 	contact     *liveness.Probe
+	grantor     *liveness.Grantor
 	partition   *liveness.PartitionProbe
 	acks        *liveness.AckRequester
 	reconnect   *liveness.Reconnector
@@ -59,7 +60,8 @@ func newAsync(o *Options, events *scheduler.Scheduler, eventSwitch *scheduler.Sw
 	a.tracked = o.newTrackedServer(a.guarded())
 	a.follower = o.ReplicaCluster.NewFollower()
 	a.Holder = o.newHolder(a.follower)
-	a.contact = liveness.NewProbe(o.ContactOptions())
+	a.grantor = liveness.NewGrantor(o.Cluster, clock.Boot{})
+	a.contact = o.newProbe(a.grantor)
 	a.partition = liveness.NewPartitionProbe(o.ContactOptions(), o.Reports.Report)
 	a.heartbeat = o.newLagMeter()
 	keyring := o.Credentials.Keyring
@@ -103,9 +105,10 @@ func (a *Async) hooks() subsystem.Hooks {
 	return subsystem.Hooks{
 		Loops: []subsystem.Loop{a.run},
 		Report: func(o *report.Options) {
-			o.Reader, o.Lease, o.Acknowledgements = a.tracked, a.Holder.Report, a.Server.SQL.Acknowledgements
+			o.Reader, o.Lease, o.Acknowledgements = a.tracked, a.leaseReport, a.Server.SQL.Acknowledgements
 			o.Heartbeat, o.Reasserts, o.Rewind = a.heartbeat.State, a.Reasserts, a.rewindReport
 			o.PrimaryContact, o.Partition, o.Lapse = a.contact.Report, a.partition.Report, a.cancels.Lapse
+			o.Withheld = a.grantor.Withheld
 		},
 		Routes: func(c *control.Control) {
 			c.Settings, c.Voter, c.Refused = a.Loop, a.Holder, replication.ErrRefused

@@ -24,7 +24,6 @@ func (o *Options) newHolder(source *replicacluster.Follower) *leaseholder.Holder
 		Voters:   o.Control.Peers,
 		View:     func() lease.View { return leaseholder.ViewOf(o.Cluster(), o.Instance) },
 		Attached: o.attached, Changed: o.WakeAll, Log: o.Log.WithName("lease"),
-		Blocked: o.Reports.Blocked,
 		Stopping: func() bool {
 			_, stepDownDue := o.Server.Stopping.Facts()
 			return stepDownDue
@@ -34,6 +33,15 @@ func (o *Options) newHolder(source *replicacluster.Follower) *leaseholder.Holder
 		options.Switch = o.Watchdog
 	}
 	return leaseholder.New(options)
+}
+
+// leaseReport returns Report.Lease.
+func (a *Async) leaseReport() protocol.Lease {
+	l := a.Holder.Report()
+	if a.Watchdog != nil {
+		l.Pauses = a.Watchdog.Pauses()
+	}
+	return l
 }
 
 // fencer also ends the role of a read-only primary.

@@ -47,7 +47,6 @@ type Reports interface {
 	Wake()
 	Send()
 	NoRoom() bool
-	Blocked() bool
 	PendingWrite(volume int) time.Duration
 	Publish(facts *protocol.MySQL, readAt time.Duration, d role.Decision)
 	PublishGroup(facts *protocol.MySQL, readAt time.Duration, d report.Decision)

@@ -4,8 +4,8 @@
 // reports success. No setting or privilege prevents that. KILL SOFT, max_statement_time and a closed socket do not end
 // the wait. There are two defenses:
 //
-//   - A driver cancels a statement on a new connection. So while commits wait and no replica answers, the Guard limits
-//     each account to one connection (role.CommitStall, probe.go, streams.go).
+//   - A driver cancels a statement on a second connection. So while commits wait and no replica answers, the Guard limits
+//     each account to one connection, and disconnects the open ones (role.CommitStall, probe.go, streams.go).
 //   - A commit that finishes without an acknowledgement anyway is a lapse. The Guard reports it and stores it on the
 //     volume (lapse.go). It then commits a transaction of its own, whose acknowledgement ends the lapse.
 //

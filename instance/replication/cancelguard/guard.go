@@ -37,6 +37,7 @@ type server struct {
 	counters    func(context.Context) (mysql.AckCounters, error)
 	position    func(context.Context) (string, error)
 	limitLogins func(ctx context.Context, limit bool) error
+	disconnect  func(context.Context) error
 	requestAck  func(context.Context) error
 	streamPorts func(context.Context) ([]uint16, error)
 	sockets     func() (string, error)
@@ -59,6 +60,8 @@ type Guard struct {
 	// is known to have no limit.
 	limiting  sync.Mutex
 	unlimited bool
+	// disconnected is true once the clients from before the present limit are gone. It is guarded by limiting too.
+	disconnected bool
 
 	mu    sync.Mutex
 	watch role.LapseWatch
@@ -75,6 +78,7 @@ func New(o Options) *Guard {
 	return &Guard{o: o, wake: clock.NewSignal(), unstored: clock.NewSignal(), uncovered: clock.NewSignal(), server: server{
 		counters:    func(ctx context.Context) (mysql.AckCounters, error) { return mysql.ReadAckCounters(ctx, s) },
 		limitLogins: func(ctx context.Context, limit bool) error { return mysql.LimitLogins(ctx, s, limit) },
+		disconnect:  func(ctx context.Context) error { return mysql.DisconnectSoftly(ctx, s) },
 		requestAck:  func(ctx context.Context) error { return mysql.RequestAck(ctx, s) },
 		streamPorts: func(ctx context.Context) ([]uint16, error) { return mysql.StreamPorts(ctx, s) },
 		sockets:     readSockets,
@@ -161,13 +165,14 @@ func (g *Guard) trackStall(ctx context.Context, now mysql.AckCounters) {
 	}
 	switch {
 	case g.stall.Limited && !before.Limited:
-		g.o.Log.Info("commits are waiting and no semi-sync replica answers; refusing new client connections, whose KILL QUERY would report success")
+		g.o.Log.Info("commits are waiting and no semi-sync replica answers; disconnecting clients and limiting logins, because a KILL QUERY would report success")
 	case before.Limited && !g.stall.Limited:
 		g.o.Log.Info("commits are no longer blocked; accepting new client connections")
 	}
 }
 
-// setLimit sets or lifts the login limit. It sets it at every call, because admitting clients lifts it too.
+// setLimit sets or lifts the login limit. It sets it at every call, because admitting clients lifts it too. Then it
+// disconnects the earlier clients, which could cancel a commit on an open connection.
 func (g *Guard) setLimit(ctx context.Context, limit bool) error {
 	g.limiting.Lock()
 	defer g.limiting.Unlock()
@@ -175,7 +180,11 @@ func (g *Guard) setLimit(ctx context.Context, limit bool) error {
 		return nil
 	}
 	err := g.server.limitLogins(ctx, limit)
-	g.unlimited = err == nil && !limit
+	g.unlimited, g.disconnected = err == nil && !limit, g.disconnected && limit
+	if err == nil && limit && !g.disconnected {
+		err = g.server.disconnect(ctx)
+		g.disconnected = err == nil
+	}
 	return err
 }
 

@@ -25,6 +25,8 @@ type fixture struct {
 	counters mysql.AckCounters
 	running  bool
 	limited  bool
+	// disconnects has, for each disconnection of the clients, whether logins were limited.
+	disconnects []bool
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -43,6 +45,7 @@ func newFixture(t *testing.T) *fixture {
 	f.server.streamPorts = func(context.Context) ([]uint16, error) { return nil, nil }
 	f.server.position = func(context.Context) (string, error) { return "0-1-7", nil }
 	f.server.limitLogins = func(_ context.Context, limit bool) error { f.limited = limit; return nil }
+	f.server.disconnect = func(context.Context) error { f.disconnects = append(f.disconnects, f.limited); return nil }
 	return f
 }
 
@@ -112,4 +115,16 @@ func TestAFormerPrimaryKeepsItsLapseUntilItReplicates(t *testing.T) {
 	f.Expect(f.Lapse()).To(BeNil())
 	f.Expect(f.store()).To(Succeed())
 	f.Expect(filepath.Join(f.o.StateDir, lapseFile)).NotTo(BeAnExistingFile())
+}
+
+func TestOpenClientsAreDisconnectedOnceForEachLimit(t *testing.T) {
+	f := newFixture(t)
+	f.counters.Waiting = 1
+	f.read(4)
+	f.Expect(f.disconnects).To(BeEmpty(), "before the probe has timed out")
+	f.read(10)
+	f.Expect(f.disconnects).To(Equal([]bool{true}))
+	f.counters.Acknowledged++
+	f.read(10)
+	f.Expect(f.disconnects).To(Equal([]bool{true, true}), "after an acknowledgement and another stall")
 }

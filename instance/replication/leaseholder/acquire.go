@@ -15,6 +15,7 @@ import (
 	"cnmsql.co/operator/instance/control/kube"
 	"cnmsql.co/operator/instance/role/lease"
 	"cnmsql.co/operator/internal/mysql/gtid"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 var (
@@ -220,6 +221,9 @@ func (h *Holder) write(ctx context.Context, c leaseChange) error {
 	}
 	changed := h.seen.DeepCopy()
 	err := c.apply(h.state, started, changed)
+	if err == nil {
+		h.offerTerms(changed, started)
+	}
 	h.mu.Unlock()
 	if err != nil {
 		return err
@@ -240,6 +244,19 @@ func (h *Holder) write(ctx context.Context, c leaseChange) error {
 	return err
 }
 
+// offerTerms writes the terms of the grants on a Lease that is about to be stored. The caller holds the lock.
+func (h *Holder) offerTerms(l *coordinationv1.Lease, now time.Duration) {
+	delete(l.Annotations, api.AnnotationLeaseGrant)
+	if holderOf(l) == "" {
+		return
+	}
+	s, terms := h.state.Writing(now)
+	h.setState(s)
+	if terms.Apply() {
+		metav1.SetMetaDataAnnotation(&l.ObjectMeta, api.AnnotationLeaseGrant, terms.String())
+	}
+}
+
 // stored takes the response to our own update, unless a newer version was already seen.
 func (h *Holder) stored(l *coordinationv1.Lease, started time.Duration, c leaseChange) {
 	h.mu.Lock()
@@ -251,5 +268,5 @@ func (h *Holder) stored(l *coordinationv1.Lease, started time.Duration, c leaseC
 	} else if holderOf(h.seen) != holderOf(l) {
 		return
 	}
-	h.setState(c.done(s, started, now))
+	h.setState(c.done(s, started, now).Wrote(started, protocol.ParseGrantTerms(l.Annotations[api.AnnotationLeaseGrant])))
 }

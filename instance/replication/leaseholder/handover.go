@@ -17,11 +17,12 @@ type Handover struct {
 	Peers   []string              `json:"peers"`
 }
 
-// RenewNow renews the lease if this instance holds it.
+// RenewNow renews the lease before an exec, if this instance holds it. That version needs no grants.
 func (h *Holder) RenewNow(ctx context.Context) error {
 	if s, _ := h.current(); !s.Holding() {
 		return nil
 	}
+	h.update(lease.State.Waive)
 	return h.renew(ctx)
 }
 

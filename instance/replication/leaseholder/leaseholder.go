@@ -42,8 +42,6 @@ type Options struct {
 	Switch Switch
 	// Stopping reports that the manager is giving up its role in order to exit. It may be nil.
 	Stopping func() bool
-	// Blocked reports that commits get no acknowledgements; see lease.State.WithBlocked. It may be nil.
-	Blocked func() bool
 	// Changed is called after each state change, with no lock held.
 	Changed func()
 	Log     logr.Logger
@@ -54,6 +52,8 @@ type Switch interface {
 	// Arm sets the deadline, on the Holder's clock. Disarm clears it.
 	Arm(at time.Duration)
 	Disarm()
+	// PauseAt sets the time from which the server is paused; lease.Never for none.
+	PauseAt(at time.Duration)
 	// Trusted reports whether the watchdog is running, or was a moment ago.
 	Trusted() bool
 }
@@ -73,14 +73,16 @@ type Holder struct {
 	// viewing is locked before mu. It keeps an older view from being applied after a newer one.
 	viewing sync.Mutex
 
-	mu      sync.Mutex
-	state   lease.State
-	seen    *coordinationv1.Lease
-	seenAt  time.Duration // when it was accepted
-	peers   []string      // the instances queried in the last round
-	fences  uint64        // how often self-fencing has started
-	failing bool          // the last renewal failed
-	dissent string        // for the log: why the last round was not unanimous
+	mu         sync.Mutex
+	state      lease.State
+	seen       *coordinationv1.Lease
+	seenAt     time.Duration // when it was accepted
+	peers      []string      // the instances queried in the last round
+	fences     uint64        // how often self-fencing has started
+	failing    bool          // the last renewal failed
+	tokens     lease.Tokens
+	longestGap time.Duration // see LongestGrantGap
+	dissent    string        // for the log: why the last round was not unanimous
 
 	// surrendered is set while call is held, and never cleared.
 	surrendered atomic.Bool
@@ -89,17 +91,19 @@ type Holder struct {
 // New returns a Holder that is not running yet.
 func New(o Options) *Holder {
 	return &Holder{
-		o: o, log: o.Log, started: o.Clock.Now(), state: lease.New(o.Holder, leaseTimes),
+		o: o, log: o.Log, started: o.Clock.Now(), state: lease.New(o.Holder, leaseTimes), tokens: lease.Tokens{},
 		call: semaphore.NewWeighted(1), urgent: clock.NewSignal(), due: clock.NewSignal(), asking: clock.NewSignal(),
 	}
 }
 
-// setState replaces the state and updates the watchdog's deadline. The caller holds the lock.
+// setState replaces the state and updates the watchdog's deadlines. The caller holds the lock.
 func (h *Holder) setState(s lease.State) {
+	h.noteGap(s)
 	h.state = s
 	if h.o.Switch == nil {
 		return
 	}
+	h.o.Switch.PauseAt(s.PauseAt())
 	if at, armed := s.KillBy(); armed {
 		h.o.Switch.Arm(at)
 	} else {
@@ -223,7 +227,8 @@ func (h *Holder) State() State {
 	return out
 }
 
-// notePeers returns the known peers and the ID of that list, after it has suspended or restored the deadlines to match.
+// notePeers returns the known peers and the ID of that list, after it has suspended or restored the deadlines to match,
+// and has taken the terms of the grants.
 func (h *Holder) notePeers() (peers []string, id int64) {
 	h.viewing.Lock()
 	defer h.viewing.Unlock()
@@ -231,8 +236,9 @@ func (h *Holder) notePeers() (peers []string, id int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	peers = lease.Tally(h.o.Instance, append(view.Instances, h.peers...), nil, nil, view.Skipped).Peers
-	if s := h.state.WithAlone(view.Only && len(peers) == 0); s != h.state {
+	if s := h.state.WithAlone(view.Only && len(peers) == 0).WithTerms(view.Terms); s != h.state {
 		h.setState(s)
+		h.due.Set()
 	}
 	return peers, view.PeersID
 }
@@ -286,5 +292,6 @@ func (h *Holder) Report() protocol.Lease {
 	return protocol.Lease{
 		Held: s.Held, RenewedAgoMillis: s.RenewedAgo.Milliseconds(), Fenced: s.FencedFor >= 0,
 		Vouched: s.Vouched, Peers: s.Peers, PeersID: s.PeersID, Vouching: s.Vouching, Surrendered: h.surrendered.Load(),
+		LongestGrantGapMillis: h.LongestGrantGap().Milliseconds(),
 	}
 }

@@ -57,7 +57,10 @@ func (h *Holder) renewals(ctx context.Context) {
 			return
 		case <-h.due:
 		case <-time.After(s.RenewalAt() - now):
-			h.renewOnce(ctx)
+			// A grant may have postponed it.
+			if s, now := h.current(); now >= s.RenewalAt() {
+				h.renewOnce(ctx)
+			}
 		}
 	}
 }
@@ -101,7 +104,6 @@ func (h *Holder) enforceDeadlines(ctx context.Context) {
 	end := func() {}
 	defer func() { end() }()
 	for ctx.Err() == nil {
-		h.noteBlocked()
 		h.notePeers()
 		s, now := h.current()
 		d := s.Due(now)
@@ -133,17 +135,6 @@ func (h *Holder) enforceDeadlines(ctx context.Context) {
 	}
 }
 
-// noteBlocked brings the renewal and the peer confirmation forward when commits become blocked.
-func (h *Holder) noteBlocked() {
-	blocked := h.o.Blocked != nil && h.o.Blocked()
-	if s, _ := h.current(); s.Blocked() == blocked {
-		return
-	}
-	h.update(func(s lease.State, now time.Duration) lease.State { return s.WithBlocked(now, blocked) })
-	h.due.Set()
-	h.asking.Set()
-}
-
 func (h *Holder) harmless() {
 	h.update(func(s lease.State, _ time.Duration) lease.State { return s.Harmless() })
 	h.o.Changed()
@@ -154,12 +145,8 @@ func (h *Holder) harmless() {
 //
 // Reads are refused too. Only a renewal or a unanimous round rules out a successor, and both have failed.
 func (h *Holder) fence(ctx context.Context, due lease.Due, tries *sync.WaitGroup) (<-chan struct{}, func()) {
-	drain := pace.FenceDrain
 	h.update(func(s lease.State, now time.Duration) lease.State {
 		h.fences++
-		if s.Blocked() {
-			drain = 0 // no transaction can finish, and reads may be stale already
-		}
 		return s.FenceBegun(now)
 	})
 	h.log.Info("self-fencing: making the server read-only", "reason", due.Why)
@@ -168,7 +155,7 @@ func (h *Holder) fence(ctx context.Context, due lease.Due, tries *sync.WaitGroup
 	confirmed := make(chan struct{})
 	tries.Go(func() {
 		for ctx.Err() == nil {
-			if h.o.Fencer.Gone() || h.o.Fencer.Demote(ctx, drain, false) == nil {
+			if h.o.Fencer.Gone() || h.o.Fencer.Demote(ctx, pace.FenceDrain, false) == nil {
 				close(confirmed)
 				return
 			}

@@ -19,7 +19,7 @@ func ViewOf(c *api.Cluster, instance string) lease.View {
 	}
 	v.Kept = len(v.Instances) == 0 && !c.LeaseEnabled()
 	v.Skipped, v.PeersID = lease.SkippedBy(s, instance), s.PrimaryKnowsID
-	v.Only = lease.OnlyInstance(s, instance)
+	v.Only, v.Terms = lease.OnlyInstance(s, instance), lease.TermsOf(c, instance)
 	if slices.Contains(s.InstanceNames, instance) {
 		v.Instances = append(v.Instances, instance)
 	}

@@ -57,8 +57,8 @@ func (h *Holder) confirmOnce(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, min(leaseTimes.VouchCall, s.Remaining(started)))
 	defer cancel()
 	v := h.round(ctx)
-	if v.Unanimous && !s.Accepts(v) {
-		v.Unanimous, v.Why = false, "commits are blocked, and an instance has not read the Cluster since it started"
+	if present, now := h.current(); v.Unanimous && !present.Accepts(now, v) {
+		v.Unanimous, v.Why = false, "the server is paused, and an instance has not read the Cluster since it started"
 	}
 	h.mu.Lock()
 	// A round that could not list the replicas does not show that the peers are gone.

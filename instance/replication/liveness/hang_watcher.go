@@ -41,6 +41,8 @@ type HangOptions struct {
 	PendingWrite func(volume int) time.Duration
 	// Paused reports whether a volume snapshot is being taken, for which the CSI driver may freeze the file system.
 	Paused func() bool
+	// Suspended reports whether the watchdog has paused the server, which is no hang. It may be nil.
+	Suspended func() bool
 	// Cluster returns the last seen Cluster, or nil.
 	Cluster func() *api.Cluster
 	// Peers returns the reports of those instances that answer within a bounded time.
@@ -100,7 +102,9 @@ func (w *HangWatcher) follow(ctx context.Context, pid int, disks []disk) {
 	workedAt := w.o.Clock.Now()
 	for st := w.o.Process.State(); st.Pid == pid && ctx.Err() == nil; st = w.o.Process.State() {
 		pause := clock.Tick
-		if r := w.o.Report(); !st.Killed && r.Provision == nil {
+		if w.o.Suspended != nil && w.o.Suspended() {
+			judge, workedAt = hang.Judge{}, w.o.Clock.Now()
+		} else if r := w.o.Report(); !st.Killed && r.Provision == nil {
 			s, full := w.sample(&p, disks, st)
 			if r.MySQL != nil && !r.MySQL.Executed.Equal(executed) {
 				s.Wrote, executed = true, r.MySQL.Executed

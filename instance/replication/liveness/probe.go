@@ -18,7 +18,7 @@ import (
 //
 // The probe escalates, so that it is cheap while all is well:
 //
-//  1. It pings the primary's manager on a kept connection.
+//  1. It pings the primary's manager on a kept connection. That ping also carries the grant.
 //  2. While a ping is overdue, it also connects to the manager's port. The primary's kernel accepts that connection, so
 //     a starved manager counts as contact. That ends when neither process has responded for 4 s, as in a frozen Pod.
 //  3. While the manager does not respond, it logs in to the primary's mysqld and pings that. It completes the
@@ -50,7 +50,9 @@ type ProbeOptions struct {
 	Resolve func(ctx context.Context, instance string) ([]netip.Addr, error)
 	// Manager and Server connect to an instance's manager and to its mysqld.
 	Manager, Server Endpoint
-	Clock           clock.Clock
+	// Withheld returns Report.Withheld. It may be nil.
+	Withheld func() api.RevocationID
+	Clock    clock.Clock
 	// Changed is called when a report must be sent at once.
 	Changed func()
 	Log     logr.Logger
@@ -60,6 +62,8 @@ type ProbeOptions struct {
 type Probe struct {
 	o     ProbeOptions
 	state atomic.Pointer[protocol.PrimaryContact]
+	// withheld belongs to Run.
+	withheld api.RevocationID
 }
 
 // NewProbe returns a Probe that is not running yet.
@@ -119,6 +123,7 @@ func (p *Probe) follow(ctx context.Context, t target) {
 	defer next.Stop()
 	began := p.o.Clock.Now()
 	for p.target() == t {
+		p.noteWithheld()
 		if silence, known := l.silence(); known {
 			p.publish(t.contact(silence))
 		} else {
@@ -138,6 +143,17 @@ func (p *Probe) follow(ctx context.Context, t target) {
 			next.Reset(interval)
 			l.probe(ctx, &running)
 		}
+	}
+}
+
+// noteWithheld has a report sent when the last grant has run out during a revocation.
+func (p *Probe) noteWithheld() {
+	if p.o.Withheld == nil {
+		return
+	}
+	if id := p.o.Withheld(); id != p.withheld {
+		p.withheld = id
+		p.o.Changed()
 	}
 }
 

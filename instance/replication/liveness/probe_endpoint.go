@@ -7,15 +7,16 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/netip"
 	"os"
 	"sync/atomic"
+	"time"
 
 	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/mysql/sqlconn"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Endpoint connects to one port of an instance.
@@ -44,6 +45,8 @@ type Manager struct {
 	Port uint16
 	// Handshake starts TLS with an instance.
 	Handshake func(ctx context.Context, instance string, conn net.Conn) (net.Conn, error)
+	// Grantor makes pings carry grants. It may be nil.
+	Grantor *Grantor
 }
 
 // Dial implements Endpoint.
@@ -61,25 +64,37 @@ func (m Manager) Open(ctx context.Context, instance string, conn net.Conn) (Sess
 	if err != nil {
 		return nil, err
 	}
-	return managerSession{secured, bufio.NewReader(secured)}, nil
+	return &managerSession{Conn: secured, responses: bufio.NewReader(secured), instance: instance, grantor: m.Grantor}, nil
 }
 
-// pingRequest is HTTP's no-op. net/http answers it without a handler, so managers of every version do.
-const pingRequest = "OPTIONS * HTTP/1.1\r\nHost: primary\r\n\r\n"
+// pingRequest takes a token. Any response counts as contact, also one that refuses the request.
+const pingRequest = "PUT " + protocol.PathGrant + " HTTP/1.1\r\nHost: primary\r\n" + protocol.HeaderGrant + ": %s\r\n\r\n"
 
 type managerSession struct {
 	net.Conn
 	responses *bufio.Reader
+	instance  string
+	grantor   *Grantor
+	// token is from the last response, which came at the time received. It never leaves this connection, so it reaches no
+	// process with another clock.
+	token    string
+	received time.Duration
 }
 
-func (s managerSession) Ping(ctx context.Context) error {
+func (s *managerSession) Ping(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { _ = s.Close() })()
-	if _, err := io.WriteString(s.Conn, pingRequest); err != nil {
+	if s.token != "" && !s.grantor.Grant(s.instance, s.received) {
+		s.token = ""
+	}
+	if _, err := fmt.Fprintf(s.Conn, pingRequest, s.token); err != nil {
 		return fmt.Errorf("sending a ping: %w", err)
 	}
 	response, err := http.ReadResponse(s.responses, nil)
 	if err != nil {
 		return fmt.Errorf("reading the response to a ping: %w", err)
+	}
+	if s.grantor != nil {
+		s.token, s.received = response.Header.Get(protocol.HeaderGrant), s.grantor.clock.Now()
 	}
 	return response.Body.Close()
 }

@@ -13,12 +13,15 @@ import (
 // boardSize is one page.
 const boardSize = 4096
 
-// words is the layout of the Board.
+// words is the layout of the Board. An in-place upgrade keeps the Board, so add words only at the end.
 type words struct {
 	deadline atomic.Int64 // nanoseconds of CLOCK_BOOTTIME; 0 when there is none
 	pid      atomic.Int64 // the server's; 0 if there is none
 	start    atomic.Int64 // that process's start time, as the kernel reports it
 	beat     atomic.Int64 // counts the watchdog's checks
+	pauseAt  atomic.Int64 // nanoseconds of CLOCK_BOOTTIME; 0 for never
+	paused   atomic.Int64 // the process that a watchdog has paused; 0 if there is none
+	pauses   atomic.Int64 // counts the pauses
 }
 
 // Board is the memory that a manager shares with its watchdog.

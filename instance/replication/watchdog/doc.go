@@ -1,5 +1,6 @@
 // Package watchdog is an instance's dead man's switch. A small process kills mysqld when the manager misses a deadline
-// because it hangs, was stopped, or was suspended with the whole machine.
+// because it hangs, was stopped, or was suspended with the whole machine. It also pauses mysqld while its grant has
+// run out; see package lease.
 //
 // Manager and watchdog share one page of memory, the Board. The manager writes the server's process ID and the
 // deadline, in CLOCK_BOOTTIME, which keeps running during a suspend. The watchdog writes a heartbeat. Neither ever

@@ -31,7 +31,7 @@ func Run(b *Board, out io.Writer) error {
 		if err != nil {
 			return err
 		}
-		next := now + checkEvery
+		next := min(now+checkEvery, pauseOrResume(b, now, out))
 		at, armed := b.Deadline()
 		switch {
 		case armed && now < at:
@@ -41,42 +41,36 @@ func Run(b *Board, out io.Writer) error {
 			if !there || (at == shot.deadline && pid != shot.pid) {
 				break // the server that missed the deadline is gone
 			}
-			err := kill(pid, start) // before logging, which may block without a reader
+			err := signal(pid, start, unix.SIGKILL) // before logging, which may block without a reader
 			if at != shot.deadline {
-				logKill(out, now-at, err)
+				report(out, "killed mysqld: the instance manager did not extend the self-fencing deadline, which passed "+(now-at).String()+" ago", err)
 			}
 			shot.deadline, shot.pid = at, pid
-			next = now + killRetry
+			next = min(next, now+killRetry)
 		}
 		sleepUntil(next)
 	}
 }
 
-func logKill(out io.Writer, late time.Duration, err error) {
-	text := "killed mysqld: the instance manager did not extend the self-fencing deadline, which passed " + late.String() + " ago"
-	if err != nil {
-		text = "cannot kill mysqld: " + err.Error()
-	}
-	_, _ = fmt.Fprintln(out, text)
-}
-
-// kill kills the process only if both its ID and its start time match.
-func kill(pid int, start int64) error {
+// signal signals the process only if both its ID and its start time match.
+func signal(pid int, start int64, sig unix.Signal) error {
 	fd, err := unix.PidfdOpen(pid, 0)
 	if errors.Is(err, unix.ESRCH) {
 		return nil
+	}
+	if err == nil {
+		defer func() { _ = unix.Close(fd) }()
 	}
 	// A pidfd always refers to the same process. If that is not the intended one, leave it alone.
 	if is, ok := startOf(pid); !ok || is != start {
 		return nil
 	}
 	if err == nil {
-		defer func() { _ = unix.Close(fd) }()
-		err = unix.PidfdSendSignal(fd, unix.SIGKILL, nil, 0)
+		err = unix.PidfdSendSignal(fd, sig, nil, 0)
 	}
 	if err != nil {
 		// A sandbox may forbid the pidfd calls. The process existed a moment ago, so its ID has not been reused.
-		err = unix.Kill(pid, unix.SIGKILL)
+		err = unix.Kill(pid, sig)
 	}
 	if err != nil && !errors.Is(err, unix.ESRCH) {
 		return fmt.Errorf("sending a signal to process %d: %w", pid, err)

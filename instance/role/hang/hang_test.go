@@ -37,7 +37,7 @@ func TestHungDiffersFromBusy(t *testing.T) {
 		after  time.Duration
 	}{
 		"idle":                       {always(Sample{}), "", 0},
-		"stopped":                    {always(Sample{Stopped: true, Wrote: true}), protocol.HangStopped, EvidentAfter},
+		"stopped":                    {always(Sample{Stopped: true, Wrote: true}), protocol.HangStopped, StoppedAfter},
 		"deadlocked":                 {always(Sample{Silent: true}), protocol.HangUnresponsive, IdleAfter},
 		"spinning":                   {always(Sample{Silent: true, Active: true}), protocol.HangUnresponsive, ActiveAfter},
 		"overloaded":                 {always(Sample{Silent: true, Wrote: true}), "", 0},

@@ -13,7 +13,9 @@ const (
 	// maxGap is the most that one sample can add to a timer.
 	maxGap = time.Second
 
-	// EvidentAfter is the timeout of the hangs that the kernel shows: a stopped process and a stalled disk.
+	// StoppedAfter is the timeout of a process that a signal or a debugger has stopped, and EvidentAfter that of a
+	// stalled disk. The kernel shows both.
+	StoppedAfter = 2500 * time.Millisecond
 	EvidentAfter = 3500 * time.Millisecond
 	// IdleAfter is the timeout of the other hangs while the process does nothing.
 	IdleAfter = 10 * time.Second
@@ -82,7 +84,7 @@ func (j *Judge) Observe(s Sample) Verdict {
 	j.commits.track(j.sameCommit(s.Committing) && !s.Wrote, s.Active, step)
 	var hang protocol.Hang
 	switch stalled := j.diskStalled(s.Disks, step); {
-	case j.stopped >= EvidentAfter:
+	case j.stopped >= StoppedAfter:
 		hang = protocol.HangStopped
 	case stalled:
 		hang = protocol.HangDisk

@@ -52,7 +52,7 @@ func changesRole(c *api.Cluster, instance string) bool {
 // ReplaceAfter is how long a primary is reported as hung before the operator replaces it.
 func ReplaceAfter(c *api.Cluster) time.Duration {
 	if c.FencesByAcknowledgements() {
-		return max(c.Spec.FailureTimeout()-EvidentAfter, 0)
+		return max(c.Spec.FailureTimeout()-StoppedAfter, 0)
 	}
 	return Grace
 }

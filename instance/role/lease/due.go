@@ -48,13 +48,10 @@ func (s State) Due(now time.Duration) Due {
 	return d
 }
 
-// RenewalAt returns when the next renewal is due: Times.Renew after the last success, and no sooner than
-// Times.RenewRetry after the start of a failure. A call that timed out is therefore retried at once.
+// RenewalAt returns when the next renewal is due: Times.Renew after the last success or when the grants need one,
+// and no sooner than Times.RenewRetry after the start of a failure. A call that timed out is therefore retried at once.
 func (s State) RenewalAt() time.Duration {
-	at := s.renewed + s.times.Renew
-	if s.doubtful() {
-		at = min(at, s.blockedAt)
-	}
+	at := min(s.renewed+s.times.Renew, s.grants.renewalAt())
 	if s.failing {
 		at = max(at, s.tried+s.times.RenewRetry)
 	}
@@ -67,9 +64,6 @@ func (s State) VouchAt() time.Duration {
 	if s.vouched > s.renewed {
 		at = max(at, s.vouched+s.times.VouchEvery)
 	}
-	if s.doubtful() {
-		at = min(at, s.blockedAt+s.times.RenewRetry)
-	}
 	if s.roundFailed {
 		at = max(at, s.asked+s.times.VouchRetry)
 	}
@@ -80,7 +74,8 @@ func (s State) VouchAt() time.Duration {
 func (s State) FenceBegun(now time.Duration) State {
 	s.fencing, s.killBy = true, s.Confirmed()+s.times.Kill
 	if s.lost != "" {
-		s.killBy = min(s.killBy, now+s.times.LostKill)
+		// A paused server cannot be made read-only, and must not serve again.
+		s.killBy = min(s.killBy, now+s.times.LostKill, s.PauseAt())
 		s.lost, s.fenced = "", false
 		return s
 	}

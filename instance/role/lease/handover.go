@@ -14,12 +14,12 @@ type Handover struct {
 	PromisedAt time.Duration `json:"promisedAt"`
 }
 
-// Handover returns the state for Resume. ok is false if the lease is in doubt, or its holder is due to renew it.
+// Handover returns the state for Resume. ok is false if the lease is in doubt, or its holder is due to renew it or needs grants.
 func (s State) Handover(now time.Duration) (h Handover, ok bool) {
 	if !s.known || s.lost != "" || s.fencing || s.fenced {
 		return h, false
 	}
-	if s.holding && (s.failing || s.blocked || !s.InForce(now) || now >= s.RenewalAt()) {
+	if s.holding && (s.failing || s.grants.kept.Apply() || !s.InForce(now) || now >= s.RenewalAt()) {
 		return h, false
 	}
 	return Handover{

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cnmsql.co/operator/instance/role/lease"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 func TestDeadlinesAndPromisesSurviveAnExec(t *testing.T) {
@@ -18,7 +19,7 @@ func TestDeadlinesAndPromisesSurviveAnExec(t *testing.T) {
 		}
 	}
 	for name, s := range map[string]lease.State{
-		"failing": holder.NotRenewed(now), "blocked": holder.WithBlocked(now, true), "lost": holder.Displaced(),
+		"failing": holder.NotRenewed(now), "in need of grants": holder.Wrote(now, protocol.GrantTerms{Period: time.Second, Needs: 1, Grantors: "c-2"}), "lost": holder.Displaced(),
 		"fencing": holder.FenceBegun(now), "due": holder.Acquired(now-times.Renew, now),
 	} {
 		if _, ok := s.Handover(now); ok {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Never is an infinite wait.
@@ -53,8 +54,7 @@ type State struct {
 	skipped   bool          // a round that skips a peer began after the last renewal
 	skippedAt time.Duration // start of the last such round
 
-	blocked   bool          // commits get no acknowledgements
-	blockedAt time.Duration // when that was noticed
+	grants grants
 
 	promised   string // the holder whose lease this instance last confirmed
 	promisedAt time.Duration
@@ -131,7 +131,7 @@ func (s State) NotRenewed(started time.Duration) State {
 // not held from here on, even if the call fails.
 func (s State) Releasing() State {
 	s.holding, s.lost, s.fencing = false, "", false
-	return s
+	return s.Wrote(0, protocol.GrantTerms{})
 }
 
 // Released records that the lease was released.
@@ -214,3 +214,11 @@ func (s State) UntilAcquirable(now time.Duration) time.Duration {
 
 // MayAcquire reports whether this instance may acquire the lease now.
 func (s State) MayAcquire(now time.Duration) bool { return s.UntilAcquirable(now) == 0 }
+
+// fenceAt returns when the server must become read-only, unless the lease is confirmed first.
+func (s State) fenceAt() time.Duration {
+	if s.alone {
+		return Never
+	}
+	return s.Confirmed() + s.times.Fence
+}

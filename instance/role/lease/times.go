@@ -25,6 +25,8 @@ type Times struct {
 	VouchFrom, VouchEvery, VouchRetry, VouchCall time.Duration
 	// Promise is how long a peer that confirmed the lease does not acquire it.
 	Promise time.Duration
+	// ServePercent is the share of a grant's period for which the server serves.
+	ServePercent int
 	// Word is how long after a confirmation the holder must be assumed to rely on it. It covers the promise, plus the
 	// time that the operator needs to query every instance for its GTID sets.
 	Word time.Duration
@@ -37,7 +39,7 @@ func DefaultTimes() Times {
 		Renew: 5 * time.Second, RenewRetry: time.Second, Call: 3 * time.Second,
 		Fence: 10 * time.Second, Kill: 13 * time.Second, LostKill: 3 * time.Second,
 		VouchFrom: 8 * time.Second, VouchEvery: 5 * time.Second, VouchRetry: 500 * time.Millisecond, VouchCall: 1500 * time.Millisecond,
-		Promise: api.PrimaryLeaseTTL, Word: api.PrimaryLeaseTTL + time.Second,
+		Promise: api.PrimaryLeaseTTL, Word: api.PrimaryLeaseTTL + time.Second, ServePercent: 75,
 	}
 }
 
@@ -60,6 +62,7 @@ func (t Times) Check() error {
 		{t.Promise < t.Word, "no holder counts as stopped before the promise has ended"},
 		{t.Renew < t.VouchFrom && t.VouchFrom+t.VouchCall < t.Fence, "a round of questions fits before the fence"},
 		{t.VouchEvery+t.VouchCall < t.Fence, "the next round fits before the fence"},
+		{25 < t.ServePercent && t.ServePercent < 100, "a server renews, then is paused, then its grant ends"},
 		{t.RenewRetry > 0 && t.VouchRetry > 0 && t.LostKill > 0, "a pause is longer than nothing"},
 	} {
 		if !r.holds {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"cnmsql.co/operator/internal/protocol"
 )
 
 // Question is the confirmation request that a holder sends to its peers when it cannot renew.
@@ -34,6 +36,8 @@ type View struct {
 	// Skipped lists the instances whose confirmation this one does not need, and PeersID is status.primaryKnowsID.
 	Skipped []string
 	PeersID int64
+	// Terms is the result of TermsOf.
+	Terms protocol.GrantTerms
 }
 
 // Answer is a peer's response to a Question.

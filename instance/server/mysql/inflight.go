@@ -80,11 +80,9 @@ const ackBound = time.Second
 // read-only. That releases their table locks, and may take as long as a rollback. See
 // TestASoftKillDoesNotReleaseACommitGroup.
 func (c *readOnlySwitch) disconnectSoftly(ctx context.Context) error {
-	soft := *c.s.sessions
-	soft.SQL.Kill = soft.SQL.KillSoftly
 	var acks clock.Stall
 	for began := time.Now(); !c.finished(); {
-		if err := soft.Disconnect(ctx, soft.IsClient); err != nil {
+		if err := DisconnectSoftly(ctx, c.s); err != nil {
 			return err
 		}
 		m, err := c.s.Read(ctx)

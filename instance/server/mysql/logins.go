@@ -37,3 +37,12 @@ func (s *Server) refuseClients(ctx context.Context) error {
 	}
 	return nil
 }
+
+// DisconnectSoftly disconnects all clients without ending any wait for an acknowledgement.
+func DisconnectSoftly(ctx context.Context, s *Server) error {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
+	defer cancel()
+	soft := *s.sessions
+	soft.SQL.Kill = soft.SQL.KillSoftly
+	return soft.Disconnect(ctx, soft.IsClient)
+}

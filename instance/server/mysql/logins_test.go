@@ -29,3 +29,34 @@ func TestTheLoginLimitNeverAdmitsRefusedClients(t *testing.T) {
 	limit(false, "-1")
 	limit(true, "-1")
 }
+
+func TestAnAccountWithItsOwnLimitIsRefusedLikeAnyOther(t *testing.T) {
+	mysqltest.OnlyMariaDB(t, "login limit")
+	t.Parallel()
+	ctx, s := t.Context(), mysqltest.Start(t, "a", mysqltest.Options{})
+	const usersOwn = "SET @greeted = 1"
+	logsIn := func(when string, want bool) {
+		t.Helper()
+		db := s.Client(t, "pool", "secret")
+		defer db.Close()
+		var greeted int
+		if err := db.QueryRowContext(ctx, "SELECT @greeted").Scan(&greeted); (err == nil) != want {
+			t.Errorf("%s: a query of the account gave %v, want success: %t", when, err, want)
+		}
+	}
+	must(t, s.SQL.OpenWrites(ctx))
+	s.Exec(t, "CREATE USER pool IDENTIFIED BY 'secret' WITH MAX_USER_CONNECTIONS 20", "SET GLOBAL init_connect = '"+usersOwn+"'")
+	must(t, mysql.LimitLogins(ctx, s.SQL, true))
+	logsIn("with limited logins", false)
+	must(t, mysql.LimitLogins(ctx, s.SQL, false))
+	logsIn("after the limit", true)
+	for range 2 {
+		must(t, s.SQL.Demote(ctx, mysql.DemoteOptions{}))
+	}
+	logsIn("after a step-down", false)
+	must(t, s.SQL.AdmitClients(ctx))
+	logsIn("once clients are admitted", true)
+	if got := s.Query(t, "SELECT @@global.init_connect"); got != usersOwn {
+		t.Errorf("init_connect is %q, want the user's %q", got, usersOwn)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Settings are a server's global variables and extensions.
@@ -41,6 +42,9 @@ func (s *Server) Settings(ctx context.Context) (Settings, error) {
 		if *q.into, err = readPairs(ctx, s.scrapes, q.query); err != nil {
 			return Settings{}, fmt.Errorf("reading the server's settings: %w", err)
 		}
+	}
+	if own, checked := strings.CutPrefix(out.Variables["init_connect"], s.d.Writes.LoginCheck); checked && s.d.Writes.LoginCheck != "" {
+		out.Variables["init_connect"] = own
 	}
 	out.Plugins, out.Components = slices.Sorted(maps.Keys(plugins)), slices.Sorted(maps.Keys(components))
 	return out, nil

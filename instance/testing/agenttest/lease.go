@@ -75,9 +75,10 @@ func (v *Voters) Replicas(context.Context) ([]string, error) {
 
 // Switch is a watchdog that only records its deadline.
 type Switch struct {
-	Mu     sync.Mutex
-	at     time.Duration // 0 when disarmed
-	Broken bool
+	Mu      sync.Mutex
+	at      time.Duration // 0 when disarmed
+	pauseAt time.Duration
+	Broken  bool
 }
 
 // Arm implements leaseholder.Switch.
@@ -89,6 +90,20 @@ func (s *Switch) Arm(at time.Duration) {
 
 // Disarm implements leaseholder.Switch.
 func (s *Switch) Disarm() { s.Arm(0) }
+
+// PauseAt implements leaseholder.Switch.
+func (s *Switch) PauseAt(at time.Duration) {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
+	s.pauseAt = at
+}
+
+// Paused reports whether the server is paused at a time.
+func (s *Switch) Paused(now time.Duration) bool {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
+	return s.pauseAt > 0 && now >= s.pauseAt
+}
 
 // Trusted implements leaseholder.Switch.
 func (s *Switch) Trusted() bool {

@@ -19,6 +19,7 @@ import (
 	"cnmsql.co/operator/instance/control/report"
 	"cnmsql.co/operator/instance/replication"
 	"cnmsql.co/operator/instance/replication/leaseholder"
+	"cnmsql.co/operator/instance/replication/liveness"
 	"cnmsql.co/operator/instance/role/lease"
 	"cnmsql.co/operator/internal/clock"
 	"cnmsql.co/operator/internal/mysql/flavor"
@@ -33,6 +34,7 @@ type manager struct {
 	instance *replication.Instance
 	watcher  *kube.Watcher
 	holder   *leaseholder.Holder
+	grantor  *liveness.Grantor
 	reporter *report.Reporter
 	loop     *replication.Loop
 	// stop ends everything but the sockets.
@@ -59,7 +61,7 @@ func (f *Fleet) startManager(ctx context.Context, pod *corev1.Pod, secrets *moun
 	listener := &control.Listener{Handler: controlAPI.Handler(), TLS: secrets.tls, Errors: log.New(io.Discard, "", 0)}
 	f.run(ctx, func(ctx context.Context) error { return listener.Serve(ctx, lossyListener{socket, &m.lost}) })
 	ctx, m.stop = context.WithCancel(ctx)
-	f.run(ctx, m.watcher.Run, m.holder.Run, m.loop.Run, m.reporter.Run, m.provision)
+	f.run(ctx, m.watcher.Run, m.holder.Run, m.loop.Run, m.reporter.Run, m.provision, func(ctx context.Context) error { return m.grant(ctx, f) })
 	return m, nil
 }
 
@@ -77,6 +79,7 @@ func (m *manager) assemble(f *Fleet, client kube.API, pod *corev1.Pod, secrets *
 		View: func() lease.View { return leaseholder.ViewOf(m.watcher.Cluster(), m.name) }, Changed: wake, Log: log,
 	})
 	m.watcher = kube.NewWatcher(client, clock.Boot{}, m.holder, wake, log)
+	m.grantor = liveness.NewGrantor(m.watcher.Cluster, clock.Boot{})
 	const configHash = "5f0c6d1e9a3b7c24"
 	reload := &protocol.Reload{ConfigHash: configHash, Revision: pod.Annotations[api.AnnotationRevision], Outcome: protocol.ReloadApplied}
 	volumes := []protocol.Volume{{Name: protocol.VolumeData, SizeBytes: 10 << 30, AvailableBytes: 8 << 30}}
@@ -95,7 +98,8 @@ func (m *manager) assemble(f *Fleet, client kube.API, pod *corev1.Pod, secrets *
 		Accounts:     func() *protocol.Accounts { return &protocol.Accounts{} },
 		Settings:     func() *protocol.Settings { return settings },
 		Upgrade:      func() *protocol.Upgrade { return &protocol.Upgrade{DataVersion: serverVersion} },
-		Passwords:    m.passwords.Load, Heartbeat: m.heartbeat, PrimaryContact: m.primaryContact, Changed: func() { m.loop.Wake() }, Log: log,
+		Passwords:    m.passwords.Load, Heartbeat: m.heartbeat, PrimaryContact: m.primaryContact, Withheld: m.grantor.Withheld,
+		Changed: func() { m.loop.Wake() }, Log: log,
 	})
 	namespace := pod.Namespace
 	m.loop = replication.NewLoop(replication.LoopOptions{
@@ -137,6 +141,22 @@ func (m *manager) heartbeat() *protocol.Heartbeat {
 		return &protocol.Heartbeat{LagMillis: new(m.server.set.silence(c.Status.CurrentPrimary).Milliseconds())}
 	}
 	return &protocol.Heartbeat{}
+}
+
+// grant pings the primary's manager as often as a replica does, without a connection.
+func (m *manager) grant(ctx context.Context, f *Fleet) error {
+	const pingEvery = 200 * time.Millisecond
+	var token time.Duration // All managers have one clock, so it is also the time of its receipt.
+	for clock.Tick(ctx, pingEvery) {
+		c := m.asReplica()
+		if c == nil || !c.FencesByAcknowledgements() {
+			continue
+		}
+		if primary := f.manager(c.Status.CurrentPrimary); primary != nil && !primary.lost.Load() && m.grantor.Grant(primary.name, token) {
+			token = primary.holder.Ping(m.name, token)
+		}
+	}
+	return nil
 }
 
 func (m *manager) primaryContact() *protocol.PrimaryContact {

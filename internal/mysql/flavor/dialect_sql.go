@@ -43,6 +43,9 @@ type WritesSQL struct {
 	// LimitLogins allows each account one connection, and UnlimitLogins undoes that. Neither changes a server that
 	// refuses clients. They are empty without KillEndsAckWait.
 	LimitLogins, UnlimitLogins string
+	// LoginCheck is what RefuseClients and LimitLogins put before the user's init_connect. If there is one, my.cnf alone
+	// does not refuse every client, and a server must run RefuseClients as it starts.
+	LoginCheck string
 	// ReadOnly returns two columns: whether clients cannot write, and whether administrators cannot. SuperReadOnly
 	// returns only the second.
 	ReadOnly, SuperReadOnly string
@@ -111,9 +114,14 @@ type SessionsSQL struct {
 	// BlockCommits waits briefly for the commits in flight, and blocks new ones until the session ends. Only a flavor
 	// with KillEndsAckWait has it. A table lock makes it fail, so a step-down uses KillSoftly.
 	BlockCommits []string
-	// KillSoftly is Kill, except that it does not end a wait for an acknowledgement. Only a flavor with KillEndsAckWait
-	// has it.
+	// KillSoftly is Kill, except that it does not end a wait for an acknowledgement.
 	KillSoftly func(id uint64) string
+}
+
+// KillSoftly returns the statement that a user should kill a session with.
+func (f Flavor) KillSoftly(id int64) string {
+	d, _ := DialectOf(f)
+	return d.OrDefault().Sessions.KillSoftly(uint64(id)) // #nosec G115 -- a session's ID is not negative
 }
 
 // HeartbeatSQL writes and reads the heartbeat table.

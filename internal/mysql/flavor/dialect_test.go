@@ -18,7 +18,7 @@ import (
 func TestTheMySQLTableIsComplete(t *testing.T) {
 	onlyMariaDB := strings.Fields(`Facts.Positions RelayLog Sessions.Variables Sessions.BlockCommits Events.Identity Events.Writer
 		Events.StartScheduler Events.StopScheduler MetricNames.Alias MetricNames.Constants Heartbeat.AckRequest
-		Accounts.SetPasswords Replication.AckReceiver Sessions.KillSoftly Writes.LimitLogins Writes.UnlimitLogins`)
+		Accounts.SetPasswords Replication.AckReceiver Writes.LoginCheck Writes.LimitLogins Writes.UnlimitLogins`)
 	var check func(name string, v reflect.Value)
 	check = func(name string, v reflect.Value) {
 		switch {

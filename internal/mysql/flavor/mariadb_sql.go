@@ -67,16 +67,31 @@ var mariadbVariables = VariablesSQL{
 
 // MariaDB has no super_read_only: read_only binds every account without READ ONLY ADMIN, and shows as set only once
 // the statement has returned. It has no offline_mode either: max_user_connections = -1 refuses every account that has
-// neither CONNECTION ADMIN nor a limit of its own.
+// neither CONNECTION ADMIN nor a limit of its own. ownLimitCheck refuses the latter.
 var mariadbWrites = WritesSQL{
 	Close:         "SET GLOBAL read_only = ON",
 	Open:          "SET GLOBAL read_only = OFF",
-	RefuseClients: "SET GLOBAL max_user_connections = -1",
-	AdmitClients:  "SET GLOBAL max_user_connections = 0",
-	LimitLogins:   "IF @@global.max_user_connections = 0 THEN SET GLOBAL max_user_connections = 1; END IF",
-	UnlimitLogins: "IF @@global.max_user_connections = 1 THEN SET GLOBAL max_user_connections = 0; END IF",
+	RefuseClients: setUserConnections("-1", withOwnLimitCheck),
+	AdmitClients:  setUserConnections("0", withoutOwnLimitCheck),
+	LimitLogins:   "IF @@global.max_user_connections = 0 THEN " + setUserConnections("1", withOwnLimitCheck) + "; END IF",
+	UnlimitLogins: "IF @@global.max_user_connections = 1 THEN " + setUserConnections("0", withoutOwnLimitCheck) + "; END IF",
+	LoginCheck:    ownLimitCheck,
 	ReadOnly:      "SELECT @@global.read_only, " + mariadbReadOnly,
 	SuperReadOnly: "SELECT " + mariadbReadOnly,
+}
+
+// ownLimitCheck precedes the user's init_connect while logins are refused or limited. It fails for an account with its own
+// MAX_USER_CONNECTIONS, unless that is an internal one. The server skips init_connect for CONNECTION ADMIN.
+const ownLimitCheck = "IF @@session.max_user_connections NOT IN (@@global.max_user_connections, " + InternalMaxConnections + ")" +
+	" THEN SIGNAL SQLSTATE '08004' SET MESSAGE_TEXT = 'this instance does not accept clients now'; END IF;"
+
+var (
+	withoutOwnLimitCheck = "REPLACE(@@global.init_connect, " + Quote(ownLimitCheck) + ", '')"
+	withOwnLimitCheck    = "CONCAT(" + Quote(ownLimitCheck) + ", " + withoutOwnLimitCheck + ")"
+)
+
+func setUserConnections(limit, initConnect string) string {
+	return "SET GLOBAL max_user_connections = " + limit + ", GLOBAL init_connect = " + initConnect
 }
 
 // mariadbReadOnly is 0 or 1, also where read_only has further levels.

@@ -158,6 +158,8 @@ func mysqlChangeSource(to Source, reposition bool) string {
 	return "CHANGE REPLICATION SOURCE TO " + strings.Join(options, ", ")
 }
 
+func mysqlKill(id uint64) string { return "KILL " + strconv.FormatUint(id, 10) }
+
 var mysqlSessions = SessionsSQL{
 	Connected:      "SHOW GLOBAL STATUS LIKE 'Threads_connected'",
 	MaxConnections: "SELECT @@global.max_connections",
@@ -165,7 +167,7 @@ var mysqlSessions = SessionsSQL{
 	ID:          "SELECT CONNECTION_ID()",
 	IDAndServer: "SELECT CONNECTION_ID(), @@global.server_id",
 	List:        "SHOW PROCESSLIST",
-	Kill:        func(id uint64) string { return "KILL " + strconv.FormatUint(id, 10) },
+	Kill:        mysqlKill, KillSoftly: mysqlKill,
 	ServerUsers: []string{"system user", "event_scheduler", "unauthenticated user"},
 	ApplierUser: "system user",
 	SetVariable: setUserVariable, ReplicaVariable: mysqlReplicaVariable,

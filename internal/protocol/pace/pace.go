@@ -103,6 +103,3 @@ const (
 	AcksEvery    = 100 * time.Millisecond
 	AckMargin    = time.Second
 )
-
-// BlockedEvery is how often a primary that can be revoked checks whether its commits are blocked.
-const BlockedEvery = 200 * time.Millisecond

@@ -6,6 +6,7 @@ import (
 
 	api "cnmsql.co/operator/api/v1alpha1"
 	"cnmsql.co/operator/controllers/topology/plan"
+	"cnmsql.co/operator/internal/mysql/flavor"
 	"cnmsql.co/operator/internal/mysql/gtid"
 	"cnmsql.co/operator/internal/protocol"
 )
@@ -38,8 +39,8 @@ func goal(view *plan.View, c *api.GTIDCheckpoint) gtid.Set {
 // The snapshot must be fresh, and the primary running.
 func Check(p *plan.Plan, last *api.GTIDCheckpoint, since time.Time, lacks func(gtid.Set) string) (why string, next *api.GTIDCheckpoint) {
 	if w := longWrite(p.View, since); w != nil {
-		return fmt.Sprintf("session %d on %s is running a schema change or a large transaction; wait for it, or end it with KILL %[1]d",
-			w.Session, p.Status.CurrentPrimary), nil
+		return fmt.Sprintf("session %d on %s is running a schema change or a large transaction; wait for it, or end it with %s",
+			w.Session, p.Status.CurrentPrimary, flavor.Flavor(p.Cluster.Spec.Flavor).KillSoftly(int64(w.Session))), nil
 	}
 	if p.Primary().Report.Preflight == nil && writesCanFinish(p.View) {
 		return fmt.Sprintf("the check for long writes on %s failed or timed out; see SHOW PROCESSLIST, and reduce its load", p.Status.CurrentPrimary), last

@@ -1,0 +1,81 @@
+package suite
+
+import (
+	"database/sql"
+	"regexp"
+	"strconv"
+	"sync"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"cnmsql.co/operator/e2e/framework"
+)
+
+// The manager and the watchdog share the container's CPU limit with thousands of mysqld's threads.
+func TestACrowdedPrimaryIsNeitherReplacedNorPausedForASecond(t *testing.T) {
+	extended(featureFailover).require(t)
+	const (
+		sessions = 3000
+		busy     = "SELECT /*+ MAX_EXECUTION_TIME(40000) */ BENCHMARK(1e10, SHA2('x', 256))"
+		// The server is paused 1.5 s after its last grant.
+		longestGap = 2.5
+	)
+	e, g := environment(t), NewWithT(t)
+	c := framework.SmallCluster(client.ObjectKey{Namespace: namespace, Name: "crowded"}, 3)
+	c.Spec.MySQL.Parameters["max_connections"] = strconv.Itoa(sessions + 100)
+	c.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("1"), corev1.ResourceMemory: resource.MustParse("3Gi")}
+	key := createReady(t, e, c)
+	must(t, e.AwaitAckers(t.Context(), key, readyWithin))
+	before := status(t, e, key).Status
+
+	var running sync.WaitGroup
+	for _, session := range openSessions(t, e, key, sessions) {
+		running.Go(func() { _, _ = session.ExecContext(t.Context(), busy) }) // it ends with a timeout
+	}
+	running.Wait()
+
+	metrics := plugin(t, e, key, "metrics", key.Name)
+	gap := metricValue(t, metrics, "cnmsql_instance_longest_grant_gap_seconds")
+	t.Logf("the longest gap was %.2f s, with %.0f pauses", gap, metricValue(t, metrics, "cnmsql_instance_pauses_total"))
+	g.Expect(status(t, e, key).Status.CurrentPrimaryGeneration).To(Equal(before.CurrentPrimaryGeneration))
+	g.Expect(gap).To(BeNumerically("<", longestGap))
+}
+
+// openSessions opens sessions through the rw Service, which last until the test ends.
+func openSessions(t *testing.T, e *framework.Environment, key client.ObjectKey, count int) []*sql.Conn {
+	t.Helper()
+	db, err := e.Database(t.Context(), key)
+	must(t, err)
+	db.Patience = readyWithin
+	pool, err := db.Service("rw")
+	must(t, err)
+	pool.SetMaxOpenConns(count)
+	t.Cleanup(func() { _ = pool.Close() })
+	sessions := make([]*sql.Conn, count)
+	var opening errgroup.Group
+	opening.SetLimit(8)
+	for n := range sessions {
+		opening.Go(func() (err error) {
+			sessions[n], err = pool.Conn(t.Context())
+			return err
+		})
+	}
+	must(t, opening.Wait())
+	return sessions
+}
+
+func metricValue(t *testing.T, metrics, name string) float64 {
+	t.Helper()
+	found := regexp.MustCompile(`(?m)^` + name + `\S* (\S+)$`).FindStringSubmatch(metrics)
+	if found == nil {
+		t.Fatalf("the metrics lack %s", name)
+	}
+	value, err := strconv.ParseFloat(found[1], 64)
+	must(t, err)
+	return value
+}
