@@ -109,7 +109,7 @@ func (h *Holder) enforceDeadlines(ctx context.Context) {
 		d := s.Due(now)
 		switch {
 		case d.Kill:
-			h.log.Info("killing mysqld: it was not confirmed read-only in time")
+			h.log.Info("killing mysqld: it is paused, or was not confirmed read-only in time")
 			end()
 			h.o.Fencer.Kill()
 			h.harmless()

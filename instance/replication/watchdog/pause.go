@@ -1,6 +1,9 @@
 package watchdog
 
 import (
+	"strconv"
+	"os"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -30,6 +33,7 @@ func pauseOrResume(b *Board, now time.Duration, out io.Writer) (next time.Durati
 		began := b.w.paused.Swap(int64(pid)) != int64(pid)
 		err := signal(pid, start, unix.SIGSTOP)
 		if began {
+			err = errors.Join(err, stopThreads(pid, start))
 			b.w.pauses.Add(1)
 			report(out, "paused mysqld: no replica has granted it time, and the primary lease was not renewed", err)
 		}
@@ -43,6 +47,21 @@ func pauseOrResume(b *Board, now time.Duration, out io.Writer) (next time.Durati
 		return at
 	}
 	return now + checkEvery
+}
+
+// stopThreads sends SIGSTOP to each thread of a process. A signal to the process acts only when the one thread that gets it
+// runs, which takes seconds beside thousands of busy ones. SIGCONT discards all of these signals.
+func stopThreads(pid int, start int64) error {
+	threads, err := os.ReadDir("/proc/" + strconv.Itoa(pid) + "/task")
+	if is, ok := startOf(pid); !ok || is != start {
+		return nil
+	}
+	for _, thread := range threads {
+		if id, notNumber := strconv.Atoi(thread.Name()); notNumber == nil {
+			_ = unix.Tgkill(pid, id, unix.SIGSTOP) // The thread may have exited.
+		}
+	}
+	return err
 }
 
 // report logs an action, or why it failed.
