@@ -39,6 +39,7 @@
 // Service waits, it also tries a new connection every 100 ms.
 //
 // A fault begins when kube-proxy would apply a change at once. -busy instead keeps its period (-proxy-sync) running.
+// -idle opens idle sessions through the Service before each run.
 //
 // After each run the program reads every instance. It fails if an acknowledged write is missing on only some instances,
 // if cnmsql lost one, or if a Cluster's checksums differ. The table shows what the other sides lose. A former primary

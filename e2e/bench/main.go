@@ -22,6 +22,7 @@ type options struct {
 	archive   string
 	nodes     int
 	runs      int
+	idle      int
 	trace     bool
 	keep      bool
 	targets   bool
@@ -70,6 +71,7 @@ func startFailover(ctx context.Context) error {
 	flag.StringVar(&o.archive, "archive", "bin/operator.tar", "the `file` with the operator's image")
 	flag.IntVar(&o.nodes, "nodes", 3, "how many nodes a lab gets that is made for this")
 	flag.IntVar(&o.runs, "runs", 10, "how many runs of each way the results must have")
+	flag.IntVar(&o.idle, "idle", 0, "how many idle `sessions` the primary of a semi-sync Cluster has in each run")
 	flag.BoolVar(&o.trace, "trace", false, "print the stages of each run, and the timeline of the run of each way with the longest write downtime")
 	flag.BoolVar(&o.keep, "keep", false, "use what an earlier run with -keep left (with the operator of that time), and leave it")
 	waysOfStalls, sidesOfStalls := stallNames()

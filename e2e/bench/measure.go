@@ -51,14 +51,19 @@ func (b *bench) measure(ctx context.Context, s *side, name string) (r result, er
 	if how.cleanUp != nil {
 		defer func() { err = errors.Join(err, how.cleanUp(context.WithoutCancel(ctx))) }()
 	}
+	observing, stop := context.WithCancel(ctx)
+	defer stop()
+	if b.idle > 0 && s.operated {
+		if _, err := s.db.OpenSessions(observing, b.idle); err != nil {
+			return r, err
+		}
+	}
 	t := newTimeline(b.trace)
 	w, err := startWriters(ctx, s, t)
 	if err != nil {
 		return r, err
 	}
 	defer w.stop()
-	observing, stop := context.WithCancel(ctx)
-	defer stop()
 	if b.trace {
 		// Start before the wait for calm, so that the watches have delivered the initial state when the fault begins.
 		if err := s.observe(observing, t); err != nil {

@@ -4,7 +4,10 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strconv"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -21,6 +24,10 @@ const (
 func (b *bench) async(name string, f framework.Flavor, fencing api.FencingMethod) func(context.Context) (*side, error) {
 	return func(ctx context.Context) (*side, error) {
 		c := f.SmallCluster(client.ObjectKey{Namespace: namespace, Name: clusterName + "-" + name}, instances)
+		if b.idle > 0 {
+			c.Spec.MySQL.Parameters["max_connections"] = strconv.Itoa(b.idle + 200)
+			c.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("4Gi")}
+		}
 		return b.operated(ctx, name, f, framework.WithFencing(c, fencing))
 	}
 }

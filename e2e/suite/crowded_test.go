@@ -3,14 +3,12 @@ package suite
 import (
 	"sync/atomic"
 	"time"
-	"database/sql"
 	"regexp"
 	"strconv"
 	"sync"
 	"testing"
 
 	. "github.com/onsi/gomega"
-	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -52,7 +50,10 @@ func (cr crowd) run(t *testing.T, name string) {
 
 	var running sync.WaitGroup
 	var answers atomic.Int64
-	open := openSessions(t, e, key, sessions)
+	db, err := e.Database(t.Context(), key)
+	must(t, err)
+	open, err := db.OpenSessions(t.Context(), sessions)
+	must(t, err)
 	end := time.Now().Add(lasts)
 	for _, session := range open {
 		running.Go(func() {
@@ -72,29 +73,6 @@ func (cr crowd) run(t *testing.T, name string) {
 	gap := metricValue(t, metrics, "cnmsql_instance_longest_grant_gap_seconds")
 	t.Logf("%d answers; the longest gap was %.2f s, with %.0f pauses", answers.Load(), gap, metricValue(t, metrics, "cnmsql_instance_pauses_total"))
 	g.Expect(gap).To(BeNumerically("<", longestGap))
-}
-
-// openSessions opens sessions through the rw Service, which last until the test ends.
-func openSessions(t *testing.T, e *framework.Environment, key client.ObjectKey, count int) []*sql.Conn {
-	t.Helper()
-	db, err := e.Database(t.Context(), key)
-	must(t, err)
-	db.Patience = readyWithin
-	pool, err := db.Service("rw")
-	must(t, err)
-	pool.SetMaxOpenConns(count)
-	t.Cleanup(func() { _ = pool.Close() })
-	sessions := make([]*sql.Conn, count)
-	var opening errgroup.Group
-	opening.SetLimit(8)
-	for n := range sessions {
-		opening.Go(func() (err error) {
-			sessions[n], err = pool.Conn(t.Context())
-			return err
-		})
-	}
-	must(t, opening.Wait())
-	return sessions
 }
 
 func metricValue(t *testing.T, metrics, name string) float64 {

@@ -62,6 +62,9 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 	s := l.o.Server
 	switch d.Step.Kind {
 	case role.Demote:
+		if role.DemotionCanWait(m.facts, m.intent) {
+			l.disconnectIdle(ctx)
+		}
 		return l.stepDown(ctx, d.Step, role.DemoteKillsBlocked(m.facts, m.intent, m.cluster))
 	case role.AcquireLease:
 		return l.o.Keeper.TakeOver(ctx, d.Step.LeaseVersion)
@@ -132,6 +135,15 @@ func (h *stepDownRun) endIfWithdrawn(c *api.Cluster, name string) {
 	defer h.mu.Unlock()
 	if h.end != nil && c != nil && c.Status.PendingTransition() == nil && c.Status.CurrentPrimary == name {
 		h.end()
+	}
+}
+
+// disconnectIdle disconnects idle clients while writes go on. The step-down disconnects those that remain.
+func (l *Loop) disconnectIdle(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, pace.IdleBound)
+	defer cancel()
+	if err := mysql.DisconnectIdle(ctx, l.o.Server); err != nil {
+		l.o.Log.Info("not all idle clients were disconnected before the step-down", "reason", err.Error())
 	}
 }
 

@@ -12,12 +12,15 @@ func drainFirst(f Facts, i Intent, d Decision) Decision {
 		return d
 	}
 	d.Hold = rolestream.Withdraw
-	if left := min(f.Proxies.Left(), f.Lease.Left-pace.StepDownDrain); left > 0 && mayKeepServing(f, i) && plannedEnd(f, i) {
+	if left := min(f.Proxies.Left(), f.Lease.Left-pace.StepDownDrain); left > 0 && DemotionCanWait(f, i) {
 		d = wait(Primary, "waiting for proxies to move their sessions: "+d.Why)
 		d.Hold, d.Again = rolestream.Drain, left
 	}
 	return d
 }
+
+// DemotionCanWait reports whether the primary may serve a little longer, to make its step-down gentler.
+func DemotionCanWait(f Facts, i Intent) bool { return mayKeepServing(f, i) && plannedEnd(f, i) }
 
 // mayKeepServing reports whether the server is the rightful primary, and can commit.
 func mayKeepServing(f Facts, i Intent) bool {

@@ -78,7 +78,7 @@ func passing(err error, moving bool) bool {
 		return !final
 	case errno.OfflineMode, errno.ServerShutdown:
 		return true
-	case errno.TooManyConnections, errno.UserConnections, errno.UserLimit:
+	case errno.TooManyConnections, errno.UserConnections, errno.UserLimit, errno.InitConnectFailed:
 		return moving
 	default:
 		return false

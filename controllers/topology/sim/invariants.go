@@ -319,10 +319,13 @@ func (w *World) opened(n int) {
 	w.led.newest, w.led.verified = w.inst[n].srv.owner.srv, content{}
 	w.openedAfterPromotion(n)
 	st := &w.api.cluster.c.Status
+	held := w.inst[n].srv.contents()
 	if st.CurrentPrimary == name(n) {
+		if w.led.openedIn[n] == st.CurrentPrimaryGeneration {
+			w.led.resumedWith = held // A primary that restarts takes the role back without a promotion.
+		}
 		w.led.openedIn[n] = st.CurrentPrimaryGeneration
 	}
-	held := w.inst[n].srv.contents()
 	if lost := w.led.acked.minus(&held); (w.cfg.SemiSync > 0 || w.cfg.Lossless) && !lost.empty() {
 		w.violate("I2", "%s was made writable without %d acknowledged transactions: %v", name(n), lost.count(), lost.list())
 	}

@@ -3,6 +3,8 @@ package mysql
 import (
 	"context"
 	"fmt"
+
+	"cnmsql.co/operator/instance/server/processlist"
 )
 
 // LimitLogins sets or lifts the limit of one connection per account. It keeps a client whose commit waits from opening
@@ -42,7 +44,26 @@ func (s *Server) refuseClients(ctx context.Context) error {
 func DisconnectSoftly(ctx context.Context, s *Server) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
+	return s.softSessions().Disconnect(ctx, s.sessions.IsClient)
+}
+
+// manyIdle is the number of idle sessions from which killing them would add noticeably to a step-down.
+const manyIdle = 100
+
+// DisconnectIdle disconnects the idle clients if there are many, so that a step-down need not while writes are stopped.
+// MySQL waits for each killed session's thread to be scheduled, which takes up to 2 ms on a busy host.
+func DisconnectIdle(ctx context.Context, s *Server) error {
+	list, err := s.sessions.Read(ctx)
+	idle := processlist.Living(list, processlist.Highest(list), func(c processlist.Session) bool { return c.Idle() && s.sessions.IsClient(c) })
+	if err != nil || len(idle) < manyIdle {
+		return err
+	}
+	return s.softSessions().KillAll(ctx, idle) // One of them may have begun a commit since.
+}
+
+// softSessions returns the process list with a kill that ends no wait for an acknowledgement.
+func (s *Server) softSessions() *processlist.List {
 	soft := *s.sessions
 	soft.SQL.Kill = soft.SQL.KillSoftly
-	return soft.Disconnect(ctx, soft.IsClient)
+	return &soft
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/onsi/gomega"
 	"golang.org/x/sync/errgroup"
 
 	"cnmsql.co/operator/instance/server/mysql"
@@ -72,6 +73,26 @@ func TestManySessionsAreKilledNewestFirstAlsoIfOneHasLeft(t *testing.T) {
 	if slices.Reverse(order); !slices.IsSorted(order) {
 		t.Errorf("the sessions were not killed from the newest to the oldest: %v, reversed", order)
 	}
+}
+
+func TestOnlyACrowdOfIdleSessionsIsDisconnectedEarly(t *testing.T) {
+	g, s := gomega.NewWithT(t), startForSessions(t, 150)
+	idle := func() (int, error) {
+		all, err := mysql.SessionsOf(s.SQL).Read(t.Context())
+		return len(processlist.Living(all, processlist.Highest(all), func(c processlist.Session) bool { return c.User == "client" && c.Idle() })), err
+	}
+	few := openSessions(t, s, 10)
+	g.Eventually(idle).WithTimeout(time.Minute).Should(gomega.Equal(10))
+	must(t, mysql.DisconnectIdle(t.Context(), s.SQL))
+	g.Expect(idle()).To(gomega.Equal(10), "a few idle sessions")
+
+	many := openSessions(t, s, 100)
+	g.Eventually(idle).WithTimeout(time.Minute).Should(gomega.Equal(110))
+	must(t, few[0].PingContext(t.Context()))
+	must(t, mysql.DisconnectIdle(t.Context(), s.SQL))
+	g.Expect(few[0].PingContext(t.Context())).To(gomega.Succeed(), "a session that was just used")
+	expectDisconnected(t, append(many, few[1:]...))
+	must(t, few[0].Close())
 }
 
 // BenchmarkDemote measures a step-down with idle sessions. It needs a real server. With -short it has a tenth of them.

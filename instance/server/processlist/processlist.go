@@ -28,7 +28,12 @@ type Session struct {
 	User, Database, Command, State string
 	// Host is the client's address or name with its port, or localhost for the socket.
 	Host string
+	// Seconds is how long it has been in its state.
+	Seconds int64
 }
+
+// Idle reports whether the client has sent nothing for more than a second.
+func (c Session) Idle() bool { return c.Command == "Sleep" && c.Seconds > 1 }
 
 // killed reports whether the server has shut the session's socket down. No response reaches the client any more, even
 // if the thread is still waiting.
@@ -90,7 +95,10 @@ func column(columns []string, values []sql.RawBytes, name string) string {
 func sessionOf(columns []string, values []sql.RawBytes) (Session, error) {
 	value := func(name string) string { return column(columns, values, name) }
 	id, err := strconv.ParseUint(value("Id"), 10, 64)
-	return Session{ID: id, User: value("User"), Database: value("db"), Command: value("Command"), State: value("State"), Host: value("Host")}, err
+	seconds, _ := strconv.ParseInt(value("Time"), 10, 64) // It is NULL for some of the server's threads.
+	return Session{
+		ID: id, User: value("User"), Database: value("db"), Command: value("Command"), State: value("State"), Host: value("Host"), Seconds: seconds,
+	}, err
 }
 
 // IDs returns the numbers that a query selects. what names them in an error.

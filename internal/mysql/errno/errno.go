@@ -60,6 +60,7 @@ const (
 	NetReadTimeout             uint16 = 1159 // ER_NET_READ_INTERRUPTED
 	NetWrite                   uint16 = 1160 // ER_NET_ERROR_ON_WRITE
 	NetWriteTimeout            uint16 = 1161 // ER_NET_WRITE_INTERRUPTED
+	InitConnectFailed          uint16 = 1184 // ER_NEW_ABORTING_CONNECTION
 	WrongColumnName            uint16 = 1166 // ER_WRONG_COLUMN_NAME
 	RequiresPrimaryKey         uint16 = 1173 // ER_REQUIRES_PRIMARY_KEY
 	NoSuchIndex                uint16 = 1176 // ER_KEY_DOES_NOT_EXITS

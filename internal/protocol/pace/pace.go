@@ -21,6 +21,8 @@ const (
 	StepDownDrain = time.Second
 	FenceDrain    = 500 * time.Millisecond
 	FenceRetry    = 200 * time.Millisecond
+	// IdleBound is how long a planned step-down may disconnect idle clients before it stops writes.
+	IdleBound = 10 * time.Second
 	// MaxSteps limits the steps of one pass. RestPause is the interval between idle passes.
 	MaxSteps  = 32
 	RestPause = 5 * time.Second
