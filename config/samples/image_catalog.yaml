@@ -22,8 +22,6 @@ spec:
     kind: ImageCatalog
     name: mysql
     series: "8.4"
-  failoverPolicy:
-    fencing: acknowledgements
   minSyncReplicas: 1
   mysql:
     semiSync:

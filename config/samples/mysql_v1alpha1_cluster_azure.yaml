@@ -7,8 +7,6 @@ metadata:
 spec:
   instances: 3
   imageName: docker.io/library/mysql:9.7
-  failoverPolicy:
-    fencing: acknowledgements
   minSyncReplicas: 1
   mysql:
     semiSync:

@@ -15,8 +15,6 @@ spec:
       start: "23:00"
       duration: 4h
       timeZone: Europe/Berlin
-  failoverPolicy:
-    fencing: acknowledgements
   minSyncReplicas: 1
   mysql:
     semiSync:

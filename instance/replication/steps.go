@@ -62,10 +62,7 @@ func (l *Loop) do(ctx context.Context, m *moment, d role.Decision) error {
 	s := l.o.Server
 	switch d.Step.Kind {
 	case role.Demote:
-		if role.DemotionCanWait(m.facts, m.intent) {
-			l.disconnectIdle(ctx)
-		}
-		return l.stepDown(ctx, d.Step, role.DemoteKillsBlocked(m.facts, m.intent, m.cluster))
+		return l.stepDown(ctx, d.Step, m)
 	case role.AcquireLease:
 		return l.o.Keeper.TakeOver(ctx, d.Step.LeaseVersion)
 	case role.ReleaseLease:
@@ -138,19 +135,13 @@ func (h *stepDownRun) endIfWithdrawn(c *api.Cluster, name string) {
 	}
 }
 
-// disconnectIdle disconnects idle clients while writes go on. The step-down disconnects those that remain.
-func (l *Loop) disconnectIdle(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, pace.IdleBound)
-	defer cancel()
-	if err := mysql.DisconnectIdle(ctx, l.o.Server); err != nil {
-		l.o.Log.Info("not all idle clients were disconnected before the step-down", "reason", err.Error())
-	}
-}
-
 // stepDown makes the server read-only. A step-down for a transition is aborted when the transition is cancelled,
 // because clients are refused meanwhile and rolling back a large statement can take an hour.
-func (l *Loop) stepDown(ctx context.Context, s role.Step, killIfBlocked bool) error {
-	o := mysql.DemoteOptions{DrainAfter: pace.StepDownDrain, Admit: s.Reads, KillIfBlocked: killIfBlocked}
+func (l *Loop) stepDown(ctx context.Context, s role.Step, m *moment) error {
+	o := mysql.DemoteOptions{DrainAfter: pace.StepDownDrain, Admit: s.Reads, KillIfBlocked: role.DemoteKillsBlocked(m.facts, m.intent, m.cluster)}
+	if role.DemotionCanWait(m.facts, m.intent) {
+		o.IdleFirst = pace.IdleBound
+	}
 	if s.Attempt == "" {
 		return l.demote(ctx, o)
 	}

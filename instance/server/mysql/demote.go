@@ -16,6 +16,8 @@ type DemoteOptions struct {
 	// DrainAfter is how long client transactions that block the switch to read-only may run before their connections
 	// are killed. A lock cycle cuts it short; see drain.
 	DrainAfter time.Duration
+	// IdleFirst is how long idle clients may be disconnected before writes stop; see DisconnectIdle.
+	IdleFirst time.Duration
 	// Admit lets clients reconnect after their sessions are killed. They can then read while no other instance is going
 	// to take their writes. It has no effect if waiting commits must be released.
 	Admit bool
@@ -47,6 +49,11 @@ type DemoteOptions struct {
 func (s *Server) Demote(ctx context.Context, o DemoteOptions) error {
 	ctx, cancel := step(ctx)
 	defer cancel()
+	if o.IdleFirst > 0 {
+		if err := DisconnectIdle(ctx, s, o.IdleFirst); err != nil {
+			s.o.Log.Info("not all idle clients were disconnected before the step-down", "reason", err.Error())
+		}
+	}
 	c, err := s.startReadOnlySwitch(ctx)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"time"
 	"context"
 	"fmt"
 
@@ -52,7 +53,9 @@ const manyIdle = 100
 
 // DisconnectIdle disconnects the idle clients if there are many, so that a step-down need not while writes are stopped.
 // MySQL waits for each killed session's thread to be scheduled, which takes up to 2 ms on a busy host.
-func DisconnectIdle(ctx context.Context, s *Server) error {
+func DisconnectIdle(ctx context.Context, s *Server, limit time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
 	list, err := s.sessions.Read(ctx)
 	idle := processlist.Living(list, processlist.Highest(list), func(c processlist.Session) bool { return c.Idle() && s.sessions.IsClient(c) })
 	if err != nil || len(idle) < manyIdle {

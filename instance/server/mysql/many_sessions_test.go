@@ -83,13 +83,13 @@ func TestOnlyACrowdOfIdleSessionsIsDisconnectedEarly(t *testing.T) {
 	}
 	few := openSessions(t, s, 10)
 	g.Eventually(idle).WithTimeout(time.Minute).Should(gomega.Equal(10))
-	must(t, mysql.DisconnectIdle(t.Context(), s.SQL))
+	must(t, mysql.DisconnectIdle(t.Context(), s.SQL, time.Minute))
 	g.Expect(idle()).To(gomega.Equal(10), "a few idle sessions")
 
 	many := openSessions(t, s, 100)
 	g.Eventually(idle).WithTimeout(time.Minute).Should(gomega.Equal(110))
 	must(t, few[0].PingContext(t.Context()))
-	must(t, mysql.DisconnectIdle(t.Context(), s.SQL))
+	must(t, mysql.DisconnectIdle(t.Context(), s.SQL, time.Minute))
 	g.Expect(few[0].PingContext(t.Context())).To(gomega.Succeed(), "a session that was just used")
 	expectDisconnected(t, append(many, few[1:]...))
 	must(t, few[0].Close())
