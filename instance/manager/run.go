@@ -37,10 +37,6 @@ func Run(c Config, kubernetes *rest.Config, signals <-chan os.Signal, log logr.L
 		}
 	}
 	reaper := mysqld.NewIdleReaper(log)
-	if c.containerProcess() == 1 {
-		// Thousands of busy sessions must not keep the manager from its pings. The value counts only within the container.
-		reaper.Nice = 19
-	}
 	guard, err := newWatchdog(c, reaper, log.WithName("watchdog"))
 	if err != nil {
 		return err

@@ -90,7 +90,7 @@ func (g *Guard) Run(ctx context.Context) error {
 func (g *Guard) once(ctx context.Context) error {
 	command := g.o.Command()
 	command.Files = append(command.Files, g.File())
-	command.Output, command.Urgent = g.logLine, true
+	command.Output = g.logLine
 	before := g.beats()
 	p, err := g.o.Reaper.Start(command)
 	if err != nil {

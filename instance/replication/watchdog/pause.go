@@ -1,11 +1,11 @@
 package watchdog
 
 import (
-	"strconv"
-	"os"
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"strconv"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -52,13 +52,18 @@ func pauseOrResume(b *Board, now time.Duration, out io.Writer) (next time.Durati
 // stopThreads sends SIGSTOP to each thread of a process. A signal to the process acts only when the one thread that gets it
 // runs, which takes seconds beside thousands of busy ones. SIGCONT discards all of these signals.
 func stopThreads(pid int, start int64) error {
+	return eachThread(pid, start, func(thread int) { _ = unix.Tgkill(pid, thread, unix.SIGSTOP) }) // The thread may have exited.
+}
+
+// eachThread visits the threads of a process, if that has this start time.
+func eachThread(pid int, start int64, visit func(thread int)) error {
 	threads, err := os.ReadDir("/proc/" + strconv.Itoa(pid) + "/task")
 	if is, ok := startOf(pid); !ok || is != start {
 		return nil
 	}
 	for _, thread := range threads {
 		if id, notNumber := strconv.Atoi(thread.Name()); notNumber == nil {
-			_ = unix.Tgkill(pid, id, unix.SIGSTOP) // The thread may have exited.
+			visit(id)
 		}
 	}
 	return err

@@ -25,6 +25,7 @@ func Run(b *Board, out io.Writer) error {
 		deadline time.Duration
 		pid      int
 	}
+	var given priority
 	for {
 		b.w.beat.Add(1)
 		now, err := bootTime()
@@ -48,6 +49,7 @@ func Run(b *Board, out io.Writer) error {
 			shot.deadline, shot.pid = at, pid
 			next = min(next, now+killRetry)
 		}
+		given.lower(b)
 		sleepUntil(next)
 	}
 }

@@ -32,8 +32,6 @@ type Command struct {
 	// Output receives each line of standard output and standard error, without the newline and truncated to 64 KiB. Nil
 	// discards the output.
 	Output func(line string)
-	// Urgent exempts the process from Reaper.Nice.
-	Urgent bool
 }
 
 // Exit is how a process exited.
@@ -92,7 +90,7 @@ func (r *Reaper) Start(c Command) (*Process, error) {
 	for _, f := range c.Files {
 		attr.Files = append(attr.Files, f.Fd())
 	}
-	q := startRequest{argv: argv, attr: attr, urgent: c.Urgent, out: make(chan startResult, 1)}
+	q := startRequest{argv: argv, attr: attr, out: make(chan startResult, 1)}
 	q.made = func(pid int) *Process {
 		return &Process{reaper: r, pid: pid, gone: make(chan struct{}), output: output}
 	}

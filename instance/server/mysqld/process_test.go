@@ -201,19 +201,3 @@ func TestManyExitsAreAllReaped(t *testing.T) {
 		t.Errorf("zombies %v", z)
 	}
 }
-
-func TestOnlyAnUrgentProcessKeepsTheManagersPriority(t *testing.T) {
-	g := gomega.NewWithT(t)
-	reaper().Nice = 19
-	defer func() { reaper().Nice = 0 }()
-	priority := func(pid int) (int, error) { return syscall.Getpriority(syscall.PRIO_PROCESS, pid) }
-	own, err := priority(0)
-	g.Expect(err).NotTo(gomega.HaveOccurred())
-	// The system call returns 20 minus the nice value.
-	for urgent, want := range map[bool]int{false: 1, true: own} {
-		p, err := reaper().Start(mysqld.Command{Args: []string{"/bin/sleep", "3600"}, Urgent: urgent})
-		g.Expect(err).NotTo(gomega.HaveOccurred())
-		g.Expect(priority(p.Pid())).To(gomega.Equal(want), "urgent: %t", urgent)
-		g.Expect(p.Kill()).To(gomega.Succeed())
-	}
-}

@@ -20,9 +20,6 @@ var ErrReaperClosed = errors.New("the reaper is closed")
 // Reaper starts child processes and reaps them, along with the orphans that the kernel reparents to this process. It
 // makes this process a subreaper, so that it gets the orphans even if it is not PID 1.
 type Reaper struct {
-	// Nice is the nice value of the processes that are not Urgent, or 0 to inherit it. Set it before the first start.
-	Nice int
-
 	log    logr.Logger
 	starts chan startRequest
 	execs  chan execRequest
@@ -36,11 +33,10 @@ type Reaper struct {
 }
 
 type startRequest struct {
-	argv   []string
-	attr   *syscall.ProcAttr
-	urgent bool
-	made   func(pid int) *Process
-	out    chan startResult
+	argv []string
+	attr *syscall.ProcAttr
+	made func(pid int) *Process
+	out  chan startResult
 }
 
 type startResult struct {
@@ -118,12 +114,6 @@ func (r *Reaper) fork(q startRequest) (*Process, error) {
 	pid, err := syscall.ForkExec(q.argv[0], q.argv, q.attr)
 	if err != nil {
 		return nil, fmt.Errorf("starting %s: %w", q.argv[0], err)
-	}
-	// The value belongs to a thread. A server starts its other threads later, and they inherit it.
-	if r.Nice != 0 && !q.urgent {
-		if err := unix.Setpriority(unix.PRIO_PROCESS, pid, r.Nice); err != nil {
-			r.log.Error(err, "lowering the priority of a process", "program", q.argv[0])
-		}
 	}
 	p := q.made(pid)
 	r.mu.Lock()
