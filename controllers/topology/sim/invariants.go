@@ -268,7 +268,7 @@ func (w *World) clusterWritten(before, after *api.Cluster, who string) {
 	if errant = w.withoutLateWrites(errant, w.led.decided); !errant.empty() && !w.promotedByUser(a.PrimaryTransition) {
 		w.violate("I4", "%s was promoted in generation %d with transactions that the previous primary never had: %v", name(n), b.CurrentPrimaryGeneration, errant.list())
 	}
-	w.uncompare(w.inst[ordinal(a.CurrentPrimary)].srv, w.inst[n].srv)
+	w.uncompare(w.inst[ordinal(a.CurrentPrimary)].srv, w.inst[n].srv, a.SemiSync != nil && !a.SemiSync.Active)
 	w.led.lineage = held
 }
 
@@ -319,13 +319,10 @@ func (w *World) opened(n int) {
 	w.led.newest, w.led.verified = w.inst[n].srv.owner.srv, content{}
 	w.openedAfterPromotion(n)
 	st := &w.api.cluster.c.Status
-	held := w.inst[n].srv.contents()
 	if st.CurrentPrimary == name(n) {
-		if w.led.openedIn[n] == st.CurrentPrimaryGeneration {
-			w.led.resumedWith = held // A primary that restarts takes the role back without a promotion.
-		}
 		w.led.openedIn[n] = st.CurrentPrimaryGeneration
 	}
+	held := w.inst[n].srv.contents()
 	if lost := w.led.acked.minus(&held); (w.cfg.SemiSync > 0 || w.cfg.Lossless) && !lost.empty() {
 		w.violate("I2", "%s was made writable without %d acknowledged transactions: %v", name(n), lost.count(), lost.list())
 	}
