@@ -78,7 +78,8 @@ func TestManySessionsAreKilledNewestFirstAlsoIfOneHasLeft(t *testing.T) {
 func TestOnlyACrowdOfIdleSessionsIsDisconnectedEarly(t *testing.T) {
 	g, s := gomega.NewWithT(t), startForSessions(t, 150)
 	idle := func() (int, error) {
-		all, err := mysql.SessionsOf(s.SQL).Read(t.Context())
+		list := mysql.SessionsOf(s.SQL)
+		all, err := list.Read(t.Context())
 		return len(processlist.Living(all, processlist.Highest(all), func(c processlist.Session) bool { return c.User == "client" && c.Idle() })), err
 	}
 	few := openSessions(t, s, 10)
