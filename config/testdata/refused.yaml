@@ -215,7 +215,7 @@ changes:
 - {name: a loss of less than nothing, change: {spec: {failoverPolicy: {maxTransactionsBehind: -1}}}, says: [spec.failoverPolicy.maxTransactionsBehind]}
 - {name: another Cluster's instance preferred, change: {spec: {failoverPolicy: {preferredPrimary: [cart-1]}}}, says: ["spec.failoverPolicy.preferredPrimary[0]", shop-1]}
 - {name: an unknown fencing method, change: {spec: {failoverPolicy: {fencing: acks}}}, says: [spec.failoverPolicy.fencing, acknowledgements]}
-- {name: fencing by acknowledgements without semi-sync, change: {spec: {failoverPolicy: {fencing: acknowledgements}}}, says: [spec.failoverPolicy.fencing, set mysql.semiSync.enabled to true]}
+- {name: fencing by acknowledgements without semi-sync, change: {spec: {mysql: {semiSync: {enabled: false}}, failoverPolicy: {fencing: acknowledgements}}}, says: [spec.failoverPolicy.fencing, set mysql.semiSync.enabled to true]}
 - {name: fencing by acknowledgements with a short timeout, change: {spec: {minSyncReplicas: 1, mysql: {semiSync: {enabled: true, timeoutMillis: 10000}}, failoverPolicy: {fencing: acknowledgements}}}, says: [spec.mysql.semiSync.timeoutMillis, use at least 60000]}
 - {name: fencing by acknowledgements in a group, change: {spec: {replication: {mode: groupReplication}, failoverPolicy: {fencing: acknowledgements}}}, says: [spec.failoverPolicy.fencing, remove this field]}
 - {name: a failure timeout below a second, change: {spec: {failoverPolicy: {failureTimeout: 500ms}}}, says: [spec.failoverPolicy.failureTimeout, from 1s to 15s]}
