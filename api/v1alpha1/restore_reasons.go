@@ -10,6 +10,8 @@ const FinalizerRestore = "mysql.cnmsql.co/restore-cleanup"
 const (
 	// ReasonRestoreClusterUpgrading: the restore is waiting until all instances run the same server series.
 	ReasonRestoreClusterUpgrading = "ClusterUpgrading"
+	// ReasonRestoreRepeated: an undo changed nothing, because a Restore with its name and spec had run before.
+	ReasonRestoreRepeated = "Repeated"
 	// ReasonRestoreInUse: the restore still needs its account and its staging databases.
 	ReasonRestoreInUse = "InUse"
 	// ReasonRestoreCleaningUp: the restore's account and staging databases are being removed.

@@ -5,8 +5,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Restore loads databases or tables from a backup into a running Cluster, once. Permission to create one allows reading
-// the Cluster's backups and replacing its tables.
+// Restore loads databases or tables from a backup into a running Cluster, or undoes transactions there, once. Permission to
+// create one allows reading the Cluster's backups and replacing its tables.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=myrestore
@@ -73,11 +73,30 @@ type TableName struct {
 	Name string `json:"name"`
 }
 
+// Undo selects transactions to undo.
+type Undo struct {
+	// GTID is a MySQL GTID set, or MariaDB GTIDs that are separated by commas.
+	// +kubebuilder:validation:MaxLength=65536
+	GTID string `json:"gtid"`
+	// SkipConflicts leaves the rows alone that have changed since. Default: false, which then fails the Restore before
+	// it changes anything.
+	// +optional
+	SkipConflicts bool `json:"skipConflicts,omitempty"`
+	// DryRun only reports what would change, and the conflicts.
+	// +optional
+	DryRun bool `json:"dryRun,omitempty"`
+}
+
 // RestoreSpec is what to restore, from which point, and where to load it. Without backup and source, the data comes from
 // the Cluster's own store.
 type RestoreSpec struct {
 	// Cluster names the Cluster to load into, in the same namespace.
 	Cluster corev1.LocalObjectReference `json:"cluster"`
+
+	// Undo reverts the row changes of archived transactions, and keeps all later writes. With into, it only copies the
+	// earlier rows there. It excludes the other fields, except jobTemplate.
+	// +optional
+	Undo *Undo `json:"undo,omitempty"`
 
 	BackupReference `json:",inline"`
 
@@ -85,7 +104,7 @@ type RestoreSpec struct {
 	// the latest point. To replace tables with the latest point of the Cluster's own archive, write {}.
 	// +optional
 	RecoveryTarget *RecoveryTarget `json:"recoveryTarget,omitempty"`
-	// Databases are restored whole. Set databases, tables or both.
+	// Databases are restored whole. Without undo, set databases, tables or both.
 	// +kubebuilder:validation:MaxItems=64
 	// +listType=set
 	// +optional
@@ -154,7 +173,7 @@ type RestoreStatus struct {
 	// TableCount is the number of restored tables.
 	// +optional
 	TableCount int32 `json:"tableCount,omitempty"`
-	// Rows is the number of restored rows.
+	// Rows is the number of restored rows, or of undone row changes.
 	// +optional
 	Rows int64 `json:"rows,omitempty"`
 	// ReplacedIn is the database that keeps the replaced tables. Drop it when you no longer need them.

@@ -51,6 +51,11 @@ func (w *Writer) Rows(ctx context.Context, query string) ([][]string, error) {
 	return w.session.Rows(ctx, query)
 }
 
+// Each streams a result. A value is nil for NULL, and is valid only during the call.
+func (w *Writer) Each(ctx context.Context, query string, visit func([]sql.RawBytes) error) error {
+	return w.session.Each(ctx, query, visit)
+}
+
 // Databases lists the names of all databases.
 func (w *Writer) Databases(ctx context.Context) ([]string, error) {
 	databases, err := schema.ListDatabases(ctx, w.session)

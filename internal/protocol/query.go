@@ -124,4 +124,8 @@ type Match struct {
 	// Statement is the beginning of the first matching statement, on one line. For row events without
 	// binlog_rows_query_log_events it is only the operation and the table.
 	Statement string `json:"statement"`
+	// Rows counts the rows of all its tables. It is zero if they cannot be counted.
+	Rows RowCounts `json:"rows,omitzero"`
+	// Session is the connection ID on the server that first ran it. It is 0 if the server does not log that.
+	Session uint64 `json:"session,omitempty"`
 }

@@ -30,7 +30,7 @@ const (
 	StepPublishing = "publishing"
 )
 
-// RestoreJob loads databases or tables from a backup into a running Cluster.
+// RestoreJob loads databases or tables from a backup into a running Cluster, or undoes transactions there.
 type RestoreJob struct {
 	// ID is a hash of the Restore's namespace, name and spec, in hexadecimal. It is the key of the ledger.
 	ID string `json:"id"`
@@ -44,6 +44,8 @@ type RestoreJob struct {
 	// ArchiveWait is how long to wait for the archive to reach the target.
 	ArchiveWait time.Duration `json:"archiveWait,omitempty"`
 
+	// Undo replaces Databases and Tables.
+	Undo      *Undo       `json:"undo,omitempty"`
 	Databases []string    `json:"databases,omitempty"`
 	Tables    []TableName `json:"tables,omitempty"`
 	Into      string      `json:"into,omitempty"`
@@ -75,6 +77,9 @@ type ClusterLogin struct {
 // Destinations returns the databases that receive tables, sorted.
 func (j *RestoreJob) Destinations() []string {
 	var all []string
+	if j.Undo != nil && j.Into != "" {
+		return []string{j.Into}
+	}
 	for _, name := range j.Databases {
 		all = append(all, cmp.Or(j.Into, name))
 	}
@@ -109,4 +114,6 @@ type RestoreResult struct {
 	Rows       int64     `json:"rows,omitempty"`
 	ReplacedIn string    `json:"replacedIn,omitempty"`
 	Warning    string    `json:"warning,omitempty"`
+	// Summary says what an undo did, or would do.
+	Summary string `json:"summary,omitempty"`
 }

@@ -20,13 +20,14 @@ import (
 	"cnmsql.co/operator/webhooks/validate"
 )
 
-// restoration is the flags of "restore".
+// restoration is the flags of "restore" and "undo".
 type restoration struct {
 	waiting
 	// spec has the flags that need no parsing.
 	spec                api.RestoreSpec
 	target              api.RecoveryTarget
 	tables, databases   []string
+	transactions        []string
 	into, backup, name  string
 	latest, dryRun, yes bool
 }
@@ -90,12 +91,8 @@ func (r *restoration) parse(o Options) error {
 	for _, d := range databases {
 		r.spec.Databases = append(r.spec.Databases, api.DatabaseName(d[0]))
 	}
-	if r.into != "" {
-		into, err := parseNames([]string{r.into}, 1)
-		if err != nil || len(into) != 1 {
-			return fmt.Errorf("--into %s: name one database; if it has a dot, a comma or a backquote, put it in backquotes and double its own", r.into)
-		}
-		r.spec.Into = api.DatabaseName(into[0][0])
+	if err := r.parseInto(); err != nil {
+		return err
 	}
 	if r.backup != "" {
 		r.spec.Backup = &corev1.LocalObjectReference{Name: r.backup}
@@ -113,27 +110,23 @@ func (r *restoration) parse(o Options) error {
 	return nil
 }
 
+func (r *restoration) parseInto() error {
+	if r.into != "" {
+		into, err := parseNames([]string{r.into}, 1)
+		if err != nil || len(into) != 1 {
+			return fmt.Errorf("--into %s: name one database; if it has a dot, a comma or a backquote, put it in backquotes and double its own", r.into)
+		}
+		r.spec.Into = api.DatabaseName(into[0][0])
+	}
+	return nil
+}
+
 func (r *restoration) run(cmd *cobra.Command, o Options, name string) error {
 	if err := r.parse(o); err != nil {
 		return err
 	}
-	c, namespace, err := o.Connect()
+	c, cluster, restore, err := r.object(cmd.Context(), o, name)
 	if err != nil {
-		return err
-	}
-	cluster, err := find(cmd.Context(), c, namespace, name)
-	if err != nil {
-		return err
-	}
-	r.spec.Cluster.Name = cluster.Name
-	restore := &api.Restore{
-		TypeMeta:   metav1.TypeMeta{APIVersion: api.GroupVersion.String(), Kind: "Restore"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: cluster.Namespace, Name: r.name}, Spec: r.spec,
-	}
-	if r.name == "" {
-		restore.Name = cluster.Name + o.Now().UTC().Format("-20060102-150405")
-	}
-	if err := refuseRestore(cmd.Context(), c, restore, cluster); err != nil {
 		return err
 	}
 	plan, err := r.plan(cmd, o, c, cluster, &restore.Spec)
@@ -147,6 +140,33 @@ func (r *restoration) run(cmd *cobra.Command, o Options, name string) error {
 		_, _ = fmt.Fprintln(o.Out, line)
 	}
 	return r.create(cmd.Context(), o, c, restore)
+}
+
+// object finds the Cluster, and returns the Restore for it unless that would be refused.
+func (r *restoration) object(ctx context.Context, o Options, name string) (client.Client, *api.Cluster, *api.Restore, error) {
+	c, namespace, err := o.Connect()
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	cluster, err := find(ctx, c, namespace, name)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	r.spec.Cluster.Name = cluster.Name
+	restore := &api.Restore{
+		TypeMeta:   metav1.TypeMeta{APIVersion: api.GroupVersion.String(), Kind: "Restore"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: cluster.Namespace, Name: r.name}, Spec: r.spec,
+	}
+	switch stamp := o.Now().UTC().Format("-20060102-150405"); {
+	case r.name != "":
+	case r.spec.Undo == nil:
+		restore.Name = cluster.Name + stamp
+	case r.spec.Undo.DryRun:
+		restore.Name = cluster.Name + "-dry-run" + stamp
+	default:
+		restore.Name = cluster.Name + "-undo" + stamp
+	}
+	return c, cluster, restore, refuseRestore(ctx, c, restore, cluster)
 }
 
 // refuseRestore returns what would make the Restore fail, or wait for longer than its user expects.
@@ -224,7 +244,7 @@ func (r *restoration) create(ctx context.Context, o Options, c client.Client, re
 	}
 	// An older CRD would silently drop a field such as exact.
 	switch err := c.Create(ctx, restore, fieldOwner, client.FieldValidation(metav1.FieldValidationStrict)); {
-	case meta.IsNoMatchError(err), apierrors.IsNotFound(err), apierrors.IsBadRequest(err) && (r.spec.Exact || r.spec.SkipUnsupported):
+	case meta.IsNoMatchError(err), apierrors.IsNotFound(err), apierrors.IsBadRequest(err) && (r.spec.Exact || r.spec.SkipUnsupported || r.spec.Undo != nil):
 		return fmt.Errorf("creating the Restore: %w; apply the CRDs of this release", err)
 	case apierrors.IsAlreadyExists(err):
 		return fmt.Errorf("the Restore %s already exists, and each runs once: choose another --name", restore.Name)

@@ -3,8 +3,6 @@ package cmd
 import (
 	"errors"
 	"fmt"
-	"regexp"
-	"slices"
 	"strings"
 
 	api "cnmsql.co/operator/api/v1alpha1"
@@ -52,31 +50,15 @@ func parseNames(values []string, parts int) (names [][]string, err error) {
 	return names, nil
 }
 
-// plainTable needs no quoting, for a shell or for parseNames. A * stands for a whole database.
-var plainTable = regexp.MustCompile(`^[\w-]+\.([\w-]+|\*)$`)
-
-// suggestRestore returns comments with the command that brings the tables of a transaction back into the Cluster.
-func suggestRestore(c *api.Cluster, match protocol.Match, flags string) []string {
-	selection, into := suggestSelection(match.Tables)
-	return []string{
+// suggestRestore returns comments with the commands that repair what a transaction did to the Cluster.
+func suggestRestore(c *api.Cluster, match protocol.Match, flags string) (comments []string) {
+	if match.Rows.Total() > 0 && flags == "" {
+		comments = []string{
+			"To undo this transaction, and keep all later writes:",
+			fmt.Sprintf("kubectl cnmsql undo %s --namespace %s --gtid %s --wait", c.Name, c.Namespace, match.GTID),
+		}
+	}
+	return append(comments,
 		fmt.Sprintf("To load tables from before this transaction into %s (without --into, a dropped table returns to its place):", c.Name),
-		fmt.Sprintf("kubectl cnmsql restore %s --namespace %s%s %s --target-before-gtid %s --into %s --wait",
-			c.Name, c.Namespace, flags, selection, match.GTID, into),
-	}
-}
-
-// suggestSelection returns the flag that selects what a transaction changed, and a database for the copy.
-func suggestSelection(tables []string) (selection, into string) {
-	if len(tables) == 0 || slices.ContainsFunc(tables, func(name string) bool { return !plainTable.MatchString(name) }) {
-		return "--tables DATABASE.TABLE", "restored"
-	}
-	database, _, _ := strings.Cut(tables[0], ".")
-	into = fmt.Sprintf("%.55s_restored", database)
-	switch {
-	case !slices.ContainsFunc(tables, func(name string) bool { return strings.HasSuffix(name, ".*") }):
-		return "--tables " + strings.Join(tables, ","), into
-	case len(tables) == 1:
-		return "--databases " + database, into
-	}
-	return "--tables DATABASE.TABLE", "restored"
+		protocol.RestoreCommand(c.Namespace, c.Name, flags, match.Tables, match.GTID))
 }

@@ -2,12 +2,14 @@ package cmd
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	api "cnmsql.co/operator/api/v1alpha1"
+	"cnmsql.co/operator/internal/mysql/gtid"
 	"cnmsql.co/operator/internal/protocol"
 )
 
@@ -128,7 +130,7 @@ func TestADroppedDatabaseIsSuggestedWhole(t *testing.T) {
 		"--tables shop.a,shop.b":  {"shop.a", "shop.b"},
 		"--tables DATABASE.TABLE": {"it's.*"},
 	} {
-		if got, _ := suggestSelection(tables); got != want {
+		if got := protocol.RestoreCommand("a", "c1", "", tables, gtid.Set{}); !strings.Contains(got, want+" ") {
 			t.Errorf("%q: %s", tables, got)
 		}
 	}

@@ -136,7 +136,7 @@ func New(o Options) *cobra.Command {
 		replicaCommand(o), hibernateCommand(o))
 	addGroup(root, "Update commands:", rolloutCommand(o), reloadCommand(o), upgradeCommand(o), resizeCommand(o), maintenanceCommand(o))
 	addGroup(root, "Database and account commands:", databaseCommand(o), databaseUserCommand(o), userCommand(o), passwordCommand(o))
-	addGroup(root, "Backup and recovery commands:", backupCommand(o), restoreCommand(o), recoverCommand(o))
+	addGroup(root, "Backup and recovery commands:", backupCommand(o), undoCommand(o), restoreCommand(o), recoverCommand(o))
 	return root
 }
 

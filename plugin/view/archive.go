@@ -107,6 +107,12 @@ func (m Matches) Text(on Screen) string {
 		if len(t.Tables) > 0 {
 			fmt.Fprintf(&b, "  Tables     %s\n", strings.Join(t.Tables, ", "))
 		}
+		if t.Rows.Total() > 0 {
+			fmt.Fprintf(&b, "  Rows       %s\n", t.Rows)
+		}
+		if t.Session != 0 {
+			fmt.Fprintf(&b, "  Session    %d\n", t.Session)
+		}
 		fmt.Fprintf(&b, "  Statement  %s\n\n", cmp.Or(t.Statement, "(an empty transaction)"))
 	}
 	if len(m.Matches) == 0 {

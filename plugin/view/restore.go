@@ -20,7 +20,7 @@ func RestoreState(r *api.Restore) string {
 	case RestoreRepeated(r):
 		return fmt.Sprintf("the Restore %s loaded nothing. %s", r.Name, st.Warning)
 	case st.Phase == api.RestoreCompleted:
-		return restored(r)
+		return restored(r, completed.Message)
 	case st.Phase == api.RestoreFailed:
 		return fmt.Sprintf("the Restore %s failed (%s): %s", r.Name, completed.Reason, st.Error)
 	case st.Error != "" && cleaned != nil && cleaned.Reason != api.ReasonRestoreInUse:
@@ -36,12 +36,19 @@ func RestoreState(r *api.Restore) string {
 // RestoreRepeated reports whether a Restore completed without reading a backup, because one with its name and spec had
 // run before.
 func RestoreRepeated(r *api.Restore) bool {
+	if r.Spec.Undo != nil {
+		completed := meta.FindStatusCondition(r.Status.Conditions, api.ConditionCompleted)
+		return completed != nil && completed.Reason == api.ReasonRestoreRepeated
+	}
 	return r.Status.Phase == api.RestoreCompleted && r.Status.BackupID == ""
 }
 
-func restored(r *api.Restore) string {
+func restored(r *api.Restore, summary string) string {
 	st := &r.Status
 	text := fmt.Sprintf("Restore %s completed; tables: %d, rows: %d", r.Name, st.TableCount, st.Rows)
+	if r.Spec.Undo != nil {
+		text = fmt.Sprintf("Restore %s %s", r.Name, summary)
+	}
 	if st.RecoveredTime != nil {
 		text += ", as of " + Stamp(st.RecoveredTime.Time)
 	}

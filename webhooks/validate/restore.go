@@ -19,7 +19,7 @@ import (
 // Restore returns what is wrong with a Restore by itself. Its Cluster need not exist yet.
 func Restore(r *api.Restore) field.ErrorList {
 	s := &r.Spec
-	errs := slices.Concat(jobTemplate(spec.Child("jobTemplate"), s.JobTemplate), restoreSource(s), restoreNames(s), restoreOverlaps(s), restoreExact(s))
+	errs := slices.Concat(jobTemplate(spec.Child("jobTemplate"), s.JobTemplate), restoreSource(s), restoreNames(s), restoreOverlaps(s), restoreExact(s), restoreUndo(s))
 	if path := spec.Child("cluster", "name"); s.Cluster.Name == "" {
 		errs = append(errs, field.Required(path, "name the Cluster to load into"))
 	} else {
@@ -34,7 +34,7 @@ func Restore(r *api.Restore) field.ErrorList {
 // CreateRestore returns why a new Restore is refused. One that exists without a target still runs.
 func CreateRestore(r *api.Restore) field.ErrorList {
 	errs := Restore(r)
-	if s := &r.Spec; s.Replace && s.RecoveryTarget == nil && s.Backup == nil && s.BackupID == "" && s.Source == "" {
+	if s := &r.Spec; s.Replace && s.Undo == nil && s.RecoveryTarget == nil && s.Backup == nil && s.BackupID == "" && s.Source == "" {
 		errs = append(errs, field.Required(spec.Child("recoveryTarget"), "replace would load the latest archived state, which includes any mistake: "+
 			"set targetBeforeGTID or targetTime; if you mean the latest state, write recoveryTarget: {} (--target-latest)"))
 	}
@@ -43,6 +43,9 @@ func CreateRestore(r *api.Restore) field.ErrorList {
 
 // RestoreInto returns what is wrong with a valid Restore for its Cluster.
 func RestoreInto(r *api.Restore, c *api.Cluster) field.ErrorList {
+	if r.Spec.Undo != nil {
+		return undoInto(r.Spec.Undo, c)
+	}
 	target, err := RestoreTarget(&r.Spec)
 	if err == nil {
 		err = targetFlavor(c, target)
@@ -119,7 +122,7 @@ func restoreNames(s *api.RestoreSpec) (errs field.ErrorList) {
 			errs = append(errs, field.Invalid(path, name, err.Error()))
 		}
 	}
-	if len(s.Databases)+len(s.Tables) == 0 {
+	if len(s.Databases)+len(s.Tables) == 0 && s.Undo == nil {
 		errs = append(errs, field.Required(spec.Child("tables"), "name the tables or the databases to restore"))
 	}
 	for i, name := range s.Databases {

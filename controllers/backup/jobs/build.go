@@ -142,7 +142,9 @@ func task(j protocol.Job) string {
 	return taskDelete
 }
 
-func needsServer(j protocol.Job) bool { return j.Backup != nil || j.Verify != nil || restores(j) }
+func needsServer(j protocol.Job) bool {
+	return j.Backup != nil || j.Verify != nil || restores(j) && j.Restore.Undo == nil
+}
 
 // memoryNeed returns what a Job asks for instead of a LimitRange's default. One with a server uses about 450 MiB, and
 // more for large rows. The others hold only the store's manifests.

@@ -17,7 +17,7 @@ import (
 // labelReads on a restore Job names the Cluster whose backups it reads.
 const labelReads = "mysql.cnmsql.co/restore-source"
 
-// restores reports whether a Job recovers a backup for a Restore. Its clean-up Job does not.
+// restores reports whether a Job reads the store for a Restore. Its clean-up Job does not.
 func restores(j protocol.Job) bool { return j.Restore != nil && !j.Restore.CleanUp }
 
 // reading returns the name of an unfinished restore Job that reads the backups of a Cluster, or "".

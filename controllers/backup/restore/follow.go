@@ -138,12 +138,18 @@ func (p *pass) complete(ctx context.Context, result *protocol.RestoreResult) err
 	// Also if the status that recorded the account was lost.
 	p.set(api.ConditionCleanedUp, metav1.ConditionFalse, state{api.ReasonRestoreCleaningUp, "dropping the Job's account"})
 	message := fmt.Sprintf("restored %d rows in %d tables from backup %s", s.Rows, s.TableCount, s.BackupID)
-	if s.BackupID == "" {
+	reason := api.ReasonBackupCompleted
+	if result.Summary != "" {
+		message = result.Summary
+	} else if s.BackupID == "" {
 		message = "nothing was loaded, because a Restore with this name and spec has run before; to restore once more, use another name"
+		if p.restore.Spec.Undo != nil { // An undo never has a backupID.
+			reason = api.ReasonRestoreRepeated
+		}
 	} else if r := p.restore; r.Spec.Exact {
 		message += "; to undo it, stop the application and run: " + sqlscript.UndoCommand(r.Namespace, r.Spec.Cluster.Name, result.ReplacedIn)
 	}
-	err := p.commit(ctx, state{api.ReasonBackupCompleted, message})
+	err := p.commit(ctx, state{reason, message})
 	if err == nil && result.Warning != "" {
 		p.event(ctx, corev1.EventTypeWarning, state{api.EventRestoreWarning, result.Warning})
 	}

@@ -88,6 +88,10 @@ func task(r *api.Restore) *protocol.RestoreJob {
 		ID: id(r), Name: r.Namespace + "/" + r.Name, UID: string(r.UID), Into: string(r.Spec.Into), Replace: r.Spec.Replace, Exact: r.Spec.Exact,
 		SkipUnsupported: r.Spec.SkipUnsupported,
 	}
+	if u := r.Spec.Undo; u != nil {
+		transactions, _ := protocol.ParseTransactions(u.GTID) // admit has refused other text
+		job.Undo = &protocol.Undo{Transactions: transactions, SkipConflicts: u.SkipConflicts, DryRun: u.DryRun}
+	}
 	job.Cluster.User = protocol.RestoreUserPrefix + job.ID
 	for _, name := range r.Spec.Databases {
 		job.Databases = append(job.Databases, string(name))

@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -194,4 +195,13 @@ func archiveIDs(ctx context.Context, s store.Store, q protocol.Recovery) ([]stri
 		objects = append(objects, o)
 	}
 	return directories(objects, q.Cluster+"/"), nil
+}
+
+// ReadNamed reads the archive that a request names by its ID.
+func ReadNamed(ctx context.Context, q protocol.Recovery) (Archive, error) {
+	s, codec, err := connect(q.Store)
+	if err = cmp.Or(err, checkNames(q.Cluster, q.ArchiveID)); err != nil {
+		return Archive{}, err
+	}
+	return named(s, codec, q).Read(ctx)
 }

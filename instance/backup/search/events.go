@@ -17,28 +17,23 @@ const (
 	// maxTables is how many tables a match lists, maxMapped how many a statement may use.
 	maxTables = 16
 	maxMapped = 1 << 16
-	// tableIDSize is the table ID that begins table map and row events. Two bytes of flags follow it.
-	tableIDSize = 6
+	// maxRowEvent is how much of a row event is read. A server begins a new event for a large row, which counts as one.
+	maxRowEvent = 1 << 20
 )
-
-var rowOperations = map[binlog.EventType]string{
-	binlog.WriteRowsEvent: "INSERT INTO", binlog.UpdateRowsEvent: "UPDATE", binlog.PartialUpdateRowsEvent: "UPDATE",
-	binlog.DeleteRowsEvent: "DELETE FROM",
-	// MariaDB compresses only what follows the table ID.
-	binlog.WriteRowsV1Event: "INSERT INTO", binlog.UpdateRowsV1Event: "UPDATE", binlog.DeleteRowsV1Event: "DELETE FROM",
-	binlog.WriteRowsCompressedV1Event: "INSERT INTO", binlog.UpdateRowsCompressedV1Event: "UPDATE",
-	binlog.DeleteRowsCompressedV1Event: "DELETE FROM",
-}
 
 // eventReader applies a filter to one transaction at a time.
 type eventReader struct {
 	filter filter
 	walker binlog.Walker
 
-	mapped  map[string]table
-	tables  []string
-	found   string
-	matched bool
+	mapped map[uint64]*binlog.TableMap
+	tables []string
+	counts protocol.RowCounts
+	// uncounted is true if some rows have a format that cannot be counted.
+	uncounted bool
+	session   uint64
+	found     string
+	matched   bool
 	// rowsQuery is the statement of the following row events, if the server logs it.
 	rowsQuery        string
 	rowsQueryMatches bool
@@ -50,10 +45,11 @@ func (r *eventReader) close() {
 
 func (r *eventReader) transaction(events io.Reader, checksummed bool) error {
 	if r.mapped == nil {
-		r.mapped = map[string]table{}
+		r.mapped = map[uint64]*binlog.TableMap{}
 	}
 	clear(r.mapped)
 	r.tables, r.found, r.matched, r.rowsQuery, r.rowsQueryMatches = r.tables[:0], "", false, "", false
+	r.counts, r.uncounted, r.session = protocol.RowCounts{}, false, 0
 	if err := r.walker.WalkDecompressed(events, checksummed, r.event); err != nil {
 		return unreadable(err)
 	}
@@ -65,7 +61,10 @@ func (r *eventReader) match() (protocol.Match, bool) {
 	if !r.matched && r.filter != (filter{}) {
 		return protocol.Match{}, false
 	}
-	m := protocol.Match{Statement: printable(r.found)}
+	m := protocol.Match{Statement: printable(r.found), Session: r.session}
+	if !r.uncounted {
+		m.Rows = r.counts
+	}
 	for _, name := range r.tables {
 		m.Tables = append(m.Tables, printable(name))
 	}
@@ -83,9 +82,14 @@ func unreadable(err error) error {
 
 func (r *eventReader) event(e *binlog.Event) error {
 	size, decode := maxStatement, r.query
-	switch operation, rows := rowOperations[e.Type]; {
-	case rows:
-		size, decode = tableIDSize, func(id []byte) error { return r.rows(operation, id) }
+	switch {
+	case e.Type.Operation() != "":
+		size, decode = maxRowEvent, func(b []byte) error { return r.rows(e.Type, b) }
+	case e.Type == binlog.MariaDBGTIDEvent:
+		decode = func(b []byte) error {
+			r.session = binlog.SessionOf(e.Type, b)
+			return nil
+		}
 	case e.Type == binlog.RowsQueryEvent:
 		decode = r.rowsQueryEvent
 	case e.Type == binlog.AnnotateRowsEvent:
@@ -93,7 +97,7 @@ func (r *eventReader) event(e *binlog.Event) error {
 	case e.Type == binlog.QueryCompressedEvent:
 		decode = r.compressedQuery
 	case e.Type == binlog.TableMapEvent:
-		size, decode = 1024, r.tableMap
+		decode = r.tableMap
 	case e.Type != binlog.QueryEvent:
 		return nil
 	}
@@ -109,6 +113,7 @@ func (r *eventReader) query(b []byte) error {
 	if !ok {
 		return errShort
 	}
+	r.session = binlog.SessionOf(binlog.QueryEvent, b)
 	r.statement(string(database), string(text))
 	return nil
 }
@@ -124,7 +129,7 @@ func (r *eventReader) compressedQuery(b []byte) error {
 
 func (r *eventReader) statement(database, text string) {
 	r.rowsQuery, r.rowsQueryMatches = "", false
-	if text == "BEGIN" || text == "COMMIT" || strings.HasPrefix(text, "XA START ") || strings.HasPrefix(text, "XA END ") {
+	if Delimits(text) {
 		return
 	}
 	text = redact.Passwords(text)
@@ -137,6 +142,11 @@ func (r *eventReader) statement(database, text string) {
 	if !r.matched && r.filter.hasTable(tables...) && r.filter.hasText(text) {
 		r.found, r.matched = text, true
 	}
+}
+
+// Delimits reports whether a logged statement only begins or ends a transaction's changes.
+func Delimits(statement string) bool {
+	return statement == "BEGIN" || statement == "COMMIT" || strings.HasPrefix(statement, "XA START ") || strings.HasPrefix(statement, "XA END ")
 }
 
 // rowsQueryEvent decodes a length byte, which is too short to be of use, and the statement.
@@ -156,39 +166,55 @@ func (r *eventReader) annotation(b []byte) error {
 	return nil
 }
 
-// tableMap decodes the ID, the flags, then database and table, each with a length byte and a NUL.
 func (r *eventReader) tableMap(b []byte) error {
-	var names [2]string
-	rest := b[min(len(b), tableIDSize+2):]
-	for i := range names {
-		if len(rest) == 0 || len(rest) < int(rest[0])+2 {
-			return errShort
-		}
-		n := int(rest[0])
-		names[i], rest = string(rest[1:1+n]), rest[n+2:]
+	m, err := binlog.ParseTableMap(b)
+	if err != nil && !errors.Is(err, binlog.ErrColumnType) {
+		return err
 	}
 	if len(r.mapped) >= maxMapped {
 		clear(r.mapped) // each statement maps its tables again
 	}
-	r.mapped[string(b[:tableIDSize])] = table{names[0], names[1]}
+	r.mapped[m.ID] = &m
 	return nil
 }
 
-func (r *eventReader) rows(operation string, id []byte) error {
-	t, ok := r.mapped[string(id)]
-	if !ok { // the server ends some statements with an empty event for no table
-		return nil
+func (r *eventReader) rows(kind binlog.EventType, b []byte) error {
+	rows, err := binlog.ParseRows(kind, b)
+	m, ok := r.mapped[rows.TableID]
+	if err != nil || !ok { // the server ends some statements with an empty event for no table
+		return err
 	}
+	var count int64
+	if err := rows.Each(m, func(binlog.Change) { count++ }); err != nil && len(b) == maxRowEvent {
+		count++
+	} else if err != nil {
+		r.uncounted = true
+	}
+	r.counts = r.counts.Plus(Counts(kind.Operation(), count))
+	t := table{m.Database, m.Table}
 	r.note(t)
 	if r.matched || !r.filter.hasTable(t) {
 		return nil
 	}
-	if summary := operation + " " + t.String(); r.rowsQueryMatches || r.filter.hasText(summary) {
+	if summary := string(kind.Operation()) + " " + t.String(); r.rowsQueryMatches || r.filter.hasText(summary) {
 		if r.found, r.matched = r.rowsQuery, true; r.found == "" {
 			r.found = summary + " /* row events */"
 		}
 	}
 	return nil
+}
+
+// Counts returns the counts of one operation on some rows.
+func Counts(operation binlog.Operation, rows int64) (c protocol.RowCounts) {
+	switch operation {
+	case binlog.Insert:
+		c.Inserted = rows
+	case binlog.Update:
+		c.Updated = rows
+	case binlog.Delete:
+		c.Deleted = rows
+	}
+	return c
 }
 
 func (r *eventReader) note(t table) {

@@ -1,25 +1,16 @@
 package search
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"iter"
 	"slices"
 	"time"
 
 	"cnmsql.co/operator/instance/backup/format"
 	"cnmsql.co/operator/instance/backup/repository"
-	"cnmsql.co/operator/internal/mysql/binlog"
 	"cnmsql.co/operator/internal/mysql/gtid"
 	"cnmsql.co/operator/internal/protocol"
 )
-
-// buffered is the size up to which a transaction is copied. A larger one is streamed, which costs a goroutine.
-const buffered = 1 << 20
 
 // Find returns the newest transactions that match, including those that the Cluster inherited from earlier Clusters of
 // the same name.
@@ -130,8 +121,8 @@ func findIn(ctx context.Context, a repository.Archive, c format.Catalog, q proto
 		}
 		// MariaDB's commit times are whole seconds, so the order of the spans must break ties.
 		newer := f.answer.Matches
-		f.answer.Matches, f.line = []protocol.Match{}, format.LineOf(s.GTIDs)
-		if err := f.span(r.Chunks(ctx, []format.Span{s}, want), want); err != nil {
+		f.answer.Matches = []protocol.Match{}
+		if err := eachOfSpan(ctx, r, s, want, f.consider); err != nil {
 			return nil, err
 		}
 		f.answer.Matches, skip = append(f.answer.Matches, newer...), skip.Union(s.GTIDs)
@@ -143,9 +134,6 @@ func findIn(ctx context.Context, a repository.Archive, c format.Catalog, q proto
 type finder struct {
 	query  protocol.FindQuery
 	reader eventReader
-	buffer bytes.Buffer
-	// line names the transactions of the current span.
-	line   format.Line
 	answer protocol.FindAnswer
 }
 
@@ -161,122 +149,19 @@ func (f *finder) trim() {
 	}
 }
 
-func (f *finder) span(chunks iter.Seq2[repository.Events, error], want gtid.Set) error {
-	next, stop := iter.Pull2(chunks)
-	defer stop()
-	for {
-		first, err, ok := next()
-		if !ok || err != nil {
-			return err
-		}
-		chunk := first.Chunk
-		if err := f.scan(&chunkReader{current: first, next: next}, chunk, want); err != nil {
-			return fmt.Errorf("searching %s: %w", format.ChunkKey(chunk.Writer, chunk.Number), err)
-		}
+// consider adds a transaction to the answer if it matches.
+func (f *finder) consider(t *Transaction) error {
+	if !f.overlaps(t.Commit, t.Commit) {
+		return nil
 	}
-}
-
-func (f *finder) scan(events io.Reader, chunk format.Chunk, want gtid.Set) error {
-	checksummed, err := binlog.Checksummed(chunk.Description)
-	if err != nil {
+	if err := t.read(f.reader.transaction); err != nil {
 		return err
 	}
-	scanner, err := binlog.NewScanner(events, chunk.Description)
-	if err != nil {
-		return err
-	}
-	for n := 0; ; n++ {
-		t, err := scanner.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		// As a target, the earliest possible time stops before the transaction.
-		if bounded := chunk.Timed(n, format.Transaction{Commit: t.Commit}); !bounded.Earliest.IsZero() {
-			t.Commit = bounded.Earliest
-		}
-		if !want.Contains(f.line.Last(t.GTID)) || !f.overlaps(t.Commit, t.Commit) {
-			continue
-		}
-		if err := f.inspect(scanner, checksummed); err != nil {
-			return fmt.Errorf("transaction %s: %w", t.GTID, err)
-		}
-		if m, ok := f.reader.match(); ok {
-			m.GTID, m.Commit = t.GTID, t.Commit.UTC()
-			if f.answer.Matches = append(f.answer.Matches, m); len(f.answer.Matches) >= 2*f.query.Limit {
-				f.trim()
-			}
+	if m, ok := f.reader.match(); ok {
+		m.GTID, m.Commit = t.GTID, t.Commit.UTC()
+		if f.answer.Matches = append(f.answer.Matches, m); len(f.answer.Matches) >= 2*f.query.Limit {
+			f.trim()
 		}
 	}
-}
-
-func (f *finder) inspect(scanner *binlog.Scanner, checksummed bool) error {
-	f.buffer.Reset()
-	out := &inspection{buffer: &f.buffer, read: func(events io.Reader) error { return f.reader.transaction(events, checksummed) }}
-	_, err := scanner.WriteTo(out)
-	return out.finish(err)
-}
-
-// inspection passes a transaction to read: from the buffer, or through a pipe once it outgrows that.
-type inspection struct {
-	buffer *bytes.Buffer
-	read   func(io.Reader) error
-	pipe   *io.PipeWriter
-	done   chan error
-}
-
-func (n *inspection) Write(p []byte) (int, error) {
-	if n.pipe == nil {
-		if n.buffer.Len()+len(p) <= buffered {
-			return n.buffer.Write(p)
-		}
-		r, w := io.Pipe()
-		n.pipe, n.done = w, make(chan error, 1)
-		go func() {
-			err := n.read(io.MultiReader(n.buffer, r))
-			r.CloseWithError(err)
-			n.done <- err
-		}()
-	}
-	return n.pipe.Write(p)
-}
-
-// finish takes the result of writing the transaction.
-func (n *inspection) finish(err error) error {
-	switch {
-	case n.pipe != nil:
-		n.pipe.CloseWithError(err)
-		return cmp.Or(err, <-n.done)
-	case err != nil:
-		return err
-	}
-	return n.read(n.buffer)
-}
-
-// chunkReader reads one chunk and, if its transaction continues, the following ones.
-type chunkReader struct {
-	current repository.Events
-	next    func() (repository.Events, error, bool)
-}
-
-func (c *chunkReader) Read(p []byte) (int, error) {
-	for len(c.current.Data) == 0 {
-		if c.current.Chunk.Partial.IsEmpty() {
-			return 0, io.EOF
-		}
-		c.current.Data = nil
-		following, err, ok := c.next()
-		if err != nil {
-			return 0, err
-		}
-		if !ok {
-			return 0, io.EOF
-		}
-		c.current = following
-	}
-	n := copy(p, c.current.Data)
-	c.current.Data = c.current.Data[n:]
-	return n, nil
+	return nil
 }

@@ -1,12 +1,55 @@
 package search
 
-import "cnmsql.co/operator/internal/mysql/sqltoken"
+import (
+	"slices"
+
+	"cnmsql.co/operator/internal/mysql/sqltoken"
+)
+
+// Redefinition is what a DDL statement may do to tables. The zero value affects none.
+type Redefinition struct {
+	tables []table
+	// DropsForeignKey is true if it may drop a foreign key from a table that stays.
+	DropsForeignKey bool
+}
+
+// RedefinitionOf reads a logged DDL statement that ran in a default database.
+func RedefinitionOf(statement, database string) (r Redefinition) {
+	p := headParser{sqltoken.Mode{ANSIQuotes: true, MariaDBComments: true}.Reader(statement), database}
+	if p.TakeAny("SET") { // MariaDB's SET STATEMENT ... FOR
+		p.SkipPast("FOR")
+	}
+	if p.TakeAny("ANALYZE", "OPTIMIZE") {
+		return r
+	}
+	alters := p.Is("ALTER")
+	r.tables = slices.DeleteFunc(p.tables(), func(t table) bool { return t.name == noTable })
+	for alters && !p.Done() {
+		switch {
+		case p.TakeAny("DROP"):
+			r.DropsForeignKey = r.DropsForeignKey || p.TakeAny("FOREIGN", "CONSTRAINT")
+		case p.TakeAny("TABLE"): // A partition is exchanged with it, or converted to or from it.
+			r.tables = append(r.tables, p.names()...)
+		default:
+			p.Advance()
+		}
+	}
+	return r
+}
+
+// Affects reports whether the statement may have changed a table's definition, or its rows. It ignores case.
+func (r Redefinition) Affects(database, name string) bool {
+	return filter{table: table{database, name}}.hasTable(r.tables...)
+}
 
 // tablesOf names the tables that a logged statement changes. It reads only the statement's head and is no SQL parser:
 // of a multi-table UPDATE or DELETE it finds the first table. Row events, which admission requires, name theirs exactly.
 func tablesOf(statement, database string) []table {
 	// In the head of a statement, double quotes can only enclose a name.
-	p := headParser{sqltoken.Mode{ANSIQuotes: true, MariaDBComments: true}.Reader(statement), database}
+	return headParser{sqltoken.Mode{ANSIQuotes: true, MariaDBComments: true}.Reader(statement), database}.tables()
+}
+
+func (p headParser) tables() []table {
 	switch {
 	case p.TakeAny("INSERT", "REPLACE", "UPDATE", "DELETE"):
 		p.Skip("LOW_PRIORITY", "HIGH_PRIORITY", "DELAYED", "QUICK", "IGNORE", "INTO", "FROM")

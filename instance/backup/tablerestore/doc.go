@@ -4,6 +4,8 @@
 // One attempt is one session on one primary. It loads the tables into staging databases, compares their checksums,
 // stores a plan in the ledger, and publishes them. After a failover the next attempt reads the ledger of the new primary.
 //
+// An undo has the same account, ledger and attempts. It commits its changes together with its result; see package flashback.
+//
 // Invariants:
 //
 //   - No live table changes before the RENAME TABLE that publishes all tables. That statement also renames a marker

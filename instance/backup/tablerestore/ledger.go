@@ -73,13 +73,20 @@ func (p *primary) begin(ctx context.Context) error {
 
 // record sets a column of the row to a document, after other assignments.
 func record[T plan | protocol.RestoreResult](ctx context.Context, p *primary, assignments string, document *T) error {
+	statement, err := recording(p, assignments, document)
+	if err != nil {
+		return err
+	}
+	return p.patiently(ctx, "UPDATE "+ledger, func() error { return p.Exec(ctx, statement) })
+}
+
+// recording returns the statement of record.
+func recording[T plan | protocol.RestoreResult](p *primary, assignments string, document *T) (string, error) {
 	text, err := json.Marshal(document)
 	if err != nil {
-		return fmt.Errorf("encoding the row of %s: %w", ledger, err)
+		return "", fmt.Errorf("encoding the row of %s: %w", ledger, err)
 	}
-	return p.patiently(ctx, "UPDATE "+ledger, func() error {
-		return p.Exec(ctx, fmt.Sprintf("UPDATE %s SET %s = x'%x'%s", ledger, assignments, text, p.ownRow()))
-	})
+	return fmt.Sprintf("UPDATE %s SET %s = x'%x'%s", ledger, assignments, text, p.ownRow()), nil
 }
 
 func (p *primary) tablesIn(ctx context.Context, database string) ([]string, error) {

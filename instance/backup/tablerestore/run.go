@@ -12,6 +12,8 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"cnmsql.co/operator/instance/backup/flashback"
+	"cnmsql.co/operator/instance/backup/repository"
 	"cnmsql.co/operator/instance/backup/scratch"
 	"cnmsql.co/operator/instance/backup/store"
 	"cnmsql.co/operator/internal/mysql/flavor"
@@ -43,10 +45,13 @@ type restorer struct {
 	patience patience
 	// obtain returns a server with the data. It is called at most once.
 	obtain func(context.Context) (*origin, error)
+	// readChanges replaces obtain in an undo.
+	readChanges func(context.Context) (*flashback.Changes, error)
 	// afterWrite lets a test interrupt an attempt. It may be nil.
 	afterWrite func(statement string)
 
-	origin *origin
+	changes *flashback.Changes
+	origin  *origin
 	// selected is read from origin.
 	selected *selected
 	usage    usage
@@ -58,6 +63,10 @@ func Run(ctx context.Context, space scratch.Scratch, job protocol.RestoreJob, pr
 		job: job, progress: progress, log: log,
 		patience: defaultPatience,
 		obtain:   func(ctx context.Context) (*origin, error) { return obtain(ctx, space, job, progress) },
+		readChanges: func(ctx context.Context) (*flashback.Changes, error) {
+			read := func(ctx context.Context) (repository.Archive, error) { return repository.ReadNamed(ctx, job.Source) }
+			return readChanges(ctx, job, read, progress, space.TmpDir)
+		},
 	}
 	return r.run(ctx)
 }
@@ -75,6 +84,9 @@ func (r *restorer) run(ctx context.Context) (result protocol.RestoreResult, err 
 	defer func() {
 		if r.origin != nil {
 			r.origin.stop()
+		}
+		if r.changes != nil {
+			r.changes.Close()
 		}
 	}()
 	for lost, changed := 0, 0; ; {
@@ -105,6 +117,10 @@ func (r *restorer) run(ctx context.Context) (result protocol.RestoreResult, err 
 var errNeedsData = errors.New("the backup is not recovered yet")
 
 func (r *restorer) fetch(ctx context.Context) (err error) {
+	if r.job.Undo != nil {
+		r.changes, err = r.readChanges(ctx)
+		return err
+	}
 	if r.origin, err = r.obtain(ctx); err != nil {
 		return err
 	}
@@ -138,13 +154,12 @@ func (p *primary) advance(ctx context.Context) (protocol.RestoreResult, error) {
 		if err := p.discard(ctx, e); err != nil || p.job.CleanUp {
 			return protocol.RestoreResult{}, err
 		}
-		if p.selected == nil {
-			return protocol.RestoreResult{}, cmp.Or(p.precheck(ctx), errNeedsData)
-		}
-		if e.plan, err = p.loadAndPublish(ctx); err != nil {
+		if e, err = p.perform(ctx); err != nil {
 			return protocol.RestoreResult{}, err
 		}
-		e.uid = p.job.UID
+		if !e.published { // a dry run
+			return *e.result, p.discard(ctx, e)
+		}
 	}
 	if e.result == nil {
 		if e.result, err = p.finish(ctx, e.plan); err != nil {
@@ -165,12 +180,25 @@ func (p *primary) advance(ctx context.Context) (protocol.RestoreResult, error) {
 	return result, err
 }
 
+// perform does the work up to the publishing, and returns the ledger's entry.
+func (p *primary) perform(ctx context.Context) (e entry, err error) {
+	e = entry{started: true, published: true, uid: p.job.UID}
+	switch {
+	case p.job.Undo != nil:
+		return p.undoTransactions(ctx, e)
+	case p.selected == nil:
+		return e, cmp.Or(p.precheck(ctx), errNeedsData)
+	}
+	e.plan, err = p.loadAndPublish(ctx)
+	return e, err
+}
+
 // repeated is the result of a recreated Restore. It has no backup and no counts, because the tables of the earlier one
 // may have been changed or dropped since.
 func (p *primary) repeated(ctx context.Context, earlier protocol.RestoreResult) (protocol.RestoreResult, error) {
-	result := protocol.RestoreResult{Published: true, Warning: sentences(fmt.Sprintf(
-		"An earlier Restore with this name and spec loaded backup %s (tables: %d, rows: %d). To restore once more, use another name.",
-		earlier.BackupID, earlier.Tables, earlier.Rows), earlier.Warning)}
+	did := cmp.Or(earlier.Summary, fmt.Sprintf("loaded backup %s (tables: %d, rows: %d)", earlier.BackupID, earlier.Tables, earlier.Rows))
+	result := protocol.RestoreResult{Published: true, Warning: sentences(
+		"An earlier Restore with this name and spec "+did+". To restore once more, use another name.", earlier.Warning)}
 	if earlier.ReplacedIn == "" {
 		return result, nil
 	}

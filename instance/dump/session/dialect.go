@@ -105,4 +105,8 @@ var WriteVariables = slices.Concat(loadVariables, []string{
 
 // LoggedVariables suit a server that has both. They relax nothing that a replica would enforce. A statement waits one
 // second for a lock, because a waiting metadata lock blocks every later statement on its table.
-var LoggedVariables = slices.Concat(loadVariables, []string{"lock_wait_timeout = 1", "innodb_lock_wait_timeout = 1"})
+var LoggedVariables = slices.Concat(loadVariables, []string{
+	"lock_wait_timeout = 1", "innodb_lock_wait_timeout = 1",
+	// A locking read gets the latest row, instead of failing.
+	"innodb_snapshot_isolation = OFF",
+})

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"database/sql"
-	"encoding/base64"
 	"fmt"
 	"io"
 	"os"
@@ -40,7 +39,7 @@ func (s step) finish(ctx context.Context, session *sql.Conn) error {
 	}
 	// With pseudo_slave_mode, XA PREPARE detaches the transaction from the session.
 	xid := s.XID.String()
-	if err := run("SET SESSION pseudo_slave_mode = 1", binlogStatement(s.file.preamble.Description), "XA START "+xid); err != nil {
+	if err := run("SET SESSION pseudo_slave_mode = 1", binlog.Statement(s.file.preamble.Description), "XA START "+xid); err != nil {
 		return err
 	}
 	if err := s.eachChange(func(statement string) error { return run(statement) }); err != nil {
@@ -72,11 +71,11 @@ func (s step) eachChange(visit func(statement string) error) error {
 			}
 			tableMaps = append(tableMaps, event...)
 		case binlog.WriteRowsV1Event, binlog.UpdateRowsV1Event, binlog.DeleteRowsV1Event:
-			err = visit(binlogStatement(slices.Concat(tableMaps, event)))
+			err = visit(binlog.Statement(slices.Concat(tableMaps, event)))
 		case binlog.AnnotateRowsEvent:
 		case binlog.QueryEvent:
 			if _, text, _ := binlog.SplitQuery(event[binlog.HeaderSize:]); !bytes.HasPrefix(text, []byte("XA END ")) {
-				err = visit(binlogStatement(event))
+				err = visit(binlog.Statement(event))
 			}
 		case binlog.XAPrepareEvent:
 			return nil
@@ -102,8 +101,4 @@ func nextEvent(in *bufio.Reader) (binlog.Header, []byte, error) {
 	event := make([]byte, h.Size)
 	_, err = io.ReadFull(in, event)
 	return h, event, err
-}
-
-func binlogStatement(events []byte) string {
-	return "BINLOG '" + base64.StdEncoding.EncodeToString(events) + "'"
 }

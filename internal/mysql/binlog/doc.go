@@ -5,6 +5,8 @@
 //   - Walker visits the events inside such a transaction, also if it is compressed.
 //   - Reader reads a relay log event by event, and distinguishes an interrupted write from damage.
 //
+// TableMap and Rows find the rows and values in row events, without interpreting them. RowsStatement writes such events.
+//
 // A Scanner decodes only GTID events. Their transaction_length gives the end of the transaction, so compressed
 // transactions and XA pass unopened. The two halves of an XA transaction have a GTID each and are two transactions here.
 // MariaDB logs no length, so there the type of each event decides whether it is the last (MariaDBGTID.EndsWith).

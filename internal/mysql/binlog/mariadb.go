@@ -61,7 +61,6 @@ func (x XID) String() string { return fmt.Sprintf("X'%x',X'%x',%d", x.GTRID, x.B
 
 // ParseMariaDBGTID decodes a whole event of type MariaDBGTIDEvent and verifies its checksum.
 func ParseMariaDBGTID(event []byte, checksummed bool) (MariaDBGTID, error) {
-	const flagStandalone, flagCommitID, flagTransactional, flagDDL = 1, 2, 4, 32
 	h, err := ParseHeader(event)
 	if err != nil {
 		return MariaDBGTID{}, err
@@ -71,7 +70,19 @@ func ParseMariaDBGTID(event []byte, checksummed bool) (MariaDBGTID, error) {
 		return MariaDBGTID{}, err
 	}
 	d := newDecoder(fields)
-	g := MariaDBGTID{ServerID: h.ServerID, Sequence: d.Fixed(8), Domain: uint32(d.Fixed(4))}
+	g := d.mariaDBGTID()
+	g.ServerID = h.ServerID
+	g.Position, err = gtid.ParseMariaDB(g.String())
+	if err != nil || d.Short || h.Type != MariaDBGTIDEvent || g.Sequence == 0 {
+		return MariaDBGTID{}, malformed("a GTID event is incomplete or invalid")
+	}
+	return g, nil
+}
+
+// mariaDBGTID reads the body of a GTID event up to its extra flags.
+func (d *decoder) mariaDBGTID() MariaDBGTID {
+	const flagStandalone, flagCommitID, flagTransactional, flagDDL = 1, 2, 4, 32
+	g := MariaDBGTID{Sequence: d.Fixed(8), Domain: uint32(d.Fixed(4))}
 	flags := d.Fixed(1)
 	g.Standalone, g.Transactional = flags&flagStandalone != 0, flags&(flagStandalone|flagTransactional|flagDDL) == flagTransactional
 	if flags&flagCommitID != 0 {
@@ -81,11 +92,23 @@ func ParseMariaDBGTID(event []byte, checksummed bool) (MariaDBGTID, error) {
 		format, gtrid, bqual := d.Fixed(4), d.Fixed(1), d.Fixed(1)
 		g.XID = XID{Format: uint32(format), GTRID: string(d.Bytes(gtrid)), BQual: string(d.Bytes(bqual))}
 	}
-	g.Position, err = gtid.ParseMariaDB(g.String())
-	if err != nil || d.Short || h.Type != MariaDBGTIDEvent || g.Sequence == 0 {
-		return MariaDBGTID{}, malformed("a GTID event is incomplete or invalid")
+	return g
+}
+
+// SessionOf returns the connection ID in the body of a Query event or, from MariaDB 11.5 on, of a GTID event. It is 0 if
+// there is none.
+func SessionOf(kind EventType, body []byte) uint64 {
+	const extraEngines, extraAlterEnd, extraSession = 1, 4 | 8, 16
+	d := newDecoder(body)
+	if kind == MariaDBGTIDEvent {
+		d.mariaDBGTID()
+		extra := d.Fixed(1)
+		if extra&extraSession == 0 {
+			return 0
+		}
+		d.Bytes(extra&extraEngines + 8*min(extra&extraAlterEnd, 1))
 	}
-	return g, nil
+	return d.Fixed(4)
 }
 
 func (g MariaDBGTID) String() string {

@@ -15,7 +15,11 @@ const maxGrantedDatabases = 16
 // ones that it cannot have as invalid, and changes nothing then.
 func RestoreAccounts(job *protocol.RestoreJob) []protocol.DeclaredAccount {
 	var all []protocol.DeclaredAccount
-	for _, definer := range definerPrivileges {
+	spellings := definerPrivileges
+	if job.Undo != nil {
+		spellings = undoPrivileges
+	}
+	for _, definer := range spellings {
 		all = append(all, restoreAccount(job, definer))
 	}
 	return all
@@ -29,6 +33,10 @@ var definerPrivileges = [][]string{
 	{"SET USER"},
 }
 
+// undoPrivileges let an account lock any row, run BINLOG statements and set the session variables, on each flavor. Such
+// statements can change any table.
+var undoPrivileges = [][]string{{"LOCK TABLES", "BINLOG_ADMIN", "SESSION_VARIABLES_ADMIN"}, {"LOCK TABLES", "BINLOG REPLAY"}}
+
 // writePrivileges are what a restore needs in the databases that it changes.
 var writePrivileges = []string{
 	"ALTER", "ALTER ROUTINE", "CREATE", "CREATE ROUTINE", "CREATE VIEW", "DELETE", "DROP", "EVENT", "INSERT", "LOCK TABLES", "TRIGGER", "UPDATE",
@@ -40,6 +48,9 @@ func restoreAccount(job *protocol.RestoreJob, definer []string) protocol.Declare
 	databases := []string{protocol.RestoreLedger}
 	for n, name := range job.Destinations() {
 		databases = append(databases, name, job.StagingDatabase(n), job.ReplacedDatabase(n))
+	}
+	if job.Undo != nil && job.Into == "" {
+		databases = append(databases, job.StagingDatabase(0))
 	}
 	write := writePrivileges
 	if job.Exact { // It grants again what the server revokes when a routine is dropped.

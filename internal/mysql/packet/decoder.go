@@ -1,7 +1,11 @@
 // Package packet reads the field types that the client protocol and binary log events share. It is pure.
 package packet
 
-import "bytes"
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+)
 
 // Decoder reads the fields of a payload. Past its end, it returns zero values and sets Short.
 type Decoder struct {
@@ -48,4 +52,15 @@ func (d *Decoder) Text() string {
 	field, rest, _ := bytes.Cut(d.Rest, []byte{0})
 	d.Rest = rest
 	return string(field)
+}
+
+// AppendNumber appends a length-encoded integer.
+func AppendNumber(b []byte, n uint64) []byte {
+	switch {
+	case n < 0xfb:
+		return append(b, byte(n))
+	case n <= math.MaxUint16:
+		return binary.LittleEndian.AppendUint16(append(b, 0xfc), uint16(n))
+	}
+	return binary.LittleEndian.AppendUint64(append(b, 0xfe), n)
 }
