@@ -37,6 +37,8 @@ type changed struct {
 	name   schema.Name
 	logged binlog.TableMap
 	counts protocol.RowCounts
+	// lacking has, for each column, whether an image lacks it.
+	lacking []bool
 	// updated has, for each column, whether an update changed it. mayCascade is the same for the updates whose cascades
 	// the log omits, and deletesMayCascade for such deletes.
 	updated, mayCascade []bool
@@ -118,7 +120,7 @@ func (c *Changes) addMap(body []byte, mapped map[uint64]*changed) error {
 	if n := len(m.Columns); i < 0 {
 		i = len(c.tables)
 		c.tables = append(c.tables, &changed{
-			changeLog: changeLog{spool: c.spool}, name: name, logged: m,
+			changeLog: changeLog{spool: c.spool}, name: name, logged: m, lacking: make([]bool, n),
 			updated: make([]bool, n), mayCascade: make([]bool, n), before: make([]binlog.Value, n), after: make([]binlog.Value, n),
 		})
 	}
@@ -135,12 +137,13 @@ func (c *Changes) addRows(t *changed, rows binlog.Rows) error {
 		c.refuse("%s belongs to the server or the operator", t.name)
 	case t.logged.Columns == nil:
 		c.refuse("%s has a column in an outdated format, such as a DATETIME from MySQL 5.5", t.name)
-	case !rows.Full():
-		c.refuse("the log has only some columns of %s, because binlog_row_image was not FULL", t.name)
 	}
 	if c.inexact != "" {
 		t.counts.Updated++ // The remedy names the tables that have changes.
 		return nil
+	}
+	for i := range t.lacking {
+		t.lacking[i] = t.lacking[i] || rows.Lacks(i)
 	}
 	err := rows.Each(&t.logged, func(change binlog.Change) { t.note(change, rows.MayOmitCascades) })
 	if errors.Is(err, binlog.ErrRowFormat) {
@@ -160,7 +163,7 @@ func (t *changed) note(c binlog.Change, mayCascade bool) {
 	}
 	t.split(c)
 	for i := range t.updated {
-		if t.differs(i) {
+		if t.differs(i) || t.lacking[i] {
 			t.updated[i], t.mayCascade[i] = true, t.mayCascade[i] || mayCascade
 		}
 	}

@@ -57,6 +57,10 @@ func (t *table) describe(ctx context.Context, s Session) (why string, err error)
 		return "has other columns than the log shows, such as the hidden one of a UNIQUE key USING HASH", nil
 	}
 	for i, c := range columns {
+		if t.lacking[i] && !c.Virtual && !c.Stored {
+			return "is logged without some of its columns, because binlog_row_image was not FULL", nil
+		}
+		c.Virtual = c.Virtual || t.lacking[i]
 		t.columns = append(t.columns, column{c, t.logged.Columns[i], i, types[i][0]})
 	}
 	if err := t.chooseKey(ctx, s); err != nil || t.key != nil {
@@ -92,7 +96,7 @@ func (t *table) column(name string) (column, bool) {
 	return t.columns[i], true
 }
 
-// stored returns the columns that are staged. The log may have no value for a virtual one.
+// stored returns the columns that are staged. A generated one that the log lacks counts as virtual.
 func (t *table) stored() []column {
 	return slices.DeleteFunc(slices.Clone(t.columns), func(c column) bool { return c.Virtual })
 }

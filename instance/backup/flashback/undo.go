@@ -106,11 +106,12 @@ func (c *Changes) Size() int64 { return c.spool.size }
 
 // Stage creates and fills the staged tables. It calls sent with each part of Size.
 func (u *Undo) Stage(ctx context.Context, sent func(bytes int) error) error {
-	begin := []string{binlog.Statement(u.description)}
-	if !binlog.IsMariaDB(u.description) { // MySQL then expects a GTID from the log.
-		begin = append(begin, "SET SESSION gtid_next = 'AUTOMATIC'")
+	// After a format description, MySQL expects a GTID from the log. MariaDB would log the text of each BINLOG statement too.
+	setting := "gtid_next = 'AUTOMATIC'"
+	if binlog.IsMariaDB(u.description) {
+		setting = "binlog_annotate_row_events = OFF"
 	}
-	if err := u.session.Exec(ctx, begin...); err != nil {
+	if err := u.session.Exec(ctx, binlog.Statement(u.description), "SET SESSION "+setting); err != nil {
 		return fmt.Errorf("starting to apply row events: %w", err)
 	}
 	for _, t := range u.tables {
@@ -217,6 +218,7 @@ func (u *Undo) invert(ctx context.Context, t *table, apply bool) (counts protoco
 			return counts, err
 		}
 		s := binlog.NewRowsStatement(u.description, &t.logged, time.Now())
+		s.Omit = t.lacking
 		for i, c := range slices.Backward(changes) {
 			switch skip, err := t.skips(c, b.first+int64(i)); {
 			case err != nil:

@@ -70,7 +70,7 @@ func columnKinds(t *testing.T) []columnKind {
 	}
 	if !mysqltest.IsMySQL(t) {
 		return append(kinds, columnKind{"inet6", []string{"'::1'", "'1::'"}}, columnKind{"uuid", []string{"'123e4567-e89b-12d3-a456-426655440000'"}},
-			columnKind{"text COMPRESSED", []string{"'a'", "REPEAT('z', 9000)"}}, columnKind{"varchar(255) CHARACTER SET latin1 COMPRESSED", texts})
+			columnKind{"text COMPRESSED", []string{"'a'", "REPEAT('z', 9000)"}}, columnKind{"varchar(255) COMPRESSED CHARACTER SET latin1", texts})
 	}
 	if mysqltest.Flavor(t).Version.Major >= 9 {
 		kinds = append(kinds, columnKind{"vector(3)", []string{"STRING_TO_VECTOR('[1,2,3]')", "STRING_TO_VECTOR('[0.1]')"}})

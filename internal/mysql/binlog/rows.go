@@ -64,14 +64,9 @@ func ParseRows(kind EventType, body []byte) (Rows, error) {
 	return r, nil
 }
 
-// Full reports whether each image has every column.
-func (r Rows) Full() bool {
-	for i := range r.columns {
-		if r.before != nil && !isSet(r.before, i) || r.after != nil && !isSet(r.after, i) {
-			return false
-		}
-	}
-	return true
+// Lacks reports whether an image lacks a column. Even with binlog_row_image FULL, MariaDB may leave out a generated one.
+func (r Rows) Lacks(column int) bool {
+	return column >= r.columns || r.before != nil && !isSet(r.before, column) || r.after != nil && !isSet(r.after, column)
 }
 
 // Image is a row as it is logged: a bitmap of its NULL values, and then the others.
@@ -91,7 +86,8 @@ func (c Change) Operation() Operation {
 	return Update
 }
 
-// Each visits the changes in their order. m is the table map with the event's TableID.
+// Each visits the changes in their order. m is the table map with the event's TableID. The images have every column: NULL
+// stands for one that the event lacks.
 func (r Rows) Each(m *TableMap, visit func(Change)) error {
 	switch {
 	case r.kind == PartialUpdateRowsEvent, r.kind >= WriteRowsCompressedV1Event:
@@ -102,8 +98,9 @@ func (r Rows) Each(m *TableMap, visit func(Change)) error {
 	d := newDecoder(r.images)
 	before, after := present(m.Columns, r.before), present(m.Columns, r.after)
 	for len(d.Rest) > 0 {
-		c := Change{Before: d.image(before, nil), After: d.image(after, nil)}
-		if d.Short || len(c.Before)+len(c.After) == 0 {
+		left := len(d.Rest)
+		c := Change{Before: d.fullImage(m, before, r.before), After: d.fullImage(m, after, r.after)}
+		if d.Short || len(d.Rest) == left {
 			return malformed("a row event ends inside a row")
 		}
 		visit(c)
@@ -119,6 +116,21 @@ func present(all []Column, bitmap []byte) (some []Column) {
 		}
 	}
 	return some
+}
+
+// fullImage reads a row that has some columns of a table, which a bitmap selects, and adds the others. It is nil without a bitmap.
+func (d *decoder) fullImage(m *TableMap, columns []Column, bitmap []byte) Image {
+	if bitmap == nil || len(columns) == len(m.Columns) {
+		return d.image(columns, nil)
+	}
+	some, all := make([]Value, len(columns)), make([]Value, len(m.Columns))
+	d.image(columns, some)
+	for i := range all {
+		if isSet(bitmap, i) {
+			all[i], some = some[0], some[1:]
+		}
+	}
+	return AppendImage(nil, all)
 }
 
 // image reads one row, or returns nil without any columns. values, unless it is nil, gets one value for each column.
@@ -145,7 +157,7 @@ func (d *decoder) image(columns []Column, values []Value) Image {
 // Value is a column's value as it is logged, with its length if it has one. It is nil for NULL.
 type Value []byte
 
-// Split fills values, which has an element for each column, from a full image that Rows.Each has returned.
+// Split fills values, which has an element for each column, from an image that Rows.Each has returned.
 func (m *TableMap) Split(image Image, values []Value) {
 	d := newDecoder(image)
 	d.image(m.Columns, values)

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"hash/crc32"
+	"slices"
 	"time"
 
 	"cnmsql.co/operator/internal/mysql/packet"
@@ -16,6 +17,9 @@ func Statement(events []byte) string {
 
 // RowsStatement builds a BINLOG statement that changes rows of one table. It fires no triggers and checks no foreign keys.
 type RowsStatement struct {
+	// Omit marks the columns that are left out of the images, for the server to compute. It may be nil.
+	Omit []bool
+
 	table                *TableMap
 	now                  time.Time
 	mariadb, checksummed bool
@@ -33,13 +37,26 @@ func NewRowsStatement(description []byte, table *TableMap, now time.Time) *RowsS
 	return s
 }
 
-// Add appends a change with full images.
+// Add appends a change whose images have every column.
 func (s *RowsStatement) Add(c Change) {
 	if operation := c.Operation(); operation != s.operation {
 		s.closeRows(0)
 		s.openRows(operation)
 	}
-	s.open = append(append(s.open, c.Before...), c.After...)
+	for _, image := range []Image{c.Before, c.After} {
+		if image == nil || !slices.Contains(s.Omit, true) {
+			s.open = append(s.open, image...)
+			continue
+		}
+		all, kept := make([]Value, len(s.Omit)), []Value{}
+		s.table.Split(image, all)
+		for i, value := range all {
+			if !s.Omit[i] {
+				kept = append(kept, value)
+			}
+		}
+		s.open = AppendImage(s.open, kept)
+	}
 }
 
 // Text completes the statement. It is empty if no change was added.
@@ -56,7 +73,7 @@ func (s *RowsStatement) openRows(operation Operation) {
 	if !s.mariadb {
 		b = binary.LittleEndian.AppendUint16(b, 2) // no extra data
 	}
-	columns, all := len(s.table.Columns), func(int) bool { return true }
+	columns, all := len(s.table.Columns), func(i int) bool { return s.Omit == nil || !s.Omit[i] }
 	b = appendBitmap(packet.AppendNumber(b, uint64(columns)), columns, all)
 	if operation == Update {
 		b = appendBitmap(b, columns, all)

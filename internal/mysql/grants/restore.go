@@ -35,7 +35,7 @@ var definerPrivileges = [][]string{
 
 // undoPrivileges let an account lock any row, run BINLOG statements and set the session variables, on each flavor. Such
 // statements can change any table.
-var undoPrivileges = [][]string{{"LOCK TABLES", "BINLOG_ADMIN", "SESSION_VARIABLES_ADMIN"}, {"LOCK TABLES", "BINLOG REPLAY"}}
+var undoPrivileges = [][]string{{"LOCK TABLES", "BINLOG_ADMIN", "SESSION_VARIABLES_ADMIN"}, {"LOCK TABLES", "BINLOG REPLAY", "BINLOG ADMIN"}}
 
 // writePrivileges are what a restore needs in the databases that it changes.
 var writePrivileges = []string{
