@@ -53,21 +53,38 @@ func (d *demo) setBackup(ctx context.Context, backup *api.BackupConfiguration) e
 	return err
 }
 
+// accident is a statement that damages the application's table, and the plugin's command that repairs it.
+type accident struct {
+	statement string
+	// match is for backup find. repair has the verbs %[1]s for the Cluster and %[2]s for the statement's GTID.
+	match, repair string
+}
+
+// deleteAndUndo deletes the application's rows, and undoes that.
+func (d *demo) deleteAndUndo(ctx context.Context) error {
+	return d.survive(ctx, accident{"DELETE FROM ledger", "delete from", "undo %s --gtid %s"})
+}
+
 // dropAndRestore drops the application's table, and brings it back into the running Cluster.
 func (d *demo) dropAndRestore(ctx context.Context) error {
-	var drop gtid.Set
-	err := d.say.step("accident: DROP TABLE ledger", func() (err error) {
-		drop, err = d.dropTable(ctx)
+	return d.survive(ctx, accident{"DROP TABLE ledger", "drop table", "restore %s --tables app.ledger --target-before-gtid %s"})
+}
+
+// survive has an accident, finds it, repairs it, and checks the table against the application's ledger.
+func (d *demo) survive(ctx context.Context, a accident) error {
+	var mistake gtid.Set
+	err := d.say.step("accident: "+a.statement, func() (err error) {
+		mistake, err = d.commit(ctx, a.statement)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	if err := d.findDrop(ctx, drop); err != nil {
+	if err := d.find(ctx, a.match, mistake); err != nil {
 		return err
 	}
-	command := fmt.Sprintf("restore %s --tables app.ledger --target-before-gtid %s --wait", d.cluster.Name, drop)
-	return d.say.step("restore: kubectl cnmsql restore demo --tables app.ledger ...", func() error {
+	command := fmt.Sprintf(a.repair, d.cluster.Name, mistake) + " --wait"
+	return d.say.step("repair: kubectl cnmsql "+fmt.Sprintf(a.repair, "demo", "..."), func() error {
 		d.say.Log("kubectl cnmsql " + command)
 		out, err := d.env.Plugin(ctx, d.cluster.Namespace, append(strings.Fields(command), "--timeout", "10m")...)
 		d.say.Log(out)
@@ -80,14 +97,14 @@ func (d *demo) dropAndRestore(ctx context.Context) error {
 		}
 		d.say.result("%d missing, %d unexpected", len(missing), len(invented))
 		if len(missing)+len(invented) > 0 {
-			return errors.New("the restored table does not match the ledger")
+			return errors.New("the repaired table does not match the ledger")
 		}
 		return nil
 	})
 }
 
-// dropTable returns the GTID of the statement. The application has stopped, so it is the only new one.
-func (d *demo) dropTable(ctx context.Context) (gtid.Set, error) {
+// commit runs a statement and returns its GTID. The application has stopped, so it is the only new one.
+func (d *demo) commit(ctx context.Context, statement string) (gtid.Set, error) {
 	host := d.cluster.Name + "-rw"
 	before, err := d.db.Executed(ctx, host)
 	if err != nil {
@@ -98,19 +115,19 @@ func (d *demo) dropTable(ctx context.Context) (gtid.Set, error) {
 		return gtid.Set{}, err
 	}
 	defer rw.Close()
-	if _, err := rw.ExecContext(ctx, "DROP TABLE ledger"); err != nil {
+	if _, err := rw.ExecContext(ctx, statement); err != nil {
 		return gtid.Set{}, err
 	}
 	after, err := d.db.Executed(ctx, host)
 	return after.Minus(before), err
 }
 
-// findDrop looks for the statement in the archive, as a user who does not know its GTID would.
-func (d *demo) findDrop(ctx context.Context, drop gtid.Set) error {
-	return d.say.step(`search: kubectl cnmsql backup find demo --table ledger --match "drop table"`, func() error {
+// find looks for the statement in the archive, as a user who does not know its GTID would.
+func (d *demo) find(ctx context.Context, match string, mistake gtid.Set) error {
+	return d.say.step(fmt.Sprintf("search: kubectl cnmsql backup find demo --table ledger --match %q", match), func() error {
 		return framework.Await(ctx, "the statement in the archive", 2*time.Minute, func(ctx context.Context) (bool, string, error) {
-			out, err := d.env.Plugin(ctx, d.cluster.Namespace, "backup", "find", d.cluster.Name, "--table", "ledger", "--match", "drop table")
-			found := err == nil && strings.Contains(out, drop.String())
+			out, err := d.env.Plugin(ctx, d.cluster.Namespace, "backup", "find", d.cluster.Name, "--table", "ledger", "--match", match)
+			found := err == nil && strings.Contains(out, mistake.String())
 			if found {
 				d.say.Log(out)
 			}

@@ -65,7 +65,7 @@ func (d *demo) run(ctx context.Context) error {
 	defer func() { cancel(); _ = plugin() }()
 	awaitPlugin := func(context.Context) error { return plugin() }
 	for _, part := range []func(context.Context) error{
-		d.install, d.create, awaitPlugin, d.firstData, d.backUp, d.disrupt, d.verifyLedger, d.dropAndRestore, d.logStatus,
+		d.install, d.create, awaitPlugin, d.firstData, d.backUp, d.disrupt, d.verifyLedger, d.deleteAndUndo, d.dropAndRestore, d.logStatus,
 	} {
 		if err := part(ctx); err != nil {
 			return err

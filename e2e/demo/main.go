@@ -1,7 +1,7 @@
 // Command demo shows the product at work on the lab or on an existing cluster. It installs the operator, creates a
 // Cluster of three, backs it up, and removes its primary in three ways while an application writes. On a lab of three
-// nodes it also powers off the primary's node. Then it drops the application's table and restores it into the running
-// Cluster. It exits with a non-zero code at the first failed check. Run it with `make demo`, from the root of the
+// nodes it also powers off the primary's node. Then it undoes a DELETE, drops the application's table and restores it
+// into the running Cluster. It exits with a non-zero code at the first failed check. Run it with `make demo`, from the root of the
 // checkout.
 package main
 

@@ -17,7 +17,7 @@ var varyingValues = []struct {
 	{regexp.MustCompile(`\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b`), "<uuid>"},
 	{regexp.MustCompile(`<uuid>:\d+`), "<gtid>"},
 	{regexp.MustCompile(`\bshop-auto-[0-9a-f]{10}\b`), "<automatic backup>"},
-	{regexp.MustCompile(`\bshop-\d{8}-\d{6}\b`), "<restore>"},
+	{regexp.MustCompile(`\bshop(-undo)?-\d{8}-\d{6}\b`), "<restore>"},
 	{regexp.MustCompile(`\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z`), "<time>"},
 	{regexp.MustCompile(`\b((\d+(\.\d+)?(ms|[dhms]))+|\d+ s)\b`), "<duration>"},
 	{regexp.MustCompile(`\b\d+(\.\d+){3}\b`), "<address>"},

@@ -29,6 +29,7 @@ var readerSubstitutions = []pageSubstitution{
 	{`instances: 3`, "instances: 3\n  minReadySeconds: 1"},
 	{`--target-time \S+`, "--target-time <time>"},
 	{`--target-before-gtid \S+`, "--target-before-gtid <gtid>"},
+	{`--gtid \S+`, "--gtid <gtid>"},
 }
 
 func guidePages() []guidePage {
@@ -45,6 +46,8 @@ func guidePages() []guidePage {
 		{file: "databases.md", steps: []pageStep{{starts: "kubectl cnmsql password rotate", prints: "which is 15m0s"}}},
 		{file: "backup.md"},
 		{file: "restore.md", steps: []pageStep{
+			{starts: "kubectl cnmsql backup find", before: awaitShopArchived, after: noteFoundGTID},
+			{starts: "kubectl cnmsql undo", after: expectOrders("shop", "tea", "coffee")},
 			{starts: "kubectl cnmsql mysql shop", before: func(t *testing.T, r *pageRun) { r.values["time"] = targetNow(t).TargetTime }},
 			{starts: "kubectl cnmsql backup find", before: awaitShopArchived, after: noteFoundGTID},
 			{starts: "kubectl cnmsql restore", after: expectOrders("shop", "tea", "coffee", "cocoa")},
