@@ -38,8 +38,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          Restore loads databases or tables from a backup into a running Cluster, once. Permission to create one allows reading
-          the Cluster's backups and replacing its tables.
+          Restore loads databases or tables from a backup into a running Cluster, or undoes transactions there, once. Permission to
+          create one allows reading the Cluster's backups and replacing its tables.
         properties:
           apiVersion:
             description: |-
@@ -102,8 +102,8 @@ spec:
                 type: object
                 x-kubernetes-map-type: atomic
               databases:
-                description: Databases are restored whole. Set databases, tables or
-                  both.
+                description: Databases are restored whole. Without undo, set databases,
+                  tables or both.
                 items:
                   description: DatabaseName is the name of a database, without quoting.
                   maxLength: 64
@@ -1261,6 +1261,27 @@ spec:
                   type: object
                 maxItems: 256
                 type: array
+              undo:
+                description: |-
+                  Undo reverts the row changes of archived transactions, and keeps all later writes. With into, it only copies the
+                  earlier rows there. It excludes the other fields, except jobTemplate.
+                properties:
+                  dryRun:
+                    description: DryRun only reports what would change, and the conflicts.
+                    type: boolean
+                  gtid:
+                    description: GTID is a MySQL GTID set, or MariaDB GTIDs that are
+                      separated by commas.
+                    maxLength: 65536
+                    type: string
+                  skipConflicts:
+                    description: |-
+                      SkipConflicts leaves the rows alone that have changed since. Default: false, which then fails the Restore before
+                      it changes anything.
+                    type: boolean
+                required:
+                - gtid
+                type: object
             required:
             - cluster
             type: object
@@ -1386,7 +1407,8 @@ spec:
                 format: int32
                 type: integer
               rows:
-                description: Rows is the number of restored rows.
+                description: Rows is the number of restored rows, or of undone row
+                  changes.
                 format: int64
                 type: integer
               startedAt:
