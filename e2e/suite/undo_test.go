@@ -38,7 +38,7 @@ func TestAnUndoReachesTheReplicasAlsoAfterASwitchover(t *testing.T) {
 	undo := func(flags ...string) (string, error) {
 		return e.Plugin(ctx, key.Namespace, append([]string{"undo", key.Name, "--gtid", mistake, "--timeout", "5m"}, flags...)...)
 	}
-	g.Expect(undo("--dry-run")).To(And(ContainSubstring("would undo `app`.`orders` (1023 updated)"), ContainSubstring("1 rows have changed since")))
+	g.Expect(undo("--dry-run")).To(And(ContainSubstring("would undo `app`.`orders` (1023 updated)"), ContainSubstring("1 row has changed since")))
 	_, err = undo("--wait")
 	g.Expect(err).To(MatchError(ContainSubstring(string(protocol.CauseRowsChanged))))
 	began := time.Now()

@@ -198,7 +198,7 @@ func TestCompletionOffersTheNamesThatAVerbTakes(t *testing.T) {
 		"database": {"create drop list"}, "database create": {"c1"}, "database drop": {"c1"}, "database list": {"c1"},
 		"databaseuser": {"create drop list"}, "databaseuser create": {"c1"}, "databaseuser drop": {"c1"}, "databaseuser list": {"c1"},
 		"errant": {"c1", all}, "hibernate": {"off on"}, "hibernate on": {"c1"}, "hibernate off": {"c1"},
-		"top": {"c1", all}, "proxy": {"patch"}, "proxy patch": {"c1"},
+		"undo": {"c1"}, "top": {"c1", all}, "proxy": {"patch"}, "proxy patch": {"c1"},
 		"user": {"create drop list"}, "user create": {"c1"}, "user drop": {"c1"}, "user list": {"c1"},
 	}
 	c := cluster("a", "c1")

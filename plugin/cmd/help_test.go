@@ -82,7 +82,7 @@ func TestExamplesWork(t *testing.T) {
 
 // waits reports whether a line runs until the operator has acted or the user interrupts it.
 func waits(line string) bool {
-	return slices.ContainsFunc([]string{"--wait", "--follow", "--watch", "group recover"}, func(words string) bool { return strings.Contains(line, words) })
+	return slices.ContainsFunc([]string{"--wait", "--follow", "--watch", "group recover", "undo"}, func(words string) bool { return strings.Contains(line, words) })
 }
 
 // demo briefly runs a command line against the Cluster demo, and confirms every prompt.
@@ -93,6 +93,9 @@ func demo(t *testing.T, line []string) (string, error) {
 	c.Spec = storedCluster().Spec
 	if line[0] == "group" {
 		c = withoutQuorum("demo")
+	}
+	if line[0] == "undo" {
+		c.Spec.Backup.ContinuousArchiving = &api.ContinuousArchiving{Enabled: new(true)}
 	}
 	if line[0] == "replica" {
 		follow(c)

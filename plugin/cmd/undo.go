@@ -20,7 +20,7 @@ func undoCommand(o Options) *cobra.Command {
 		Long: "Revert the row changes of archived transactions on the primary, all or none. This creates a Restore object. " +
 			"If a row has changed since, or the result could be inexact, nothing changes. Find the GTID with `backup find`.",
 		Example: "  kubectl cnmsql undo demo --gtid 3e11fa47-71ca-11e1-9e33-c80aa9429562:23 --dry-run\n" +
-			"  kubectl cnmsql undo demo --gtid 0-1-23,0-1-25 --wait",
+			"  kubectl cnmsql undo demo --gtid 3e11fa47-71ca-11e1-9e33-c80aa9429562:23-25 --wait",
 		Args:              arguments(0, 1),
 		ValidArgsFunction: complete(o),
 		RunE:              func(cmd *cobra.Command, args []string) error { return r.undo(cmd, o, first(args)) },

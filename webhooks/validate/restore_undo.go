@@ -46,7 +46,7 @@ func restoreUndo(s *api.RestoreSpec) (errs field.ErrorList) {
 func undoInto(u *api.Undo, c *api.Cluster) field.ErrorList {
 	if !c.Archiving().Enabled {
 		return field.ErrorList{field.Forbidden(undoPath,
-			"needs archived binary logs, and the Cluster has no store in spec.backup, or has continuousArchiving.enabled: false")}
+			"needs archived binary logs, and the Cluster does not archive: give it a store in spec.backup, and see kubectl cnmsql status "+c.Name)}
 	}
 	transactions, _ := protocol.ParseTransactions(u.GTID) // restoreUndo reports that error
 	for _, t := range transactions {

@@ -20,6 +20,9 @@ type Conflicts struct {
 
 // String returns the count, and names some rows.
 func (c Conflicts) String() string {
+	if c.Count == 1 {
+		return "1 row has changed since: " + c.rows[0]
+	}
 	return fmt.Sprintf("%d rows have changed since: %s", c.Count, shortlist.Sample(c.rows, int(c.Count)))
 }
 

@@ -104,7 +104,7 @@ func scan[T string | int64](ctx context.Context, s Session, query string, into *
 // Size returns the size of the changes, in bytes.
 func (c *Changes) Size() int64 { return c.spool.size }
 
-// Stage creates and fills the staged tables. It calls sent with each part of Size.
+// Stage creates and fills the staged tables. It calls sent with each part of Size, and can be repeated.
 func (u *Undo) Stage(ctx context.Context, sent func(bytes int) error) error {
 	// After a format description, MySQL expects a GTID from the log. MariaDB would log the text of each BINLOG statement too.
 	setting := "gtid_next = 'AUTOMATIC'"
@@ -115,7 +115,7 @@ func (u *Undo) Stage(ctx context.Context, sent func(bytes int) error) error {
 		return fmt.Errorf("starting to apply row events: %w", err)
 	}
 	for _, t := range u.tables {
-		if err := u.session.Exec(ctx, t.createStaged()); err != nil {
+		if err := u.session.Exec(ctx, "DROP TABLE IF EXISTS "+t.staged.String(), t.createStaged()); err != nil {
 			return fmt.Errorf("creating a staging table for %s: %w", t.name, err)
 		}
 		if err := u.stage(ctx, t, sent); err != nil {

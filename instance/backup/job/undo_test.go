@@ -91,7 +91,7 @@ func (u *undoer) reportsConflicts(t *testing.T, g *gomega.WithT) {
 	result, err := u.undo(t, mistake, protocol.Undo{DryRun: true}, "")
 	check(t, err)
 	g.Expect(result.Summary).To(gomega.Equal("would undo `app`.`orders` (2 updated)"))
-	g.Expect(result.Warning).To(gomega.HavePrefix("1 rows have changed since: `app`.`orders` (2)."))
+	g.Expect(result.Warning).To(gomega.HavePrefix("1 row has changed since: `app`.`orders` (2)."))
 	_, err = u.undo(t, mistake, protocol.Undo{}, "")
 	g.Expect(protocol.CauseOf(err)).To(gomega.Equal(protocol.CauseRowsChanged))
 	g.Expect(u.get(t, orders)).To(gomega.Equal(damaged))

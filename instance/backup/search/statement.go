@@ -2,6 +2,9 @@ package search
 
 import (
 	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"cnmsql.co/operator/internal/mysql/sqltoken"
 )
@@ -39,7 +42,12 @@ func RedefinitionOf(statement, database string) (r Redefinition) {
 
 // Affects reports whether the statement may have changed a table's definition, or its rows. It ignores case.
 func (r Redefinition) Affects(database, name string) bool {
-	return filter{table: table{database, name}}.hasTable(r.tables...)
+	isForeign := func(c rune) bool { return c > unicode.MaxASCII }
+	// A client with another character set spells such a name with other bytes.
+	otherSpelling := func(t table) bool {
+		return !utf8.ValidString(t.String()) && strings.ContainsFunc(database+name, isForeign)
+	}
+	return filter{table: table{database, name}}.hasTable(r.tables...) || slices.ContainsFunc(r.tables, otherSpelling)
 }
 
 // tablesOf names the tables that a logged statement changes. It reads only the statement's head and is no SQL parser:

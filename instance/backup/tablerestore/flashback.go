@@ -37,7 +37,11 @@ func (p *primary) undoTransactions(ctx context.Context, e entry) (entry, error) 
 		return e, cmp.Or(err, errNeedsData)
 	}
 	staging := p.job.StagingDatabase(0)
-	u, err := flashback.New(ctx, p, p.changes, flashback.Options{Staging: staging, ForCopies: p.job.Into != "", SkipConflicts: asked.SkipConflicts})
+	var u *flashback.Undo
+	err := p.patiently(ctx, "reading the changed tables", func() (err error) {
+		u, err = flashback.New(ctx, p, p.changes, flashback.Options{Staging: staging, ForCopies: p.job.Into != "", SkipConflicts: asked.SkipConflicts})
+		return err
+	})
 	if err == nil {
 		err = p.begin(ctx)
 	}
@@ -47,10 +51,12 @@ func (p *primary) undoTransactions(ctx context.Context, e entry) (entry, error) 
 	if err != nil {
 		return e, err
 	}
-	meter := p.progress.Start(protocol.StepCopying, p.changes.Size())
-	err = u.Stage(ctx, func(bytes int) error {
-		meter.Add(int64(bytes))
-		return p.pace(ctx, bytes)
+	err = p.patiently(ctx, "staging the rows", func() error {
+		meter := p.progress.Start(protocol.StepCopying, p.changes.Size())
+		return u.Stage(ctx, func(bytes int) error {
+			meter.Add(int64(bytes))
+			return p.pace(ctx, bytes)
+		})
 	})
 	switch {
 	case err != nil:
