@@ -1,12 +1,12 @@
 package suite
 
 import (
-	"sync/atomic"
-	"time"
 	"regexp"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"

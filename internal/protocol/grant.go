@@ -48,7 +48,9 @@ func (t GrantTerms) String() string {
 func (t GrantTerms) Apply() bool { return t.Needs > 0 }
 
 // Names returns the grantors.
-func (t GrantTerms) Names() []string { return strings.FieldsFunc(t.Grantors, func(r rune) bool { return r == ',' }) }
+func (t GrantTerms) Names() []string {
+	return strings.FieldsFunc(t.Grantors, func(r rune) bool { return r == ',' })
+}
 
 // And returns terms that keep both promises.
 func (t GrantTerms) And(other GrantTerms) GrantTerms {

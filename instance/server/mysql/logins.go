@@ -1,9 +1,9 @@
 package mysql
 
 import (
-	"time"
 	"context"
 	"fmt"
+	"time"
 
 	"cnmsql.co/operator/instance/server/processlist"
 )
