@@ -47,6 +47,8 @@ const (
 	// timedOut is a statement that was cancelled or abandoned. killSent is a KILL that the server accepted.
 	timedOut event = "timed out"
 	killSent event = "kill sent"
+	// interrupted is a statement that failed before its timeout, as when MariaDB's guard disconnects the client.
+	interrupted event = "interrupted"
 )
 
 // route is how an application reaches the rw Service: from a Pod on a node, directly or through its sidecar.

@@ -54,6 +54,9 @@ func (c cancelling) insert(ctx context.Context) error {
 	go func() { answer <- c.record(key, write(running, conn, statement)) }()
 	select {
 	case err := <-answer:
+		if err != nil {
+			c.count(interrupted)
+		}
 		return err
 	case <-time.After(c.after):
 	}

@@ -98,7 +98,7 @@ func (c cancelThenLose) begin(ctx context.Context) (string, error) {
 		return "", err
 	}
 	count := func(e event) int { return r.clients.counted(e, ofKind(canceller)) }
-	cancels, kills := count(timedOut), count(killSent)
+	cancels, kills, ended := count(timedOut), count(killSent), count(interrupted)
 	// Only a KILL of the first waiting commit releases any. So the cancelling clients go first, and begin with KILL QUERY.
 	for _, a := range r.clients.apps {
 		a.turn.Store(int64(killQuery))
@@ -108,10 +108,10 @@ func (c cancelThenLose) begin(ctx context.Context) (string, error) {
 	// The client without a limit would use up max_connections, and so keep the cancels out.
 	gate.hold(func(w writer) bool { return w.kind == unlimited })
 	pause(ctx, r.cancelAfter+cancelsFor)
-	if cancels, kills = count(timedOut)-cancels, count(killSent)-kills; cancels == 0 {
+	if cancels, kills, ended = count(timedOut)-cancels, count(killSent)-kills, count(interrupted)-ended; cancels+ended == 0 {
 		return "", errors.New("no commit waited, so none was cancelled")
 	}
-	return fmt.Sprintf("%d statements cancelled, %d KILLs accepted, then %s lost", cancels, kills, c.node), c.lab.PowerOff(ctx, c.node)
+	return fmt.Sprintf("%d statements disconnected, %d cancelled, %d KILLs accepted, then %s lost", ended, cancels, kills, c.node), c.lab.PowerOff(ctx, c.node)
 }
 
 func (c cancelThenLose) heal(ctx context.Context) (string, error) {
