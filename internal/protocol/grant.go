@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// PathGrant takes the pings of a replica, with PUT. Each response has a token in HeaderGrant. A replica grants by
-	// returning that token in the same header of its next ping.
-	PathGrant   = "/v1/lease/grant"
+	// PathGrant takes the pings of a replica, with PUT.
+	PathGrant = "/v1/lease/grant"
+	// HeaderGrant has a token in each response. A replica grants by returning it in the same header of its next ping.
 	HeaderGrant = "Grant"
 )
 

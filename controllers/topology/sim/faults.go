@@ -133,8 +133,6 @@ func (w *World) strikeByKind(f Fault) (repair func()) {
 		i.runShutdown()
 	case cancelAsUser, cancelAsRoot:
 		return w.startCancelling(f.Kind)
-	case delayPause:
-		return i.delayPause()
 	case DamageFiles:
 		i.damageFiles()
 	case DamageRelayLog:
@@ -145,7 +143,7 @@ func (w *World) strikeByKind(f Fault) (repair func()) {
 		}
 	case CrashMachine, TearDisk, LoseMachine, LosePower:
 		return w.strikeNode(f)
-	case PauseServer, PauseManager, PauseWatchdog, PauseMachine, PauseOperator:
+	case PauseServer, PauseManager, PauseWatchdog, PauseMachine, PauseOperator, delayPause:
 		return w.strikePause(f)
 	case KillOperator:
 		w.op.p.kill()
@@ -198,6 +196,9 @@ func (w *World) strikeOperation(f Fault) func() {
 
 // strikePause pauses a process or a machine, and returns the function that resumes it.
 func (w *World) strikePause(f Fault) func() {
+	if f.Kind == delayPause {
+		return w.inst[f.A].delayPause()
+	}
 	switch f.Kind {
 	case PauseServer:
 		return w.pause(f.A, w.inst[f.A].srv.p)

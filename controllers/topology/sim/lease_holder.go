@@ -153,12 +153,13 @@ func (k *leaseHolder) write(change func(*leaseObject), done func(stored *leaseOb
 		}
 		return true
 	}, func(ok bool) {
-		if !ok {
+		switch {
+		case !ok:
 			// Without a response, the manager does not know what was stored.
 			stored = nil
-		} else if conflict {
+		case conflict:
 			k.saw(present)
-		} else if stored.version >= k.seen.version || stored.holder == k.seen.holder {
+		case stored.version >= k.seen.version || stored.holder == k.seen.holder:
 			k.state = k.state.Wrote(k.asked(started), stored.grant)
 		}
 		done(stored, ok && conflict, ok)

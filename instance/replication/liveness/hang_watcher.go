@@ -102,9 +102,10 @@ func (w *HangWatcher) follow(ctx context.Context, pid int, disks []disk) {
 	workedAt := w.o.Clock.Now()
 	for st := w.o.Process.State(); st.Pid == pid && ctx.Err() == nil; st = w.o.Process.State() {
 		pause := clock.Tick
-		if w.o.Suspended != nil && w.o.Suspended() {
+		switch r := w.o.Report(); {
+		case w.o.Suspended != nil && w.o.Suspended():
 			judge, workedAt = hang.Judge{}, w.o.Clock.Now()
-		} else if r := w.o.Report(); !st.Killed && r.Provision == nil {
+		case !st.Killed && r.Provision == nil:
 			s, full := w.sample(&p, disks, st)
 			if r.MySQL != nil && !r.MySQL.Executed.Equal(executed) {
 				s.Wrote, executed = true, r.MySQL.Executed

@@ -13,9 +13,9 @@ const (
 	// maxGap is the most that one sample can add to a timer.
 	maxGap = time.Second
 
-	// StoppedAfter is the timeout of a process that a signal or a debugger has stopped, and EvidentAfter that of a
-	// stalled disk. The kernel shows both.
+	// StoppedAfter is the timeout of a process that a signal or a debugger has stopped.
 	StoppedAfter = 2500 * time.Millisecond
+	// EvidentAfter is that of a stalled disk, which the kernel shows too.
 	EvidentAfter = 3500 * time.Millisecond
 	// IdleAfter is the timeout of the other hangs while the process does nothing.
 	IdleAfter = 10 * time.Second
