@@ -166,6 +166,7 @@ func everyVerb(t *testing.T, r rights) {
 	c := diverged()
 	c.Status.LatestGeneratedNode = 9
 	c.Spec = storedCluster().Spec
+	c.Spec.Backup.ContinuousArchiving = &api.ContinuousArchiving{Enabled: new(true)}
 	pods := []client.Object{aPod("c1-1", "x"), aPod("c1-2", "y"), aPod("c1-3", "z")}
 	for _, pod := range pods {
 		pod.SetAnnotations(map[string]string{api.AnnotationFencing: "true"})
@@ -206,7 +207,7 @@ func everyVerb(t *testing.T, r rights) {
 		"fence on 2 --wait --timeout 1ms", "fence off 2", "restart c1 --yes --wait --timeout 1ms", "reinit 3 --yes --wait --timeout 1ms", "promote 2 --wait --timeout 100ms",
 		"accept-loss 2 --yes --wait --timeout 1ms", "promote 2 --wait --timeout 5s",
 		"backup --wait --timeout 1ms", "backup list", "backup list --store", "backup find", "backup verify --wait --timeout 1ms",
-		"restore c1 --databases app --wait --timeout 1ms",
+		"restore c1 --databases app --wait --timeout 1ms", "undo c1 --gtid " + badGTID + " --dry-run --timeout 1ms",
 		"recover c1 c2 --wait --timeout 1ms", "metrics c1", "rollout status c1", "rollout retry c1", "rollout now c1 --wait --timeout 1ms", "reload c1 --wait --timeout 1ms",
 		"upgrade c1 --image mysql:9.8 --check --wait --timeout 1ms",
 		"upgrade c1 --image mysql:9.8 --yes", "resize c1 2Gi --wait --timeout 1ms", "maintenance set c1", "errant c1", "hibernate off c1", "password rotate c1 app --yes",

@@ -52,7 +52,7 @@ func (r *restoration) undo(cmd *cobra.Command, o Options, name string) error {
 	}
 	r.wait = r.wait || undo.DryRun
 	err = r.create(cmd.Context(), o, c, restore)
-	if created := restore.UID != ""; created && undo.DryRun && cmd.Context().Err() == nil {
+	if created := restore.ResourceVersion != ""; created && undo.DryRun && cmd.Context().Err() == nil {
 		err = errors.Join(err, permitted(client.IgnoreNotFound(c.Delete(cmd.Context(), restore)), "delete Restores"))
 	}
 	return err
