@@ -37,6 +37,7 @@ var (
 		"CnmsqlArchiveBehind":        "the lab has no more CPU or bandwidth to give",
 		"CnmsqlArchiveForked":        "aDeadBranchIsNeitherRecoveredNorElected has the incident, but the reader's shell has no mysqlbinlog",
 		"CnmsqlServerMetricsMissing": "the manager kills a blocked scrape, so this needs a server that answers while KILL has no effect",
+		"The primary pauses":         "the lab has no more CPU to give, and a partition ends in a failover",
 		"CnmsqlServerRestarts":       "at its memory limit a container may thrash instead of being OOM-killed, which also stalls other tests",
 	}
 )

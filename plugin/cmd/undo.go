@@ -32,6 +32,7 @@ func undoCommand(o Options) *cobra.Command {
 	f.StringVar(&r.into, "into", "", "only copy the earlier rows to tables in this database")
 	f.StringVar(&r.name, "name", "", "the Restore's name (default: generated)")
 	r.flags(cmd, "the transactions are undone, and show the progress", api.DefaultJobDeadline)
+	cmd.PreRun = func(*cobra.Command, []string) { r.wait = r.wait || undo.DryRun }
 	cmd.MarkFlagsMutuallyExclusive("into", "dry-run")
 	cmd.MarkFlagsMutuallyExclusive("into", "skip-conflicts")
 	return cmd
@@ -50,7 +51,6 @@ func (r *restoration) undo(cmd *cobra.Command, o Options, name string) error {
 	if err != nil {
 		return err
 	}
-	r.wait = r.wait || undo.DryRun
 	err = r.create(cmd.Context(), o, c, restore)
 	if created := restore.ResourceVersion != ""; created && undo.DryRun && cmd.Context().Err() == nil {
 		err = errors.Join(err, permitted(client.IgnoreNotFound(c.Delete(cmd.Context(), restore)), "delete Restores"))
