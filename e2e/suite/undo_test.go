@@ -22,7 +22,9 @@ func TestAnUndoReachesTheReplicasAlsoAfterASwitchover(t *testing.T) {
 	db, err := e.Database(ctx, key)
 	must(t, err)
 	root := func(statements string) string {
-		return strings.TrimSpace(plugin(t, e, key, "mysql", key.Name, "--", "-Nse", "USE app; "+statements))
+		out, err := e.Kubectl(ctx, "cnmsql", "-n", key.Namespace, "mysql", key.Name, "--", "-Nse", "USE app; "+statements)
+		must(t, err)
+		return strings.TrimSpace(out)
 	}
 	root("CREATE TABLE orders (id int AUTO_INCREMENT PRIMARY KEY, v varchar(9)); INSERT INTO orders (v) VALUES ('right'); " +
 		strings.Repeat("INSERT INTO orders (v) SELECT v FROM orders; ", 10))
