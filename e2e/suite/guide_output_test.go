@@ -23,6 +23,7 @@ var varyingValues = []struct {
 	{regexp.MustCompile(`\b\d+(\.\d+){3}\b`), "<address>"},
 	{regexp.MustCompile(`\b\d+(\.\d+)? ([KMGT]i)?B\b`), "<size>"},
 	{regexp.MustCompile(`\bn\d\b`), "<node>"},
+	{regexp.MustCompile(`\bSession \d+`), "Session <id>"},
 	// The lab has the patch version that Debian had when it was built. The series must match.
 	{regexp.MustCompile(`^(\d+\.\d+)\.\d+\S*$`), "${1}.<patch>"},
 }
